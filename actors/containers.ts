@@ -29,7 +29,7 @@ interface ContainersState {
 
 export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, ContainersArgs, ContainersState> = {
   name: 'containers',
-  // The containers run in this actor's thread, which loads ports when it starts this actor. So it declares their ports.
+  // This actor declares the ports of its containers, because they run in its thread, which loads ports when it starts this actor.
   ports: container.ports as NonNullable<typeof container.ports>,
   init(ctx, args) {
     if (args.dns !== undefined) ctx.tell(args.dns.supervisor, 'need', { address: args.dns.actor })

@@ -31,7 +31,7 @@ export interface ControllerManagerArgs extends ControllerManagerConfig {
 
 export const controllerManager: Actor<ControllerManagerProtocol, ControllerManagerArgs, LeaderElectedControllers> = {
   name: 'controller-manager',
-  // The controllers run in this actor's thread, which loads ports when it starts this actor. So it declares their port.
+  // This actor declares the port of its controllers, because they run in its thread, which loads ports when it starts this actor.
   ports: [cryptoPort],
   init(ctx, args) {
     const { apiservers, options } = args

@@ -64,7 +64,7 @@ export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
   }
 }
 
-/** Retries, because the previous incarnation may still hold the port. */
+/** Starts the DNS listener. It retries after a failure, because the previous incarnation may still hold the port. */
 function* listen(ctx: Context<ClusterDnsProtocol>, state: DnsState): Flow<void> {
   for (;;) {
     const reply = yield* ask(ctx.port(dnsPort), listenTimeoutMs, 'serve', state.args.listen)

@@ -1,5 +1,5 @@
-// The actor catalog loads actor definitions by name, for both hosts. It imports each actor's module on demand, so a
-// thread loads only the code of the actors that it runs.
+// The actor catalog loads actor definitions by name, both for worker threads and for the simulator. It imports each
+// actor's module on demand, so a thread loads only the code of the actors that it runs.
 
 import type { AnyActor } from '../lib/runtime/actor/index.js'
 import type { PlannedArgs } from '../lib/topology/index.js'

@@ -1,4 +1,5 @@
-// api-upstream: one fixed load on a fresh server, in turns with upstream's kube-apiserver and one etcd, if they are on the PATH.
+// The `api-upstream` benchmark runs a fixed load against a fresh server. If upstream's kube-apiserver and etcd are on
+// the PATH, it alternates between kabuki and a kube-apiserver with one etcd member.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fanOut, timed, watchPathOf } from './api.js'
@@ -48,7 +49,8 @@ async function measure(server: { readonly kubeconfig: string; cpuMs(): number })
   try {
     const first = await createNamespace(load, 'first')
     await phase('first creates', objects, inFlight, n => load.request('POST', first, configMap(n)))
-    // As a test cleans up. Only kabuki has a controller that then deletes what is in it, beside the next phase.
+    // Deletes the namespace, as a test would when it cleans up. Only kabuki runs a namespace controller here, which
+    // deletes the contents during the next phase.
     answered(await load.request('DELETE', '/api/v1/namespaces/first'))
     await sleep(pauseMs)
     const base = await createNamespace(load, 'load')

@@ -1,4 +1,5 @@
-// api: the API over HTTP/2 and TLS, beside the floor: a bare server that answers the same bytes from memory, in the same run.
+// The `api` benchmark measures the API over HTTP/2 and TLS. The same run measures a baseline, which is a bare server
+// that returns the same bytes from memory.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'
@@ -13,7 +14,8 @@ import type { Figure, Scenario } from './scenario.js'
 
 const inFlight = 32
 const forMs = 2_000
-const firstCreates = 3_000 // Compiling code costs more than running it, at first, and test clusters live for seconds.
+/** The first creates are measured separately, because JIT compilation dominates at first and test clusters only live for seconds. */
+const firstCreates = 3_000
 const firstMsMax = 60_000
 const listObjects = 200
 const listObjectBytes = 10_000
@@ -23,7 +25,7 @@ const watchWriters = 8
 const watchTimeoutMs = 30_000
 const crowds = [200, 1000]
 
-/** What is asked of a server, whichever it is. */
+/** The requests that the benchmark sends, to either kabuki or the baseline server. */
 interface Target {
   readonly load: HttpLoad
   readonly cpuMs: () => number
@@ -41,7 +43,8 @@ export const api: Scenario = {
   name: 'api',
   what: `config maps over HTTP/2 and TLS, ${inFlight} in flight on 4 connections; peer: a bare node:http2 server with the same bytes`,
   marks: [
-    // Upstream's apiserver on one etcd is at 0.12, 0.21, 0.10, 0.10, 0.09 and 0.23 of such a server.
+    // For comparison, upstream's API server with one etcd member reaches 0.12, 0.21, 0.10, 0.10, 0.09 and 0.23 of the
+    // baseline server's rates.
     { figure: 'first creates', at: 'least', value: 0.2, of: 'ratio' },
     { figure: 'create', at: 'least', value: 0.3, of: 'ratio' },
     { figure: 'get', at: 'least', value: 0.6, of: 'ratio' },
@@ -105,7 +108,7 @@ export async function timed(
   return [{ name, unit: 'per s', value: done.perSecond, also }, done]
 }
 
-/** Creates come first and deletes last: gets and patches need what they are about. */
+/** Runs the creates first and the deletes last, because gets and patches need existing objects. */
 async function measure(target: Target): Promise<Figure[]> {
   let created = 0
   const [first] = await timed(target, 'first creates', inFlight, () => target.create(created++), firstCreates, firstMsMax)
@@ -160,7 +163,7 @@ async function withFloor<R>(use: (target: Target) => Promise<R>): Promise<R> {
   try {
     return await use({
       load,
-      cpuMs: () => Number.NaN, // It shares this process with its clients.
+      cpuMs: () => Number.NaN, // The server's CPU time cannot be measured, because it shares this process with its clients.
       create: post,
       get: () => load.request('GET', '/object'),
       list: () => load.request('GET', '/list'),

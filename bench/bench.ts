@@ -1,4 +1,4 @@
-// bench: runs the scenarios one after the other, and prints each figure beside its mark.
+// Runs the benchmark scenarios one after the other, and prints each measurement next to its target.
 //
 // npm run bench -- [store api | --only store,api] [--long] [--against CHECKOUT]
 
@@ -41,7 +41,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   elections: async () => (await import('./elections.js')).elections,
   starvation: async () => (await import('./starvation.js')).starvation
 }
-/** Reports by itself, beside a peer of its own. */
+/** The wire benchmark is a separate program that measures its own baseline and prints its own report. */
 const wire = fileURLToPath(new URL('./wire.js', import.meta.url))
 
 const { values, positionals } = parseArgs({

@@ -1,6 +1,9 @@
-// binding: how many pods get a node in a second of processor time, all through the API: of the scheduler, the API server, the stores and everybody who
-// watches. The scheduler is let go when the pods are there already. Its peers: upstream's own control plane, and kube-scheduler on our API, if they are
-// on the PATH.
+// The `binding` benchmark measures how many pods are bound to nodes through the API per second of CPU time. It counts
+// the CPU time of the scheduler, the API server, the stores and all watchers. The scheduler starts only after the pods
+// have been created.
+//
+// If upstream's binaries are on the PATH, it also measures upstream's control plane, and kube-scheduler running against
+// kabuki's API.
 
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -20,7 +23,7 @@ const timeoutMs = 120_000
 const namespace = 'binding'
 const path = `/api/v1/namespaces/${namespace}/pods`
 
-/** A control plane whose scheduler can be taken away. */
+/** A control plane whose scheduler can be stopped and restarted. */
 interface Stage {
   readonly kubeconfig: string
   readonly cpuMs: () => number
@@ -56,7 +59,7 @@ export const binding: Scenario = {
   }
 }
 
-/** Nobody speaks for the nodes. */
+/** The node grace period is long, because no kubelet sends heartbeats for the benchmark's nodes. */
 const startOurs = (): Promise<ClusterProcess> => ClusterProcess.start('--ephemeral', '--nodes', '0', '--node-grace', '1h')
 const ourScheduler = 'control-0/scheduler'
 
@@ -153,13 +156,16 @@ async function create(load: HttpLoad, at: string, object: object): Promise<{ rea
   for (let tries = 1; ; tries++) {
     const { status, body } = await load.request('POST', at, object)
     if (status === 201) return JSON.parse(body.toString())
-    // The account that pods need is there a moment after the namespace.
+    // Pods are rejected until the default ServiceAccount exists, which is shortly after the namespace is created.
     if (tries === 100) throw new Error(`not made: ${status} ${body}`)
     await sleep(50)
   }
 }
 
-/** kube-apiserver takes each new node for one that is not ready; a controller that does not run here would find out. */
+/**
+ * Creates a node without taints. kube-apiserver taints each new node as not ready, and the controller that would remove
+ * the taint does not run here.
+ */
 async function createNode(index: number, load: HttpLoad): Promise<void> {
   const { spec } = await create(load, '/api/v1/nodes', node(index))
   if (spec?.taints === undefined) return

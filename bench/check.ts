@@ -1,4 +1,5 @@
-// check: how much processor time the verdict on a large history takes, on one core: what clients of a store saw, with lost answers.
+// The `check` benchmark measures the CPU time that the checker needs, on one core, for a large history of store
+// operations in which some responses were lost.
 
 import { checkStore, type StoreQuestion, sampleHistory, shrinkHistory } from '../lib/checkers/index.js'
 import { median } from './measure.js'
@@ -40,7 +41,7 @@ const questionOf = (seed: number, watches: number): StoreQuestion => ({
   isQuiet: true
 })
 
-/** The last read is answered from long before. */
+/** Makes the last read of a history return a stale revision, and measures the time to shrink that history. */
 function shrinkSeconds(): number {
   const question = questionOf(1, 1)
   const last = question.history.operations.findLast(({ kind, outcome }) => kind === 'revision' && outcome?.ok === true)

@@ -1,7 +1,9 @@
-// checkout: the start and the requests of `api`, beside those of another checkout or version, to tell differences of a few percent.
+// The `checkout` and `versions` benchmarks compare startup and the requests of the API benchmark with another checkout
+// or Kubernetes version. They are designed to detect differences of a few percent.
 //
-// Whole runs of one commit differ by a quarter on a shared machine. So both clusters are up at once and take short turns, each turn gives one
-// ratio, and the figure is their median. Clusters are started anew for each round, since each compiles its code a little differently.
+// On a shared machine, whole runs of the same commit differ by a quarter. Both clusters therefore run at the same time
+// and take short turns. Each turn yields one ratio, and the result is the median ratio. Each round starts new clusters,
+// because the JIT compiles the code a little differently in each process.
 
 import { targetOf } from './api.js'
 import { ClusterProcess, commandOf } from './cluster-process.js'
@@ -79,7 +81,7 @@ async function requestRound(clusters: Pair<ClusterProcess>, turns: ReadonlyMap<s
   }
 }
 
-/** The peer's figure is put so that the printed ratio is the median of the turns' ratios. */
+/** The peer's value is derived so that the printed ratio equals the median of the per-turn ratios. */
 function figureOf(name: string, pairs: readonly Pair<number>[]): Figure {
   const value = median(pairs.map(([ours]) => ours))
   const ratio = median(pairs.map(([ours, theirs]) => ours / theirs))

@@ -1,4 +1,4 @@
-// Cluster process: a cluster as a user starts it, by the real command in a process of its own.
+// Starts a cluster as a user would, by running the real `kabuki up` command in a separate process.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -28,7 +28,7 @@ export class ClusterProcess {
   readonly kubeconfig: string
   readonly pageUrl: string
   readonly dataDir: string
-  /** From the start of the process to its word that the cluster is ready. */
+  /** The time from the start of the process until it reported that the cluster was ready. */
   readonly readyMs: number
   readonly pid: number
   readonly #child: ChildProcess
@@ -46,7 +46,7 @@ export class ClusterProcess {
     return ClusterProcess.startBy(ownCommand, options)
   }
 
-  /** By the `kabuki` command of any checkout, on the Node that runs the bench. */
+  /** Starts a cluster with the `kabuki` command of any checkout, using the Node.js binary that runs the benchmark. */
   static async startBy(
     command: string | readonly string[],
     options: readonly string[],
@@ -56,7 +56,7 @@ export class ClusterProcess {
     const port = String(portFirst + Math.floor(Math.random() * portSpan))
     const startedMs = performance.now()
     const args = ['up', '--output', 'json', '--data-dir', dataDir, '--port', port, ...options]
-    const PATH = [path.dirname(process.execPath), env.PATH].join(path.delimiter) // The command takes `node` from there.
+    const PATH = [path.dirname(process.execPath), env.PATH].join(path.delimiter) // The command looks up Node.js on the PATH.
     const [program = '', ...words] = [command, args].flat()
     const child = spawn(program, words, { env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'inherit'] })
     const said = await new Promise<string>((resolve, reject) => {
@@ -122,7 +122,7 @@ export class ClusterProcess {
   }
 }
 
-/** Runs `use` on a cluster of its own, which is stopped whatever becomes of it. */
+/** Runs `use` on a new cluster, and stops the cluster even if `use` throws. */
 export async function withCluster<R>(
   options: readonly string[],
   use: (cluster: ClusterProcess) => Promise<R>,
@@ -136,5 +136,8 @@ export async function withCluster<R>(
   }
 }
 
-/** Before starts are timed: on another Node than the build's, the first cluster leaves the code caches for the next. */
+/**
+ * Call this before timing startup. If the Node.js version differs from the build's, the first cluster writes the code
+ * caches that later clusters use.
+ */
 export const warmUp = (): Promise<void> => withCluster(['--ephemeral'], () => sleep(warmUpMs))

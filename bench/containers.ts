@@ -1,9 +1,11 @@
-// containers: real pods under `kabuki up --runtime runc`, beside upstream's kubelet with containerd. Both have one node, one store and the same runc,
-// and take turns. A pod has one container, which only waits, of an image that the node has.
+// The `containers` benchmark compares real pods under `kabuki up --runtime runc` with upstream's kubelet and
+// containerd. Both systems have one node, one store and the same runc, and they take turns. Each pod has one idle
+// container, whose image is already on the node.
 //
-// Memory is the proportional set size of a side's processes; neither the kernel's own nor files that nobody maps. Of kabuki that is the command and
-// all below it. Of upstream it is etcd, kube-apiserver, kube-controller-manager, kube-scheduler, the kubelet, containerd, its shims and the sandboxes;
-// it runs neither kube-proxy nor DNS, which kabuki does. The pods' programs count on both sides, the registries and the clients on none.
+// Memory is the proportional set size of a system's processes, which excludes kernel memory and unmapped files. For
+// kabuki, it covers the command and all its descendants. For upstream, it covers etcd, kube-apiserver,
+// kube-controller-manager, kube-scheduler, the kubelet, containerd, its shims and the sandboxes. Only kabuki runs
+// kube-proxy and DNS. The pods' programs count for both systems, and the registries and clients for neither.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'
@@ -25,9 +27,9 @@ const manyPods = 50
 const rounds = { one: 9, many: 1, manyIfLong: 5 }
 /** V8 collects garbage in idle threads after eight seconds. */
 const settleMs = 12_000
-/** Upstream's kubelet looks at its containers once a second. A pause of chance keeps the rounds out of step with that. */
+/** Upstream's kubelet relists its containers once a second. A random pause keeps the rounds from synchronizing with that period. */
 const relistMs = 1_000
-/** What holds upstream's machine, asks it and serves its images. */
+/** These programs do not count towards upstream's memory. They only keep its machine alive, send it requests and serve its images. */
 const uncounted = ['sh', 'nsenter', 'node', 'docker-registry']
 
 type Parts = readonly (readonly [name: string, amount: number])[]
@@ -35,7 +37,7 @@ type Parts = readonly (readonly [name: string, amount: number])[]
 interface Side {
   startPods(count: number): Promise<number>
   removePods(): Promise<unknown>
-  /** By the names of programs. */
+  /** Returns the memory use by program name. */
   memoryBytes(): Parts
 }
 
@@ -76,7 +78,10 @@ export const containers: Scenario = {
   }
 }
 
-/** kabuki gets a copy of Node. Of the original, this process and the peer's client would each take a share of the pages off its figure. */
+/**
+ * kabuki runs on a copy of the Node.js binary. It would share the original's pages with this process and with
+ * upstream's client, which would lower its proportional set size.
+ */
 function environmentIn(scratch: string): NodeJS.ProcessEnv {
   fs.copyFileSync(process.execPath, path.join(scratch, 'node'))
   const PATH = [scratch, process.env.PATH, folderOf('runc', 'runc', 'usr/sbin')].join(path.delimiter)
@@ -95,7 +100,7 @@ const peerSide = (machine: UpstreamMachine): Side => ({
   memoryBytes: () => [...proportionalBytesBelow(...machine.pids)].filter(([program]) => !uncounted.includes(program))
 })
 
-/** With three nodes and three stores, as `start` has them. */
+/** Measures startup with three nodes and three stores, like the benchmark in `start.ts`. */
 async function startOf(up: () => Promise<ClusterProcess>): Promise<Figure> {
   const readyMs: number[] = []
   for (let each = 0; each < starts; each++) {
@@ -149,7 +154,7 @@ async function compare(sides: readonly Side[], manyRounds: number): Promise<Figu
   ]
 }
 
-/** For each side the milliseconds of each round. While one side has pods, the other has none. */
+/** Returns the duration of each round in milliseconds, for each system. Only one system has pods at a time. */
 async function inTurns(
   sides: readonly Side[],
   pods: number,
@@ -168,7 +173,7 @@ async function inTurns(
   return times
 }
 
-/** Ours first, then the peer's if there is one. */
+/** In both arrays, kabuki's entry comes first, followed by upstream's if it was measured. */
 function figureOf(name: string, unit: string, [value = Number.NaN, peer]: readonly number[], details: readonly Parts[]): Figure {
   const also = details.flatMap((parts, at) => parts.map(([part, amount]) => [`${at === 0 ? 'ours' : 'peer'}: ${part}`, Math.round(amount)]))
   return { name, unit, value, isCost: true, ...(peer !== undefined && { peer }), also: Object.fromEntries(also) }

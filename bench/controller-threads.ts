@@ -1,4 +1,4 @@
-// controller-threads: what `--controller-threads each` costs, compared with the default.
+// The `controller-threads` benchmark measures the cost of `--controller-threads each`, compared with the default.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from '../lib/testing/index.js'
@@ -9,7 +9,7 @@ import { web } from './week-workload.js'
 
 const rounds = 3
 const replicas = 100
-/** By then, the controllers with a delayed start run, and V8 has collected the garbage of their start. */
+/** After this time, the controllers that start with a delay are running, and V8 has collected the garbage from their startup. */
 const restMs = 20_000
 const timeoutMs = 300_000
 

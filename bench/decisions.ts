@@ -1,4 +1,5 @@
-// decisions: how many pods the scheduler decides on in a second of processor time. Its thinking alone: what binds a pod is the API's, and costs more.
+// The `decisions` benchmark measures how many pods the scheduler places per second of CPU time. It covers only the
+// scheduling algorithm, and excludes the more expensive binding through the API.
 
 import type { Node, Pod } from '../lib/kubernetes/kinds/index.js'
 import { Scheduler } from '../lib/kubernetes/scheduler/index.js'

@@ -1,12 +1,13 @@
-// Definition: a CustomResourceDefinition as those who describe a cloud's resources ship them by the hundred: a megabyte, most of it what each
-// field means. What is asked for, what was asked for at first and what was found say it again, and so does each version.
+// Generates CustomResourceDefinitions like those that cloud resource providers ship by the hundred. Each takes a
+// megabyte, mostly for field descriptions. The same schema is repeated for the desired, initial and observed state, and
+// again for each version.
 
 import { integerBelow, seededRandom } from '../lib/runtime/std/index.js'
 
 export const definitionBytes = 1_000_000
 export const definitionGroup = 'cloud.example.com'
 
-const fieldBytes = 330 // With its description.
+const fieldBytes = 330 // The size of one field, including its description.
 const parts = ['forProvider', 'initProvider', 'atProvider'] as const
 const versions = ['v1beta1', 'v1beta2'] as const
 const fields = Math.floor(definitionBytes / (fieldBytes * parts.length * versions.length))
@@ -40,7 +41,7 @@ type Json = Readonly<Record<string, unknown>>
 
 export const definitionName = (n: number): string => `kind${n}s.${definitionGroup}`
 
-/** The n-th; the same each time. */
+/** Generates the n-th CustomResourceDefinition deterministically. */
 export function definition(n: number): Json {
   const random = seededRandom(n + 1)
   const below = (limit: number): number => integerBelow(random, limit)

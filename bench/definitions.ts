@@ -1,4 +1,5 @@
-// definitions: what it takes to install the kinds of a whole cloud: hundreds of definitions of a megabyte each.
+// The `definitions` benchmark measures the time and memory needed to install all CRDs of a cloud provider, which are
+// hundreds of definitions of a megabyte each.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { withCluster } from './cluster-process.js'

@@ -1,4 +1,4 @@
-// elections: whether a leader of the store is ever deposed by load alone.
+// The `elections` benchmark checks whether load alone ever makes the store lose its leader.
 
 import { withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
@@ -8,7 +8,7 @@ import type { Scenario } from './scenario.js'
 const minutesDefault = 1
 const minutesLong = 10
 const inFlight = 64
-const patchLag = 200 // In keys; far more than are in flight.
+const patchLag = 200 // The lag is counted in keys, and is far larger than the number of requests in flight.
 const deleteLag = 400
 
 export const elections: Scenario = {
@@ -20,7 +20,8 @@ export const elections: Scenario = {
       const load = new HttpLoad(credentialsOf(cluster.kubeconfig))
       const base = await createNamespace(load, 'elections')
       const before = await termOf(cluster)
-      // A key is patched and deleted long after it was created: who races its own create is refused, and loads nothing.
+      // A key is patched and deleted long after it was created. A request that overtook the create would be rejected,
+      // and would put no load on the store.
       const write = (n: number) => {
         const key = Math.floor(n / 3)
         if (n % 3 === 0 || key < deleteLag) return load.request('POST', base, configMap(n, `cm-${n}`))

@@ -1,5 +1,6 @@
-// envtest: how long a test of an operator waits for its control plane, and what that takes: kabuki's stand-in, and upstream's binaries in the
-// same run if KUBEBUILDER_ASSETS names their folder.
+// The `envtest` benchmark measures how long an operator's test waits for its control plane, and how much memory the
+// control plane uses. It measures kabuki's envtest binaries, and also upstream's if KUBEBUILDER_ASSETS names their
+// folder.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,11 +1,12 @@
-// Etcd's history: what was written between two revisions, read afterwards through its JSON gateway, so that measuring costs nothing meanwhile.
+// Reads the writes between two etcd revisions through etcd's JSON gateway. They are read afterwards, so that the
+// measurement adds no load while a benchmark runs.
 
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 
 export interface Written {
   readonly key: string
-  /** Key and value together. */
+  /** The combined size of the key and the value. */
   readonly bytes: number
 }
 
@@ -14,7 +15,7 @@ interface Event {
 }
 
 const timeoutMs = 120_000
-const nul = 'AA==' // As key and as end of a range: every key.
+const nul = 'AA==' // A NUL byte in base64. Used as both the key and the range end, it selects every key.
 
 const post = (url: string, body: object): Promise<Response> =>
   fetch(url, { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(timeoutMs) })
@@ -24,7 +25,7 @@ export async function revisionOf(url: string): Promise<number> {
   return Number(header.revision)
 }
 
-/** After the revision `from`, up to and with `to`. */
+/** Returns the writes after revision `from`, up to and including revision `to`. */
 export async function writtenBetween(url: string, from: number, to: number): Promise<Written[]> {
   const written: Written[] = []
   if (to <= from) return written

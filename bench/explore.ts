@@ -1,6 +1,7 @@
-// explore: what kabuki itself spends on a plan, in the clusters and in the process that plays and judges. The operator's share is left out.
+// The `explore` benchmark measures what one plan costs kabuki itself, in the clusters and in the process that runs and
+// checks the plans. The operator's resource use is excluded.
 //
-// The example has some dozens of plans, so the same ones are played again and again, on the same clusters.
+// The example has only a few dozen plans, so they run repeatedly on the same clusters.
 
 import * as fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -50,7 +51,7 @@ export const explore: Scenario = {
   }
 }
 
-/** A sample after each plan. */
+/** Runs `count` plans, and samples CPU time and memory after each one. */
 async function play(count: number): Promise<Sample[]> {
   const options: SearchOptions = {
     steps: readWorkload(example('steps')).steps,
@@ -100,5 +101,8 @@ function sample(beforeMs: number): Sample {
   }
 }
 
-/** A child that has ended stays until this process has heard of it, which it cannot do meanwhile. */
+/**
+ * This read cannot race with an exit. A child stays in /proc until this process reaps it, which cannot happen during
+ * synchronous code.
+ */
 const isCluster = (pid: number): boolean => fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('cluster-process')

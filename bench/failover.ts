@@ -1,4 +1,4 @@
-// failover: how long clients wait when the leader of the store, or the apiserver, is killed.
+// The `failover` benchmark measures how long clients wait when the store's leader or the API server is killed.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { machineOf } from '../lib/runtime/actor/index.js'
@@ -10,7 +10,7 @@ import type { Figure, Scenario } from './scenario.js'
 import { loader, startMember, startStore } from './store-runtime.js'
 
 const rounds = 5
-const settleMs = 1_500 // For who was killed to be back, and followed.
+const settleMs = 1_500 // The time for the killed component to restart and rejoin the cluster.
 const retryMs = 5
 const attemptMs = 250
 const timeoutMs = 30_000
@@ -112,7 +112,7 @@ async function leaderOf(cluster: ClusterProcess): Promise<string> {
   }
 }
 
-/** A connection that breaks is made anew: what was in flight on it is lost. */
+/** Repeats a request until it gets the expected status. A broken connection is reopened, and its requests in flight are lost. */
 async function answeredMs(credentials: Credentials, ask: Ask, expected: number): Promise<number> {
   const startMs = performance.now()
   let load = new HttpLoad(credentials, 1)

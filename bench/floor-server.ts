@@ -1,4 +1,5 @@
-// Floor server: the least that serves the same bytes: bare node:http2 over TLS, in a worker thread, answering from memory.
+// The baseline of the API benchmark is a bare node:http2 server over TLS. It runs in a worker thread, and serves the
+// same bytes as the API server from memory.
 
 import { createSecureServer, type ServerHttp2Stream } from 'node:http2'
 import type { AddressInfo } from 'node:net'

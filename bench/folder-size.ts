@@ -1,4 +1,4 @@
-// Folder size: what the files below a folder take, while a cluster creates and deletes them.
+// Measures the disk usage of a folder. It tolerates files that a cluster creates and deletes during the measurement.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

@@ -1,4 +1,5 @@
-// full-store: how much a default cluster holds, and the memory and disk that it takes to fill, read, update, restart and empty it.
+// The `full-store` benchmark measures how much data a default cluster holds, and the memory and disk needed to fill,
+// read, update, restart and empty it.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,13 +9,13 @@ import { type Answer, answered, credentialsOf, HttpLoad } from './http-load.js'
 import { peakBytes, residentBytes } from './processor.js'
 import type { Figure, Scenario } from './scenario.js'
 
-/** The least memory with which a default cluster gets the whole quota (lib/cluster/heaps.ts). */
+/** The minimum memory with which a default cluster gets the full storage quota (see `lib/cluster/heaps.ts`). */
 const promisedBytes = 11 * 2 ** 30
 const secretBytes = 200_000
 const inFlight = 4
-/** Their history is twice what the store keeps. */
+/** This many updates produce twice as much history as the store retains. */
 const updates = 2_000
-/** As kubectl. */
+/** The page size that kubectl uses. */
 const pageItems = 500
 const retryMs = 1_000
 const attemptsMax = 60
@@ -67,7 +68,7 @@ const figuresOf = (title: string, { pid, dataDir }: ClusterProcess, realMs: numb
   { name: `${title}: data directory`, unit: 'MB', value: bytesBelow(dataDir) / 1e6 }
 ]
 
-/** Its data is random, so that the store cannot pack it. */
+/** The data is random, so that the store cannot compress it. */
 const secret = (name: string) => ({ metadata: { name }, data: { blob: randomBytes(secretBytes).toString('base64') } })
 
 async function fill(load: HttpLoad, names: string[]): Promise<void> {
@@ -76,7 +77,8 @@ async function fill(load: HttpLoad, names: string[]): Promise<void> {
       const name = `secret-${writer}-${count}`
       const response = await retried(() => load.request('POST', secrets, secret(name)))
       if (response.status === 500 && response.body.includes('database space exceeded')) return
-      if (response.status !== 409) answered(response) // An attempt that timed out may have created it.
+      // A conflict is fine, because an attempt that timed out may have created the Secret.
+      if (response.status !== 409) answered(response)
       names.push(name)
     }
   }
@@ -94,7 +96,7 @@ async function list(load: HttpLoad, names: string[]): Promise<void> {
   if (missing.size > 0) throw new Error(`${missing.size} acknowledged Secrets are missing`)
 }
 
-/** It skips most Secrets, so that what stays in memory lies between what is freed. */
+/** Skips most Secrets, so that live data is interleaved with freed memory. */
 async function update(load: HttpLoad, names: string[]): Promise<void> {
   const put = (name: string) => retried(() => load.request('PUT', `${secrets}/${name}`, secret(name))).then(answered)
   await load.pump(inFlight, Number.POSITIVE_INFINITY, n => put(names[Math.floor((n * names.length) / updates)] as string), updates)

@@ -1,5 +1,5 @@
-// gRPC floor: the least that serves the same answers: a bare grpc-js server in a worker thread, answering from memory. Each put is told to
-// every watcher, in bytes that were encoded once.
+// The baseline of the store benchmark is a bare grpc-js server. It runs in a worker thread, and serves the same
+// responses as etcd from memory. For each put, it sends a pre-encoded event to every watcher.
 
 import { parentPort } from 'node:worker_threads'
 import { type MethodDefinition, Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js'

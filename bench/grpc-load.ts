@@ -1,4 +1,5 @@
-// gRPC load: an etcd v3 client over grpc-js, the same for a real etcd, for ours, and for a bare server.
+// Generates load with an etcd v3 client over grpc-js. The same client is used for real etcd, for kabuki's store and for
+// the baseline server.
 
 import { createRequire } from 'node:module'
 import * as path from 'node:path'
@@ -74,7 +75,7 @@ export class GrpcLoad {
     return { perSecond: (done / forMs) * 1e3, p50Ms: quantile(latencies, 0.5), p99Ms: quantile(latencies, 0.99), failed, answered: next }
   }
 
-  /** Puts, each of which that many watchers of the first member see, each on a stream of its own. */
+  /** Measures how fast puts are delivered to watchers. Each watcher has its own stream to the first member, and receives every put. */
   async watched({ watchers, puts, inFlight }: { watchers: number; puts: number; inFlight: number }): Promise<WatchedRate> {
     let delivered = 0
     let created = 0

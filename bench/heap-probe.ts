@@ -1,13 +1,15 @@
-// Heap probe: loaded into a cluster by `--import`. At SIGUSR2 it collects the garbage of every thread, and writes what each still holds.
+// This probe is loaded into a cluster with `--import`. On SIGUSR2, it collects garbage in every thread and writes each
+// thread's remaining memory use to a file.
 //
-// It counts heap and buffers, as a thread's budget does. `kabuki status` counts garbage too, which is more than a thousand pods take.
+// It counts the heap and buffers, as a thread's memory budget does. `kabuki status` is too imprecise here, because it
+// also counts garbage, which can exceed the memory of a thousand pods.
 
 import * as fs from 'node:fs'
 import { Session } from 'node:inspector/promises'
 import { setImmediate } from 'node:timers/promises'
 import { isMainThread } from 'node:worker_threads'
 
-/** Bytes, by the last part of the thread's name. Threads that have the same last part are added up. */
+/** Memory use in bytes, keyed by the last segment of the thread's name. Threads with the same last segment are summed. */
 export type Heaps = Record<string, number>
 
 const expression = '(({ heapUsed, external }) => heapUsed + external)(process.memoryUsage())'
@@ -28,7 +30,7 @@ async function probe(): Promise<Heaps> {
     waiting.get(sessionId)?.(JSON.parse(message).result?.result?.value ?? Number.NaN)
   )
   await session.post('NodeWorker.enable', { waitForDebuggerOnStart: false })
-  /** A thread that has ended holds nothing. */
+  /** Calls an inspector method in a worker thread. Resolves to 0 if the thread has exited. */
   const ask = (sessionId: string, method: string, params = {}) =>
     new Promise<number>(resolve => {
       if (!threads.has(sessionId)) return resolve(0)

@@ -1,4 +1,4 @@
-// Heaps: asks the probe in a cluster (heap-probe.ts) what each thread holds.
+// Reads the memory use of each thread of a cluster from the probe in `heap-probe.ts`.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'

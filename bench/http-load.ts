@@ -1,4 +1,5 @@
-// HTTP load: requests over HTTP/2 and TLS to any server, a fixed number in flight on a few connections, as client-go's would come.
+// Generates load on any server over HTTP/2 and TLS. Like client-go, it uses a few connections, on which it keeps a
+// fixed number of requests in flight.
 
 import { readFileSync } from 'node:fs'
 import { type ClientHttp2Session, connect } from 'node:http2'
@@ -42,7 +43,7 @@ export function credentialsOf(kubeconfig: string): Credentials {
   }
 }
 
-/** Throws unless it is a success. */
+/** Returns the response, or throws if its status is not a success. */
 export function answered(answer: Answer): Answer {
   if (answer.status >= 300) throw new Error(`answered with ${answer.status}: ${answer.body}`)
   return answer
@@ -76,7 +77,7 @@ export class HttpLoad {
     })
   }
 
-  /** `inFlight` requests at a time, `ask` making the n-th, for `forMs` or until `countMax` were made. */
+  /** Keeps `inFlight` requests running until `forMs` has passed or `countMax` requests have been sent. `ask` sends the n-th request. */
   async pump(inFlight: number, forMs: number, ask: (n: number) => Promise<Answer>, countMax = Number.POSITIVE_INFINITY): Promise<Load> {
     const latencies: number[] = []
     let next = 0
@@ -98,7 +99,7 @@ export class HttpLoad {
     return { perSecond: (done / tookMs) * 1e3, p50Ms: median(latencies), p99Ms: quantile(latencies, 0.99), done, failed, bytes }
   }
 
-  /** Opens that many streams and counts the lines that come. */
+  /** Opens `count` watch streams and counts the lines that they receive. */
   async watch(count: number, path: string): Promise<Watchers> {
     const watchers = new Watchers()
     const sessions = this.#sessions
@@ -119,13 +120,13 @@ export class HttpLoad {
     const { server, ...tls } = this.credentials
     const session = connect(server, { ...tls, settings: { initialWindowSize: streamWindowBytes } })
     session.on('connect', () => session.setLocalWindowSize(connectionWindowBytes))
-    session.on('error', () => undefined) // Its requests fail, and tell.
+    session.on('error', () => undefined) // The session's requests also fail, and they report the error.
     session.setMaxListeners(0)
     return session
   }
 }
 
-/** Lines received on many streams together. */
+/** Counts the total number of lines received on many watch streams. */
 export class Watchers {
   lines = 0
   #awaited: { readonly lines: number; readonly reached: () => void } | undefined
@@ -142,7 +143,7 @@ export class Watchers {
     })
   }
 
-  /** False: not that many in that time. */
+  /** Waits for the given number of lines. Resolves to false on timeout. */
   reach(lines: number, timeoutMs: number): Promise<boolean> {
     if (this.lines >= lines) return Promise.resolve(true)
     return new Promise(resolve => {

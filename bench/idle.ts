@@ -1,4 +1,4 @@
-// idle: what a cluster costs that does nothing: memory, and the share of a core.
+// The `idle` benchmark measures the memory and CPU use of a cluster that has no work.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterProcess, commandOf, withCluster } from './cluster-process.js'
@@ -6,7 +6,8 @@ import { residentBytes } from './processor.js'
 import type { Figure, Scenario } from './scenario.js'
 
 const settleMs = 5_000
-const settledMs = 60_000 // Until V8 has compiled what an idle cluster runs, and has given back what the start took.
+/** After this time, V8 has compiled the code that an idle cluster runs, and has released the memory used during startup. */
+const settledMs = 60_000
 const measureMs = 20_000
 
 export const idle: Scenario = {
@@ -16,7 +17,7 @@ export const idle: Scenario = {
     { figure: '--node-threads one: memory', at: 'most', value: 200 },
     { figure: 'processor', at: 'most', value: 3 }
   ],
-  // The clusters idle at the same time, since neither keeps the other from anything.
+  // The clusters are measured concurrently, because idle clusters do not compete for resources.
   async run({ against }) {
     const [ours, shared, theirs] = await Promise.all([
       measure([]),

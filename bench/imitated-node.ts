@@ -1,7 +1,9 @@
-// Imitated node: what an idle kubelet and its kube-proxy ask of the API, without either program, so that hundreds fit on one machine.
+// An imitated node sends the API requests of an idle kubelet and its kube-proxy without running either program, so that
+// hundreds of nodes fit on one machine.
 //
-// It has a connection for each, a node's certificate, and nine of a real node's eleven watches: those of the config maps of kube-proxy's pod
-// need that pod. It speaks JSON where they speak protobuf.
+// It has one connection for each program, a node certificate, and nine of a real node's eleven watches. The other two
+// watch the config maps of kube-proxy's pod, and would need that pod. It uses JSON, whereas the real programs use
+// protobuf.
 
 import { certifyClient, type Pki } from '../lib/cluster/index.js'
 import { type Answer, answered, HttpLoad, type Watchers } from './http-load.js'
@@ -39,7 +41,7 @@ export class ImitatedNode {
     this.#proxy = connect('system:kube-proxy', [])
   }
 
-  /** How many events of EndpointSlices its kube-proxy has had. */
+  /** The number of EndpointSlice events that the node's kube-proxy has received. */
   get sliceEvents(): number {
     return this.#slices?.lines ?? 0
   }

@@ -1,7 +1,8 @@
-// kills: whether memory levels off while every kind of component is killed again and again.
+// The `kills` benchmark checks that memory use levels off while every kind of component is killed repeatedly.
 //
-// A kill frees whatever its thread has leaked. So one store member, one API server and one node are spared, and their heaps are reported.
-// Events are deleted at each rollout. They expire only after an hour, so the stored data would otherwise grow for the whole run.
+// Killing a thread frees whatever it has leaked. One store member, one API server and one node are therefore never
+// killed, and their heaps are reported. Events are deleted at each rollout. They expire only after an hour, so the
+// stored data would otherwise grow for the whole run.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ActorLine } from '../lib/kubernetes/health/index.js'
@@ -24,7 +25,7 @@ const flags = ['--apiservers', '2']
 const spared = /^(control-0\/(store|apiserver)$|worker-1\/)/
 const kinds =
   'store apiserver controller controller-manager scheduler container kubelet kube-proxy containers dns fabric dashboard node'.split(' ')
-/** The command tells the C library to return freed memory, which `node kabuki.js` cannot do. */
+/** The `kabuki` command configures the C library to return freed memory to the system, which `node kabuki.js` cannot do. */
 const launches = { kabuki: [ownCommand], node: [process.execPath, ownCommand] }
 const growth = 'growth in the last third'
 
@@ -62,7 +63,7 @@ async function measure(cluster: ClusterProcess, client: Client): Promise<Figure[
     console.error(`${done} kills: ${Math.round(median(samples.slice(-killsPerRollout)))} MB`)
     await rollOut(client, done)
     await retry(async () => void (await client.request('DELETE', '/api/v1/namespaces/default/events')))
-    // The probe collects garbage, which would hide growth if it ran in between.
+    // Heaps are measured only at the first and last rollout, because the probe collects garbage, which would hide growth.
     if (done !== killsPerRollout && done !== killsTotal) continue
     for (const [thread, bytes] of Object.entries(await heapsOf(cluster)))
       heaps.push({ name: `heaps of ${thread} after ${done} kills`, unit: 'MB', value: bytes / 1e6 })
@@ -109,7 +110,10 @@ class Killer {
 interface Target {
   readonly kind: string
   readonly target: string
-  /** What takes a turn. A container gets a new address at each restart, so the containers of a node share one turn. */
+  /**
+   * Identifies the target in the kill rotation. A container gets a new address at each restart, so all containers of a
+   * node share one key.
+   */
   readonly key: string
 }
 
@@ -122,7 +126,7 @@ function targetsOf({ actor, address }: ActorLine): Target[] {
 const isTarget = ({ actor, address, state, turns, ready, leader }: ActorLine): boolean =>
   kinds.includes(actor) && !spared.test(address) && state === 'running' && turns > 0 && ready !== false && leader !== false
 
-/** A cluster that has stopped working would level off too, so each rollout must complete. */
+/** Each rollout must complete, because memory would also level off in a cluster that has stopped working. */
 function rollOut(client: Client, version: number): Promise<void> {
   return retry(async () => {
     const { metadata, spec } = await client.apply(web(version)).then(() => client.read(web(version)))

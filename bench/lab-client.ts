@@ -1,4 +1,4 @@
-// Lab client: the administrator's requests to one kabuki of a lab.
+// Sends requests as the administrator to one kabuki instance of a multi-machine test lab.
 
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,7 +11,7 @@ const timeoutMs = 180_000
 export const clientOf = ({ dataDir, url }: Member): HttpLoad =>
   new HttpLoad({ ...credentialsOf(path.join(dataDir, 'kubeconfig')), server: url }, 1)
 
-/** Reads a path until what it answers is as wanted. Resolves to that moment. */
+/** Polls a path until the response satisfies the predicate, and resolves to the time at which it did. */
 export async function readUntil<T>(load: HttpLoad, url: string, isWanted: (read: T) => boolean): Promise<number> {
   for (const untilMs = performance.now() + timeoutMs; ; await sleep(pollMs)) {
     const { status, body } = await load.request('GET', url)

@@ -1,7 +1,9 @@
-// Costs: what a node and a pod take of a cluster of several kabukis on one etcd. docs/reference/machines.md computes its limits from these.
+// Measures the cost of a node and of a pod in a cluster of several kabuki instances that share one etcd.
+// docs/reference/machines.md computes its limits from these results.
 //
-// "API thread" is the processor time of the one thread that serves a member's API. A member that "follows" has no clients: it only keeps
-// its caches up to date. Figures include what the cluster does when idle, which is small beside them.
+// "API thread" is the CPU time of the single thread that serves a member's API. A "follower" is a member that has no
+// clients and only keeps its caches up to date. The results include the cluster's idle work, which is comparatively
+// small.
 
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -27,23 +29,23 @@ const renewalsCounted = 2_000
 const sliceChanges = 20
 const sliceEndpoints = 20
 const podsPerNode = 4
-/** V8 compiles our code meanwhile, and the cache's history of events fills. */
+/** While these unmeasured pods start, V8 compiles our code and the watch cache's event history fills up. */
 const podsUncounted = 600
 const lists = 300
-/** A kubelet renews its Lease so often. */
+/** The interval at which a kubelet renews its Lease. */
 const renewMs = 10_000
 const podsOfNoNode = '/api/v1/pods?resourceVersion=0&fieldSelector=spec.nodeName%3Dnone'
 const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices'
 
 interface Members {
   readonly etcdUrl: string
-  /** It leads, and has no nodes. */
+  /** The member that holds the leader leases. It has no nodes. */
   readonly first: ClusterProcess
   readonly follower: ClusterProcess
   add(...options: readonly string[]): Promise<ClusterProcess>
 }
 
-/** Something that only grows, such as a thread's processor time. */
+/** A cumulative quantity, such as a thread's CPU time. */
 interface Meter {
   readonly name: string
   readonly unit: string
@@ -68,7 +70,7 @@ async function until(what: string, holds: () => boolean): Promise<void> {
     if (performance.now() > untilMs) throw new Error(`not within ${timeoutMs / 1000} s: ${what}`)
 }
 
-/** How far each meter moves during `act`, for each of `count` things. */
+/** Returns the change of each meter during `act`, divided by `count`. */
 async function metered(what: string, count: number, meters: readonly Meter[], act: () => Promise<unknown>): Promise<Figure[]> {
   const read = async (): Promise<number[]> => {
     const values: number[] = []
@@ -107,7 +109,7 @@ export const measureImitated = (settings: Settings): Promise<Figure[]> =>
   withMembers(async ({ first, follower }) => {
     const count = nodeCount(settings)
     const credentials = credentialsOf(first.kubeconfig)
-    const directory = path.join(first.dataDir, 'pki-copy') // `ensurePki` may write.
+    const directory = path.join(first.dataDir, 'pki-copy') // We use a copy, because `ensurePki` may write to the directory.
     fs.cpSync(path.join(first.dataDir, 'pki'), directory, { recursive: true })
     const pki = ensurePki({ directory, nowMs: Date.now() })
     const admin = new HttpLoad(credentials, 1)
@@ -142,7 +144,7 @@ export const measureImitated = (settings: Settings): Promise<Figure[]> =>
     }
   })
 
-/** As the controller writes it for a Service of so many pods. */
+/** Builds an EndpointSlice as the controller would for a Service with `sliceEndpoints` pods. */
 const sliceOf = (change: number) => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
@@ -157,7 +159,7 @@ const sliceOf = (change: number) => ({
   }))
 })
 
-/** One change at a time, each once all have the last: so no two share a write to a socket. */
+/** Makes each change only after all nodes have received the previous one, so that no two events share a socket write. */
 async function changeSlice(admin: HttpLoad, nodes: readonly ImitatedNode[], firstChange: number): Promise<void> {
   for (let change = firstChange; change < firstChange + sliceChanges; change++) {
     const before = nodes.map(node => node.sliceEvents)
@@ -179,7 +181,7 @@ export const measureSimulated = (settings: Settings): Promise<Figure[]> =>
     return [{ name: 'a simulated node: resident memory', unit: 'kB', value: memory }, ...idle, ...pods]
   })
 
-/** `own` has the nodes. */
+/** `own` is the member that runs the nodes. */
 async function podCosts({ etcdUrl, first, follower }: Members, own: ClusterProcess, count: number): Promise<Figure[]> {
   const threads = [
     thread("API thread of its node's member", own),
@@ -209,7 +211,7 @@ async function podCosts({ etcdUrl, first, follower }: Members, own: ClusterProce
   }
 }
 
-/** As `metered`, and also what is written to those keys of etcd meanwhile. */
+/** Like `metered`, but also measures the writes to the etcd keys that match `keys`. */
 async function withWrites(etcdUrl: string, keys: RegExp, ...measured: Parameters<typeof metered>): Promise<Figure[]> {
   const [what, count] = measured
   const from = await revisionOf(etcdUrl)

@@ -1,6 +1,8 @@
-// Failing over: three kabukis on three members of etcd lose the machine that matters most, in silence, as when its power fails.
+// Measures failover when three kabuki instances on three etcd members lose their most important machine without
+// warning, as in a power failure.
 //
-// That machine has the controller manager and the scheduler that lead, etcd's leader, and the member of etcd that all kabukis ask.
+// That machine runs the leading controller manager and scheduler, etcd's leader, and the etcd member that all kabuki
+// instances connect to.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ControlPlane, type Lab, type Member } from '../build/lab/index.js'
@@ -56,7 +58,7 @@ async function leadEtcd({ etcdUrls }: ControlPlane, { machine }: Member): Promis
   await etcdctl('move-leader', id ?? '')
 }
 
-/** No attempt waits for the one before, which may hang for as long as its deadline allows. */
+/** Returns the time of the first successful write. Attempts overlap, because each may hang until its deadline. */
 async function firstWrite(load: HttpLoad, base: string): Promise<number> {
   let writtenMs: number | undefined
   for (let n = 0; writtenMs === undefined; n++) {

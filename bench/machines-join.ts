@@ -1,4 +1,5 @@
-// Joining: how long a real node and a further kabuki take, and what the real node asks of the cluster, by the audit log.
+// Measures how long a real node and an additional kabuki instance take to join a cluster. It also counts the real
+// node's requests in the audit log.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -11,7 +12,7 @@ import type { Figure } from './scenario.js'
 
 const furtherKabukis = 3
 const settleMs = 2_000
-/** Two renewals of a kubelet's Lease, which come a little more than ten seconds apart. */
+/** This covers two renewals of a kubelet's Lease, which are a little more than ten seconds apart. */
 const idleMs = 20_400
 const auditLog = 'audit.log'
 const policy = {
@@ -51,7 +52,7 @@ export async function measureJoins(lab: Lab): Promise<Figure[]> {
   const proxies = `/api/v1/namespaces/kube-system/pods?fieldSelector=spec.nodeName%3D${node.name}`
   await readUntil<{ items: Conditioned[] }>(load, proxies, ({ items }) => items.some(isReady))
   const furtherMs = await furtherKabukiMs(lab, plane, first)
-  // The last thing that a new kubelet reports, half a minute after its start.
+  // The image list is the last status that a new kubelet reports, half a minute after it starts.
   await readUntil<{ status: { images?: unknown[] } }>(load, `/api/v1/nodes/${node.name}`, ({ status }) => status.images !== undefined)
   load.close()
   return [
@@ -102,7 +103,7 @@ function tally(events: readonly Audited[]): Record<string, number> {
   return counts
 }
 
-/** Established ones, to that port of any address. */
+/** Counts the machine's established TCP connections to the given port, at any address. */
 function connectionsOf({ pid }: Machine, port: number): number {
   const established = new RegExp(`:${port.toString(16).padStart(4, '0')} 01 `, 'gi')
   return fs.readFileSync(`/proc/${pid}/net/tcp`, 'utf8').match(established)?.length ?? 0

@@ -1,6 +1,7 @@
-// The parts of `machines` that need a lab: a program of its own, since it must leave the host's network to be a client on the lab's.
+// Runs the parts of the `machines` benchmark that need a lab. This is a separate program, because it must leave the
+// host's network to be a client on the lab's network.
 //
-// machines-lab.js join|failover FILE   writes the figures into that file
+// `machines-lab.js join|failover FILE` writes the measurements to FILE.
 
 import * as fs from 'node:fs'
 import { Lab, rerunInOwnNetwork } from '../build/lab/index.js'

@@ -1,7 +1,8 @@
-// Writes on etcd: kabuki and a kube-apiserver on the same three members, each below a prefix of its own, in short turns.
+// Compares the writes of kabuki and kube-apiserver on the same three etcd members. Each server uses its own key prefix,
+// and they take short turns.
 //
-// Whoever has no turn is stopped by a signal, and catches up before its next. On an etcd older than 3.4.31 kabuki watches every key, so
-// it would otherwise work in the peer's turns too, on the peer's cores.
+// Outside its turn, a server is suspended with SIGSTOP, and it catches up before its next turn. On etcd older than
+// 3.4.31 kabuki watches every key, so it would otherwise take CPU time from kube-apiserver during that server's turns.
 
 import { withCluster } from './cluster-process.js'
 import { type Answer, credentialsOf, HttpLoad } from './http-load.js'
@@ -12,7 +13,7 @@ import type { Figure } from './scenario.js'
 import { Upstream } from './upstream.js'
 
 const turns = 5
-/** V8 compiles our code meanwhile. */
+/** These turns are not measured, because V8 is still compiling our code. */
 const turnsUncounted = 3
 const turnMsMax = 60_000
 
@@ -25,7 +26,7 @@ interface Server {
 interface Contender {
   readonly server: Server
   readonly load: HttpLoad
-  /** The path of its config maps. */
+  /** The API path of this server's config maps. */
   readonly base: string
 }
 
@@ -42,7 +43,7 @@ interface Turn {
   readonly etcdUs: number
 }
 
-/** Patches and deletes are of what the first one has made. */
+/** The patches and deletes operate on the objects that the first entry creates. */
 export const writes: readonly Write[] = [
   { name: 'creates, 32 in flight', inFlight: 32, perTurn: 400, ask: ({ load, base }, n) => load.request('POST', base, configMap(n)) },
   {
@@ -111,7 +112,10 @@ async function play(contender: Contender, { name, inFlight, perTurn, ask }: Writ
   return { perSecond, serverUs: ((server.cpuMs() - serverMs) / done) * 1e3, etcdUs: ((etcd.cpuMs() - etcdMs) / done) * 1e3 }
 }
 
-/** The peer's rate is put so that the printed ratio is the median of the turns' ratios. Processor time is counted in ticks: so a mean. */
+/**
+ * The peer's rate is derived so that the printed ratio equals the median of the per-turn ratios. CPU time uses the
+ * mean, because it is counted in coarse clock ticks.
+ */
 function figuresOf(name: string, pairs: readonly Pair<Turn>[]): Figure[] {
   const value = median(pairs.map(([ours]) => ours.perSecond))
   const ratio = median(pairs.map(([ours, theirs]) => ours.perSecond / theirs.perSecond))

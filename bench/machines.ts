@@ -1,6 +1,8 @@
-// machines: clusters past one machine: the time to join and to fail over, writes on a real etcd, and what a node costs.
+// The `machines` benchmark covers clusters that span several machines. It measures the time to join and to fail over,
+// writes on a real etcd, and the cost of a node.
 //
-// A part that lacks something says what, and the others run. `KABUKI_BENCH_PARTS=writes,join` runs only those.
+// A part whose prerequisites are missing prints them and is skipped. `KABUKI_BENCH_PARTS=writes,join` runs only the
+// named parts.
 
 import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -13,7 +15,7 @@ import { measureWrites, writes } from './machines-writes.js'
 import type { Figure, Scenario, Settings } from './scenario.js'
 
 interface Part {
-  /** Why it cannot run here. */
+  /** Returns the reason why this part cannot run on this machine, or undefined if it can. */
   obstacle(): string | undefined
   run(settings: Settings): readonly Figure[] | Promise<readonly Figure[]>
 }

@@ -1,17 +1,21 @@
-// Measure: what a scenario measures, round by round, each figure beside its peer, so that both see the same machine.
+// Runs measurements in rounds. Each round measures both kabuki and its peer (the system it is compared with), so that
+// both run under the same machine load.
 
-/** One thing to time. Returns the figure of one round: a rate, or a duration. */
+/** A task to time. Its `run` function returns the rate or the duration of one round. */
 export interface Probe {
   readonly name: string
   readonly unit: 'per s' | 'µs' | 'ms'
   readonly run: () => Promise<number>
 }
 
-/** A probe and the bare one it is compared with, in the same round. */
+/** A task, and the baseline task that it is compared with in the same round. */
 export interface Comparison {
   readonly ours: Probe
   readonly peer?: Probe
-  /** What it is to reach: `least` of the figure, `leastRatio` of ours to the peer's, `overPeer` more than the peer's at most. */
+  /**
+   * The performance target. `least` is the minimum value, `leastRatio` is the minimum ratio to the peer's value, and
+   * `overPeer` is the maximum excess over the peer's value.
+   */
   readonly target?: { readonly least?: number; readonly leastRatio?: number; readonly overPeer?: number }
 }
 
@@ -35,14 +39,14 @@ export const median = (values: readonly number[]): number => quantile(values, 0.
 
 export type Pair<T> = readonly [ours: T, theirs: T]
 
-/** Who goes first changes with each turn. */
+/** Runs `act` on both sides, and alternates which side goes first from turn to turn. */
 export async function inTurn<T, R>([ours, theirs]: Pair<T>, turn: number, act: (one: T) => Promise<R>): Promise<Pair<R>> {
   if (turn % 2 === 0) return [await act(ours), await act(theirs)]
   const first = await act(theirs)
   return [await act(ours), first]
 }
 
-/** Runs all comparisons, `rounds` times over, after one round that does not count. Ratios are medians of rounds. */
+/** Runs all comparisons `rounds` times, after one warm-up round. Each ratio is the median over the rounds. */
 export async function measure(comparisons: readonly Comparison[], rounds: number): Promise<Result[]> {
   const ours = comparisons.map((): number[] => [])
   const peers = comparisons.map((): number[] => [])

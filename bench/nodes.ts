@@ -1,4 +1,5 @@
-// nodes: a cluster of a thousand nodes whose containers are simulated: its start, its memory, ten pods on each, and what it costs idle.
+// The `nodes` benchmark runs a cluster of a thousand nodes with simulated containers. It measures startup, memory, a
+// rollout of ten pods per node, and the cost when idle.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterProcess, commandOf, warmUp, withCluster } from './cluster-process.js'
@@ -39,7 +40,7 @@ export const nodes: Scenario = {
   }
 }
 
-/** `idles`: it is also measured at rest, which takes a minute. */
+/** If `idles` is set, the cluster is also measured while idle, which takes a minute. */
 function measure(count: number, idles: boolean, command?: string): Promise<Figure[]> {
   const use = async (cluster: ClusterProcess): Promise<Figure[]> => {
     const [startCpuMs, bytes] = [cluster.cpuMs(), residentBytes(cluster.pid)]

@@ -1,4 +1,4 @@
-// Objects: what the load is made of.
+// Creates the config maps and namespaces that the benchmarks use as load.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HttpLoad } from './http-load.js'
@@ -13,7 +13,7 @@ export const configMap = (n: number, name = `cm-${n}`, bytes = dataBytes) => ({
   data: { a: 'x'.repeat(bytes), n: String(n) }
 })
 
-/** The path of its config maps, once the namespace takes them. */
+/** Creates a namespace, with retries, and returns the API path of its config maps. */
 export async function createNamespace(load: HttpLoad, name: string): Promise<string> {
   for (let tries = 1; ; tries++) {
     const { status, body } = await load.request('POST', '/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })

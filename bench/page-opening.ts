@@ -1,5 +1,5 @@
-// Page opening: what the playground costs whoever opens it: how much a browser loads, and how soon it answers a click. In Debian's Chromium; where there
-// is none it says so, and measures nothing.
+// Measures how many bytes a browser downloads for the playground, and how soon the page responds to a click. It uses
+// Debian's Chromium, and is skipped with a message if that is not installed.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
@@ -8,18 +8,18 @@ import { type Browser, chromium, type Request } from 'playwright-core'
 import { median } from './measure.js'
 import type { Figure, Mark } from './scenario.js'
 
-/** In milliseconds since somebody asked for the page. */
+/** All times are in milliseconds since the page was requested. */
 interface Opening {
-  /** The first picture is there. */
+  /** The time of the first render. */
   readonly shownMs: number
-  /** A click on another view, made at once, was answered. */
+  /** The time at which the page responded to a click on another tab, made right after the first render. */
   readonly answeredMs: number
-  /** The cluster in it plays. */
+  /** The time at which the page began to show the running cluster. */
   readonly playingMs: number
 }
 
 const openings = 7
-const idleMs = 15_000 // Longer than the recording plays.
+const idleMs = 15_000 // This is longer than the playground's recording takes to play.
 const kabuki = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
 
 export const openingMarks: readonly Mark[] = [
@@ -38,7 +38,7 @@ export async function pageOpening(): Promise<Figure[]> {
     const address = await addressOf(server)
     const browser = await chromium.launch({ executablePath, args: ['--disable-background-networking', '--no-first-run'] })
     try {
-      await opened(browser, address) // Its first page takes a browser longer.
+      await opened(browser, address) // A browser loads its first page more slowly, so that load is not measured.
       const all: Opening[] = []
       for (let opening = 0; opening < openings; opening++) all.push(await opened(browser, address))
       const of = (what: keyof Opening): number => median(all.map(times => times[what]))
@@ -60,7 +60,8 @@ export async function pageOpening(): Promise<Figure[]> {
 }
 
 async function opened(browser: Browser, address: string): Promise<Opening> {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 800 } }) // It remembers nothing of others.
+  // A new context shares no cache with earlier loads.
+  const context = await browser.newContext({ viewport: { width: 1280, height: 800 } })
   const page = await context.newPage()
   await page.addInitScript({ content: `globalThis.opening = (${watchOpening})()` })
   await page.goto(address)
@@ -69,7 +70,10 @@ async function opened(browser: Browser, address: string): Promise<Opening> {
   return times
 }
 
-/** All that a browser fetches while nobody clicks, workers and headers included, as it is sent: compressed. */
+/**
+ * Returns the compressed size of everything that a browser fetches without user interaction, including workers and
+ * response headers.
+ */
 async function bytesOf(browser: Browser, address: string): Promise<number> {
   const page = await browser.newPage()
   const requests: Request[] = []
@@ -81,7 +85,7 @@ async function bytesOf(browser: Browser, address: string): Promise<number> {
   return sizes.reduce((sum, { responseHeadersSize, responseBodySize }) => sum + responseHeadersSize + responseBodySize, 0)
 }
 
-/** In the page, before anything of its own. */
+/** This script runs in the page before the page's own scripts. */
 const watchOpening = `async () => {
   const until = async isSo => {
     while (!isSo()) await new Promise(requestAnimationFrame)

@@ -1,6 +1,7 @@
-// Pod starts: how long pods take from the first request that creates one until a watcher has seen all of them Ready. The same for any cluster.
+// Measures the time from the first request that creates a pod until a watcher has seen all pods Ready. It works with
+// any Kubernetes cluster.
 //
-// They are pods as users write them: a scheduler places them, and each gets the token of its service account.
+// The pods are typical user pods, which a scheduler places and which each get a service account token.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client, KubernetesObject } from '../lib/testing/index.js'
@@ -12,7 +13,7 @@ const pollMs = 100
 const isReady = ({ status }: KubernetesObject): boolean =>
   status?.conditions?.some((one: { type: string; status: string }) => one.type === 'Ready' && one.status === 'True') === true
 
-/** In milliseconds. The namespace has no other pods. */
+/** Creates pods, and returns the milliseconds until all are Ready. The namespace must have no other pods. */
 export async function startPods(client: Client, image: string, count: number): Promise<number> {
   const { resourceVersion } = (await client.request('GET', podsPath)).metadata
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'bench-' }, spec: { containers: [{ name: 'main', image }] } }
@@ -34,7 +35,7 @@ export async function startPods(client: Client, image: string, count: number): P
   return performance.now() - startMs
 }
 
-/** Gracefully: when they are gone, their containers have ended. */
+/** Deletes the pods gracefully, so their containers have exited when this resolves. */
 export async function removePods(client: Client): Promise<void> {
   await client.request('DELETE', podsPath)
   for (

@@ -1,4 +1,4 @@
-// A pod of the size that a cluster is full of: 755 bytes as JSON.
+// Builds a pod of typical size, which is 755 bytes as JSON.
 
 export const pod = (n: number): Record<string, unknown> => ({
   apiVersion: 'v1',

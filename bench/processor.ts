@@ -1,10 +1,10 @@
-// Processor: how long a process has had it, all its threads together; and the memory that it takes.
+// Reads the CPU time and the memory use of processes from /proc.
 
 import * as fs from 'node:fs'
 
-const clockTicksPerSecond = 100 // USER_HZ, which Linux shows to all.
+const clockTicksPerSecond = 100 // This is USER_HZ, the unit in which Linux reports CPU time to user space.
 
-/** Since its start. NaN where the system does not tell. */
+/** Returns the CPU time of all threads since the process started, or NaN if the system does not report it. */
 export function processorMs(pid: number): number {
   try {
     const fields = fs.readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
@@ -24,7 +24,7 @@ export function threadMs(pid: number, name: string): number {
 
 export const residentBytes = (pid: number): number => statusBytes(pid, 'VmRSS')
 
-/** The most that was resident since its start. */
+/** Returns the peak resident memory since the process started. */
 export const peakBytes = (pid: number): number => statusBytes(pid, 'VmHWM')
 
 function statusBytes(pid: number, field: string): number {
@@ -32,13 +32,13 @@ function statusBytes(pid: number, field: string): number {
   return Number(kibibytes) * 1024
 }
 
-/** The proportional set size of processes and all their descendants, by the names of their programs. */
+/** Returns the proportional set size of the given processes and all their descendants, grouped by program name. */
 export function proportionalBytesBelow(...roots: number[]): ReadonlyMap<string, number> {
   const read = (pid: string, file: string): string => {
     try {
       return fs.readFileSync(`/proc/${pid}/${file}`, 'utf8')
     } catch {
-      return '' // It has ended.
+      return '' // The process has exited.
     }
   }
   const all = fs.readdirSync('/proc').filter(name => /^\d+$/.test(name))

@@ -1,4 +1,5 @@
-// Real etcd: three members, or one, on loopback, as Debian packages them, with their data where ours is.
+// Runs a real etcd cluster of one or three members on loopback, using the binary that Debian packages. Its data is on
+// the same disk as kabuki's.
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -22,11 +23,11 @@ export class RealEtcd {
     this.#children = children
     this.#dataDir = dataDir
     process.once('exit', () => {
-      for (const child of children) child.kill('SIGKILL') // Whatever the bench died of.
+      for (const child of children) child.kill('SIGKILL') // This also cleans up if the benchmark crashes.
     })
   }
 
-  /** Undefined: there is no etcd on the PATH. */
+  /** Returns undefined if etcd is not on the PATH. */
   static async start(members = 3): Promise<RealEtcd | undefined> {
     if (spawnSync('etcd', ['--version']).status !== 0) return undefined
     const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-etcd-'))

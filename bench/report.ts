@@ -1,4 +1,4 @@
-// Report: prints results as JSON lines and as a table, with the machine they were measured on.
+// Prints benchmark results as JSON lines and as a table, followed by a description of the machine.
 
 import * as os from 'node:os'
 import type { Result } from './measure.js'
@@ -28,14 +28,14 @@ const columns: readonly Column[] = [
   ["the peer's", ({ also }) => figure(also?.peerCpuUs)]
 ]
 
-/** Without the columns that are empty. */
+/** Formats the results as a Markdown table, omitting empty columns. */
 function table(results: readonly Result[]): string {
   const shown = columns.filter(([, cell]) => results.some(result => cell(result) !== ''))
   const row = (text: (column: Column) => string): string => `| ${shown.map(text).join(' | ')} |\n`
   return [row(([title]) => title), row(() => '---'), ...results.map(result => row(([, cell]) => cell(result)))].join('')
 }
 
-/** What the numbers were measured on: processors, memory, runtime, and how busy it was besides. */
+/** Describes the machine's CPUs, memory, Node.js version and load average. */
 const machine = (): string => {
   const cpus = os.cpus()
   const gib = Math.round(os.totalmem() / 2 ** 30)

@@ -1,4 +1,5 @@
-// rollout: from the request that creates a deployment to its last pod being available, on a cluster whose controllers have not run.
+// The `rollout` benchmark measures the time from the creation of a Deployment until its last pod is available, on a new
+// cluster whose controllers have not run yet.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterProcess, withCluster } from './cluster-process.js'
@@ -6,7 +7,7 @@ import { credentialsOf, HttpLoad } from './http-load.js'
 import { median } from './measure.js'
 import type { Scenario } from './scenario.js'
 
-const rounds = 3 // Each on a cluster of its own.
+const rounds = 3 // Each round uses a new cluster.
 const replicas = 3
 const pollMs = 10
 const timeoutMs = 30_000

@@ -1,4 +1,4 @@
-// A cluster with real containers, and a registry of test images. The user's image cache is left alone.
+// Starts a cluster with real containers and a registry of test images. It does not touch the user's image cache.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'

@@ -1,7 +1,8 @@
-// Scenario: one thing measured, with the marks it is held against.
+// A scenario is one benchmark together with its performance targets.
 //
-// Missing a mark fails no test and no build: machines differ, and noise on a shared one is larger than most regressions. The
-// figures are printed and kept, and people look. Where the machine is busy, processor time an operation is what to compare.
+// A missed target does not fail any test or build, because machines differ and the noise on a shared machine exceeds
+// most regressions. The results are printed and stored for people to review. On a busy machine, compare the CPU time
+// per operation.
 
 import { inTurn, median, type Result } from './measure.js'
 
@@ -9,11 +10,11 @@ export interface Figure {
   readonly name: string
   readonly unit: string
   readonly value: number
-  /** The same of a peer in the same run: a bare server, say. */
+  /** The same measurement for the system that kabuki is compared with in this run, such as a bare server. */
   readonly peer?: number
-  /** Less is better: its ratio is the peer's to ours. */
+  /** Set if lower values are better. The ratio is then the peer's value divided by ours. */
   readonly isCost?: true
-  /** Further numbers that belong to it. `cpuUs` and `peerCpuUs`, the processor time of one operation, are columns of the table. */
+  /** Additional related numbers. `cpuUs` and `peerCpuUs` are the CPU time per operation, and appear as columns of the table. */
   readonly also?: Readonly<Record<string, number>>
 }
 
@@ -21,14 +22,14 @@ export interface Mark {
   readonly figure: string
   readonly at: 'least' | 'most'
   readonly value: number
-  /** Set if the mark applies to the ratio against the peer instead of the figure itself. */
+  /** Set if the target applies to the ratio against the peer instead of the value itself. */
   readonly of?: 'ratio'
 }
 
 export interface Settings {
-  /** Ten minutes of full load, say, where the default is one. */
+  /** Selects a longer run, such as ten minutes of full load instead of one. */
   readonly long: boolean
-  /** Another checkout, built, to compare with. */
+  /** The path of another checkout to compare with. It must already be built. */
   readonly against: string | undefined
 }
 
@@ -53,7 +54,7 @@ export function resultOf({ marks }: Scenario, { name, unit, value, peer, isCost,
 
 type Side = (round: number) => Promise<readonly Figure[]>
 
-/** Measures both sides in turns. Each number is the median of the rounds that have it. */
+/** Measures both sides alternately. Each value is the median over the rounds that reported it. */
 export async function inRounds(rounds: number, ours: Side, theirs: Side = async () => []): Promise<Figure[]> {
   const [own, peers]: [Figure[], Figure[]] = [[], []]
   for (let round = 0; round < rounds; round++) {

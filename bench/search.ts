@@ -1,7 +1,8 @@
-// Measures how long `kabuki sim FILE` takes to find each bug in bench/protocols, beside seeds alone, and checks that no correct twin fails.
+// Measures how long `kabuki sim FILE` takes to find each bug in bench/protocols, compared with unguided random seeds.
+// It also checks that the correct version of each protocol (its "twin") never fails.
 //
-// A trial has the command's default numbers of seeds and guided runs, and ends at the first failing run. The threads are warm after the
-// first trial of a bug. ONLY selects bugs by a part of their name.
+// A trial uses the command's default numbers of seeds and guided runs, and ends at the first failing run. The threads
+// are warm after the first trial of a bug. The environment variable ONLY selects bugs by a substring of their name.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -72,7 +73,7 @@ async function withSubject<Result>(
   }
 }
 
-/** After two misses the target is out of reach, so only `--long` goes on. */
+/** Stops after two trials have missed the bug, because the target can no longer be met. With `--long`, all trials run. */
 async function measure(subject: Subject, name: string, long: boolean): Promise<Figure> {
   const timesS: number[] = []
   const misses = (): number => timesS.filter(seconds => seconds > limitS).length

@@ -1,4 +1,5 @@
-// Compares the traffic between two real pods through a Service with the same traffic to the pod's own address. Both run Redis' programs.
+// Compares the traffic between two real pods through a Service with the same traffic to the pod's own address. One pod
+// runs a Redis server, and the other runs redis-benchmark.
 
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -6,7 +7,7 @@ import { kubectlPath } from '../build/kubectl-layer.js'
 import { type Figure, inRounds, type Mark } from './scenario.js'
 
 const rounds = 25
-/** Options of redis-benchmark. The connections of all rounds fit into the ports of one pod. */
+/** The options for redis-benchmark. The total number of connections is low enough that the client pod does not run out of ports. */
 const loads = [
   { name: 'Service: requests', unit: '/s', options: '-t ping_mbulk -c 16 -n 50000' },
   { name: 'Service: throughput', unit: 'MB/s', options: '-t set -c 2 -n 1000 -d 1000000' },

@@ -1,5 +1,5 @@
-// simulator: how fast simulated time passes, on one core: the workloads of `kabuki sim` without faults, with what they record and
-// check, in a thread of the pool that runs them there.
+// The `simulator` benchmark measures how fast simulated time passes on one core. It runs the workloads of `kabuki sim`
+// without faults, including their recording and checking, in the same kind of pool thread that the command uses.
 
 import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
 import { seedsUrlOf } from '../lib/simulation/node/index.js'
@@ -14,13 +14,14 @@ import {
 import { median } from './measure.js'
 import type { Figure, Scenario } from './scenario.js'
 
-const rounds = 7 // Each of a seed of its own: what they draw differs.
-const repeats = 2 // Others on the machine slow a run down, by the caches they share, and never speed it up: the faster one counts.
-const warmUps = 12 // In a search V8 has long compiled what runs: for that it takes some ten runs, the first of which has a third of the speed.
+const rounds = 7 // Each round has its own seed, because seeds generate different work.
+const repeats = 2 // The fastest repeat counts. Other processes can slow a run down through shared CPU caches, but never speed it up.
+/** In a real search, V8 has long since optimized the code. That takes about ten runs, and the first runs at a third of full speed. */
+const warmUps = 12
 const storeForMs = 60_000
 const clusterForMs = 60_000
 
-/** Clients wait for answers between their requests: a little more is asked for than is to come about. */
+/** The requested rate is slightly above the intended rate, because clients wait for a response between requests. */
 const storePlan: Partial<StorePlan> = {
   members: ['control-0/store', 'control-1/store', 'control-2/store'],
   clients: 8,
@@ -32,7 +33,10 @@ const storePlan: Partial<StorePlan> = {
   args: { clusterId: 'bench' }
 }
 
-/** Six deployments of five pods, changed now and then; most writes are of config maps. The stores have the limits of use. */
+/**
+ * Runs six Deployments of five pods, which change occasionally. Most writes go to config maps. The stores use their
+ * production limits.
+ */
 const clusterPlan: Partial<ClusterRunPlan> = {
   users: 6,
   deploymentsMax: 1,
@@ -69,7 +73,7 @@ async function roundsOf(workload: WorkloadName, forMs: number, plan: object): Pr
     const before = process.cpuUsage()
     const answer = await pool.run<SeedAnswer>({ module, seed, order })
     const { user, system } = process.cpuUsage(before)
-    const seconds = (user + system) / 1e6 // Processor time of all threads.
+    const seconds = (user + system) / 1e6 // This is the CPU time of all threads.
     if (answer.violations.length > 0) throw new Error(`seed ${seed} breaks a promise: ${answer.violations[0]?.guarantee}`)
     return { answer, ratio: answer.virtualMs / 1e3 / seconds, events: answer.envelopes / seconds }
   }

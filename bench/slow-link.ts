@@ -1,4 +1,5 @@
-// slow-link: the throughput of one download between two real pods, while `chaos slow` delays the link between their nodes.
+// The `slow-link` benchmark measures the throughput of one download between two real pods, while `chaos slow` delays
+// the link between their nodes.
 
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'

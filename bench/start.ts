@@ -1,4 +1,4 @@
-// start: how long `kabuki up` takes from the start of the process until the API serves and every node is Ready.
+// The `start` benchmark measures the time from launching `kabuki up` until the API is serving and every node is Ready.
 
 import { type ClusterProcess, commandOf, warmUp, withCluster } from './cluster-process.js'
 import { type Figure, inRounds, type Scenario } from './scenario.js'

@@ -1,4 +1,5 @@
-// starvation: a cluster on a machine that is busy with other things. It may be slow, but nothing in it may fall over.
+// The `starvation` benchmark runs a cluster on a machine whose CPUs are overloaded. The cluster may be slow, but none
+// of its components may fail.
 
 import { spawn } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -21,7 +22,7 @@ export const starvation: Scenario = {
   what: `beside ${busyPerCore} busy processes for each core: the start of ${nodes} simulated nodes, and a Deployment of 3,000 pods until all run`,
   marks: counted.map(figure => ({ figure, at: 'most', value: 0 })),
   async run() {
-    const loop = `while kill -0 ${process.pid}; do :; done` // Ends with the bench, whatever that dies of.
+    const loop = `while kill -0 ${process.pid}; do :; done` // The loop ends when the benchmark exits, even after a crash.
     const busy = Array.from({ length: busyPerCore * os.availableParallelism() }, () => spawn('sh', ['-c', loop], { stdio: 'ignore' }))
     const relieve = () => Promise.all(busy.map(end))
     try {
@@ -36,7 +37,7 @@ export const starvation: Scenario = {
   }
 }
 
-/** Since the cluster's start. */
+/** Counts each kind of failure since the cluster started. */
 async function mishaps(cluster: ClusterProcess): Promise<Figure[]> {
   const logs = fs.readdirSync(path.join(cluster.dataDir, 'logs'), { recursive: true, withFileTypes: true }).filter(one => one.isFile())
   const lines = logs.flatMap(({ parentPath, name }) => fs.readFileSync(path.join(parentPath, name), 'utf8').split('\n'))
@@ -46,7 +47,7 @@ async function mishaps(cluster: ClusterProcess): Promise<Figure[]> {
   const events = await load.request('GET', '/api/v1/events?fieldSelector=reason=NodeNotReady,involvedObject.kind=Node')
   load.close()
   const counts: Record<(typeof counted)[number], number> = {
-    // A controller manager campaigns again, a scheduler ends.
+    // After losing its lease, a controller manager rejoins the election, whereas a scheduler exits.
     'lost leases': logged(/"stopped leading"|"child died".*leadership lost/),
     'elections of the store': logged(/"became leader"/) - 1,
     restarts: actors.reduce((sum, { restarts }) => sum + restarts, 0),

@@ -1,4 +1,4 @@
-// Store keys: what the loads of a store write and watch, the same by message and over gRPC.
+// Defines the keys that the store benchmarks write and watch, both with actor messages and over gRPC.
 
 const keysMax = 1000
 const watchedKeys = 10

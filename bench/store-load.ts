@@ -1,5 +1,8 @@
-// Store load: an actor that asks a store as fast as it answers, with a fixed number of requests in flight, and answers with the rate.
-// It is the roster of the bench's own runtime: what it is not asked for comes from the product's.
+// The load actor sends requests to a store as fast as the store replies, with a fixed number in flight, and reports the
+// rate.
+//
+// This module is also the actor catalog of the benchmark's runtime. It loads all other actors from kabuki's own
+// catalog.
 
 import { type Actor, type AnyActor, ask, type Context, type Flow, type Outcome, open, type Ref, sleep } from '../lib/runtime/actor/index.js'
 import type { StoreMemberProtocol } from '../lib/store/member/index.js'
@@ -13,10 +16,10 @@ export interface StoreLoadArgs {
 
 export interface LoadProtocol {
   measure(phase: Phase): PhaseRate
-  /** Puts, each of which that many watchers of one member see. */
+  /** Measures how fast puts are delivered to the given number of watchers on one member. */
   watched(run: { readonly watchers: number; readonly puts: number; readonly inFlight: number }): WatchedRate
   leader(): Lead
-  /** Answered once a member other than that one has acknowledged a write. */
+  /** Replies once a member other than the lost leader has acknowledged a write. */
   writtenWithout(lost: Lead): void
 }
 
@@ -35,7 +38,7 @@ export interface PhaseRate {
   readonly p50Ms: number
   readonly p99Ms: number
   readonly failed: number
-  /** All that were answered, those of the warm-up too. */
+  /** The total number of replies, including those during the warm-up. */
   readonly answered: number
 }
 
@@ -48,7 +51,7 @@ type LoadContext = Context<LoadProtocol>
 
 const valueBytes = 256
 const askTimeoutMs = 5_000
-const warmUpMs = 300 // Precedes each phase and is not measured.
+const warmUpMs = 300 // The warm-up precedes each phase and is not measured.
 const sampleEvery = 16
 const leaderPauseMs = 5
 const attemptTimeoutMs = 50
@@ -78,7 +81,7 @@ const load: Actor<LoadProtocol, StoreLoadArgs, StoreLoadArgs> = {
   }
 }
 
-/** The member that leads by its own word: asked for a write, it answers soonest. */
+/** Finds the member that reports itself as the leader, because the leader handles writes fastest. */
 function* findLeader(members: readonly string[]): Flow<StoreRef> {
   for (;;) {
     for (const member of members) {
@@ -89,7 +92,7 @@ function* findLeader(members: readonly string[]): Flow<StoreRef> {
   }
 }
 
-/** By turns, patient for no longer than a client that wants to know. */
+/** Tries the members in turn until one accepts a write. The timeout is short, as for a client that wants to fail over quickly. */
 function* writeAtAny(members: readonly string[]): Flow<void> {
   for (let tries = 0; ; tries++) {
     const store = members[tries % members.length] as string as StoreRef
@@ -150,7 +153,7 @@ function* watched(
   while (counts.delivered < watchers * puts && ctx.nowMs < startMs + watchedTimeoutMs) yield* sleep('real', 1)
   const tookMs = ctx.nowMs - startMs
   counts.closing = true
-  yield* ask(store, askTimeoutMs, 'txn', put(watchedKeyOf(0))) // Wakes the watchers, which see that it is over.
+  yield* ask(store, askTimeoutMs, 'txn', put(watchedKeyOf(0))) // This put wakes the watchers, so that they notice the end of the run.
   return { deliveriesPerSecond: (counts.delivered / tookMs) * 1000, delivered: counts.delivered }
 }
 
@@ -159,7 +162,7 @@ function* revisionOf(store: StoreRef): Flow<number> {
   return answer.ok ? answer.value.revision : 0
 }
 
-/** Counts the events of the run. The last put of a run wakes it, to see that it is over. */
+/** Counts watch events until the final put of the run wakes the watcher and it sees `closing`. */
 function* watcher(store: StoreRef, startRevision: number, counts: { delivered: number; readonly closing: boolean }): Flow<void> {
   const opened = yield* open(store, askTimeoutMs, 'watch', { ...watchedRange, startRevision }, watchWindow)
   if (!opened.ok) return

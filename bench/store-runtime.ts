@@ -1,4 +1,4 @@
-// Store runtime: three members of a store in threads of their own, with real logs, and a loader on a machine of its own.
+// Starts three store members, each in its own thread with a log on disk, and a load generator actor on a separate machine.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'

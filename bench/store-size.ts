@@ -1,5 +1,6 @@
-// store-size: how long a member takes to begin, over a long log and over many keys, what a key costs in memory, and what it costs
-// to fill segments with zeros ahead rather than to write over old ones (docs/reference/store.md).
+// The `store-size` benchmark measures how long a member takes to start with a long log or with many keys, and how much
+// memory a key uses. It also compares zero-filling log segments in advance with overwriting old segments
+// (docs/reference/store.md).
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'
@@ -17,7 +18,8 @@ import type { Figure, Scenario } from './scenario.js'
 const clusterId = 'bench'
 const member = 'control-0/store' as string as Ref<StoreMemberProtocol>
 const logBytes = 1 << 30
-const markEveryBytes = 32 << 20 // As snapshots are taken; the segments before them stay, as if the disk had refused to let them go.
+/** The store takes snapshots at this interval. Here the older segments are kept, as if deleting them had failed. */
+const markEveryBytes = 32 << 20
 const putsPerEntry = 64
 const entriesPerSave = 64
 const valueBytes = 256
@@ -135,7 +137,7 @@ const startOverKeys = (): Promise<Figure[]> =>
     ]
   })
 
-/** Until the member has recovered, leads and answers a read. */
+/** Measures the time until the member has recovered, become leader and served a read. */
 async function secondsToBegin(dataDir: string): Promise<{ seconds: number; cpuSeconds: number }> {
   const bundle = new URL('../bundle/', import.meta.url)
   const runtime = await ClusterRuntime.start({
@@ -160,7 +162,7 @@ async function secondsToBegin(dataDir: string): Promise<{ seconds: number; cpuSe
   }
 }
 
-/** Processor time of an append with its sync: to a segment that is filled with zeros ahead, beside one that is written over. */
+/** Compares the CPU time of a synced append to a zero-filled segment with that of overwriting an existing segment. */
 function zeroFilling(): Figure {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
   try {

@@ -1,8 +1,9 @@
-// store: writes, reads and watches by message and over gRPC, in turns with a real etcd of three members on the same disk and
-// with a bare gRPC server, which is what the client can do at most.
+// The `store` benchmark measures writes, reads and watches, with actor messages and over gRPC. It alternates with a
+// real three-member etcd on the same disk, and with a bare gRPC server that shows the client's maximum rate.
 //
-// By message: three members in threads of their own, with real logs, and a loader in a fourth. Over gRPC: a whole cluster by
-// the real command. Every round has all of them, one after the other; figures are medians of the rounds.
+// The message setup has three members in their own threads with logs on disk, and a load generator in a fourth thread.
+// The gRPC setup is a whole cluster started by the real command. Every round measures each setup in turn, and the
+// results are medians over the rounds.
 
 import { Worker } from 'node:worker_threads'
 import { ClusterProcess } from './cluster-process.js'
@@ -17,7 +18,7 @@ const rounds = 3
 const forMs = 1500
 const timeoutMs = 60_000
 const etcdPort = 23_790
-/** Code is compiled and files grow at first; a server's life is longer. */
+/** The warm-up excludes the initial JIT compilation and file growth, which do not matter for a long-running server. */
 const warmUps: readonly Phase[] = (['put', 'read', 'serializable'] as const).map(op => ({ op, inFlight: 64, forMs: 3000 }))
 const watching = { watchers: 100, puts: 500, inFlight: 8 }
 const names = { put: 'put', read: 'linearizable read', serializable: 'serializable read' } as const
@@ -48,7 +49,7 @@ function marksOf(): Mark[] {
   ]
 }
 
-/** Someone that is measured: each phase, and watches if it has them. */
+/** A system under test. It is measured in each phase, and with watches if it supports them. */
 interface Contender {
   readonly measure: (phase: Phase) => Promise<PhaseRate & { readonly cpuUs?: number }>
   readonly watched?: () => Promise<WatchedRate>
@@ -118,7 +119,7 @@ async function figuresOf(contenders: ReadonlyMap<string, Contender>): Promise<Fi
   return [...figures, ...watches]
 }
 
-/** With the processor time of the whole process an operation: the figure that a busy machine disturbs least. */
+/** This contender also reports the process's CPU time per operation, which is the measurement least affected by a busy machine. */
 async function messages(): Promise<Contender> {
   const { runtime, stop } = await startStore()
   return {

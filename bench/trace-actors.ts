@@ -1,15 +1,15 @@
-// The actors of the trace benchmark: those of the wire benchmark, and one who watches them.
+// The trace benchmark uses the actors of the wire benchmark, plus a watcher that reads their trace.
 
 import { tracePort } from '../lib/io/trace/index.js'
 import { type Actor, type AnyActor, ask, type Flow, sleep } from '../lib/runtime/actor/index.js'
 import { load as loadWire } from './wire-actors.js'
 
 export interface WatcherProtocol {
-  /** For as long as it lives. */
+  /** Starts polling the trace, and continues until the actor exits. */
   watch(): void
 }
 
-const lookMs = 150 // As the page's server does.
+const lookMs = 150 // The dashboard's server polls at the same interval.
 const recordsMax = 10_000
 const timeoutMs = 5_000
 

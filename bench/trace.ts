@@ -1,7 +1,9 @@
-// trace: what it costs that threads remember what happens in them, with nobody watching and with somebody; and what the playground costs whoever opens it.
+// The `trace` benchmark measures the overhead of tracing, with and without a client that watches the trace. It also
+// measures the cost of loading the playground.
 //
-// Asks go between two threads; creates go over the API of a whole cluster, whose page is open while it is watched. Each of them runs three times
-// at once, and is measured by turns, in an order that changes. Where the machine is busy besides, compare the processor time.
+// One load sends asks between two threads. The other creates objects through the API of a whole cluster, whose
+// dashboard is open in the watched mode. Each load is set up in all three modes at once, and the modes are measured in
+// turns, in random order. On a busy machine, compare the CPU time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterRuntime } from '../lib/cluster/index.js'
@@ -20,10 +22,10 @@ import type { DriverProtocol } from './wire-actors.js'
 const ways = ['not traced', 'traced', 'watched'] as const
 type Way = (typeof ways)[number]
 
-/** One that is measured, in one way. */
+/** One load in one tracing mode. */
 interface Contender {
   readonly way: Way
-  /** Once. */
+  /** Runs and measures one turn. */
   readonly run: () => Promise<Turn>
   readonly stop: () => Promise<void>
 }
@@ -93,7 +95,7 @@ async function compared(what: string, start: (way: Way) => Promise<Contender>, w
 
 const sumOf = (turns: readonly Turn[] = [], of: keyof Turn): number => turns.reduce((sum, turn) => sum + turn[of], 0)
 
-/** Who comes after whom changes: the processor's caches remember who was last. */
+/** The order is randomized, because each run leaves the CPU caches in a state that affects the next. */
 const shuffled = <V>(values: readonly V[]): V[] =>
   values
     .map(value => ({ value, place: Math.random() }))
@@ -149,7 +151,7 @@ async function creating(way: Way): Promise<Contender> {
   }
 }
 
-/** As a browser would that shows nothing. */
+/** Reads the dashboard's stream like a browser, and discards the data. */
 async function read(url: string, signal: AbortSignal): Promise<void> {
   try {
     const { body } = await fetch(url, { signal })

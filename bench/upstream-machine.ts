@@ -1,4 +1,4 @@
-// Upstream machine: a node of the lab on which upstream's control plane runs too (upstream-node.ts), and this process's way to ask it.
+// Starts a lab node that also runs upstream's control plane (see `upstream-node.ts`), and sends requests to it from this process.
 
 import { once } from 'node:events'
 import * as path from 'node:path'
@@ -22,7 +22,7 @@ export class UpstreamMachine {
     this.#program = node.fork(fileURLToPath(new URL('./upstream-node.js', import.meta.url)), [], { PATH })
   }
 
-  /** Resolves when its node takes pods. Throws why it cannot run here. */
+  /** Resolves when the node accepts pods. Throws an error with the reason if it cannot run on this host. */
   static async start(): Promise<UpstreamMachine> {
     const obstacle = Lab.obstacle(ofKubernetes)
     if (obstacle !== undefined) throw new Error(obstacle)
@@ -37,7 +37,7 @@ export class UpstreamMachine {
     }
   }
 
-  /** All on the machine is below these. */
+  /** The roots of the process trees that run on the machine. */
   get pids(): number[] {
     return [this.#node.pid, this.#program.child.pid as number]
   }

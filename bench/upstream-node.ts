@@ -1,6 +1,7 @@
-// Upstream node: what runs on the machine of upstream-machine.ts: upstream's control plane. It writes the kubelet's files, as kubeadm would.
+// This program runs upstream's control plane on the machine of `upstream-machine.ts`. It writes the kubelet's files, as
+// kubeadm would.
 //
-// Nobody outside reaches its network, so this process also starts the pods and takes the time.
+// The machine's network is unreachable from outside, so this process also starts the pods and times them.
 
 import * as fs from 'node:fs'
 import { hostname } from 'node:os'

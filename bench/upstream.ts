@@ -1,7 +1,8 @@
-// Upstream: a control plane of Kubernetes' own programs on loopback, if they are on the PATH: etcd, kube-apiserver and, when asked for, kube-scheduler
-// and kube-controller-manager.
+// Runs upstream's control plane on loopback, if its binaries are on the PATH. It starts etcd and kube-apiserver, and
+// optionally kube-scheduler and kube-controller-manager.
 //
-// Nothing slows it down: no limits of requests, no audit, one member of etcd. conda-forge has the programs (`kubernetes-server`, `etcd`).
+// It is configured for speed, with no request limits, no auditing and a single etcd member. The binaries are available
+// from conda-forge (`kubernetes-server`, `etcd`).
 
 import { type ChildProcess, type StdioOptions, spawn, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -20,7 +21,7 @@ const portSpan = 1_000
 const readyTimeoutMs = 30_000
 const pollMs = 50
 
-/** Requests a second that no client reaches. */
+/** A limit in requests per second that is too high for any client to reach. */
 export const unlimitedRate = 5_000
 
 const clientOptions = (kubeconfig: string): string[] => [
@@ -36,12 +37,12 @@ export const isInstalled = (program: string): boolean => spawnSync(program, ['--
 
 export const hasUpstream = (): boolean => isInstalled('etcd') && isInstalled(upstreamServer)
 
-/** Without its limit of requests. */
+/** Starts kube-scheduler with its client rate limit effectively disabled. */
 export const startScheduler = (kubeconfig: string): ChildProcess => spawn(upstreamScheduler, clientOptions(kubeconfig), { stdio: 'ignore' })
 
 export class Upstream {
   readonly kubeconfig: string
-  /** From the start of its programs until the API server said that it is ready. */
+  /** The time from launching the processes until the API server reported that it was ready. */
   readyMs = Number.NaN
   readonly #children: ChildProcess[]
   readonly #directory: string
@@ -51,10 +52,10 @@ export class Upstream {
     this.#directory = directory
     this.kubeconfig = path.join(directory, 'kubeconfig')
     this.#children = children
-    process.once('exit', this.#kill) // Whatever the bench died of.
+    process.once('exit', this.#kill) // This also cleans up if the benchmark crashes.
   }
 
-  /** Undefined: its programs are not on the PATH. With `etcdServers` it starts no etcd of its own. */
+  /** Returns undefined if the binaries are not on the PATH. If `etcdServers` is set, no etcd is started. */
   static async start({ hasControllers = false, etcdServers = '' } = {}): Promise<Upstream | undefined> {
     if (!hasUpstream()) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
@@ -65,7 +66,8 @@ export class Upstream {
     const pki = ensurePki({ directory: path.join(directory, 'pki'), nowMs: Date.now() })
     const server = `https://127.0.0.1:${api}`
     const stdio: StdioOptions = ['ignore', 'ignore', fs.openSync(path.join(directory, logName), 'w')]
-    const admission = hasControllers ? [] : ['--disable-admission-plugins=ServiceAccount'] // Only a controller makes accounts.
+    // Without controllers, no ServiceAccounts are created.
+    const admission = hasControllers ? [] : ['--disable-admission-plugins=ServiceAccount']
     const etcd = etcdServers || `http://127.0.0.1:${client}`
     const startedMs = performance.now()
     const upstream = new Upstream(directory, [
@@ -95,7 +97,7 @@ export class Upstream {
     for (const child of this.#children) child.kill(signal)
   }
 
-  /** Ends with the rest at the latest. */
+  /** Starts a scheduler, which `stop` kills if it is still running. */
   startScheduler(): ChildProcess {
     const child = startScheduler(this.kubeconfig)
     this.#children.push(child)
@@ -123,7 +125,7 @@ export class Upstream {
       const load = new HttpLoad(credentialsOf(this.kubeconfig), 1)
       const status = await load.request('GET', '/readyz').then(
         answer => answer.status,
-        () => 0 // It does not listen yet.
+        () => 0 // The server is not listening yet.
       )
       load.close()
       if (status === 200) return
@@ -133,7 +135,7 @@ export class Upstream {
   }
 }
 
-/** Runs `use` on an API server of its own, which is stopped whatever becomes of it. Ask `hasUpstream` first. */
+/** Runs `use` on a new API server, and stops the server even if `use` throws. Check `hasUpstream` first. */
 export async function withUpstream<R>(use: (upstream: Upstream) => Promise<R>): Promise<R> {
   const upstream = (await Upstream.start()) as Upstream
   try {
@@ -182,7 +184,7 @@ function serverOptions(directory: string, { caPem, server }: Pki, port: number, 
     '--service-cluster-ip-range=10.0.0.0/24',
     '--authorization-mode=RBAC',
     '--enable-priority-and-fairness=false',
-    '--http2-max-streams-per-connection=4096', // A thousand watchers share four.
+    '--http2-max-streams-per-connection=4096', // A thousand watchers share four connections.
     '--max-requests-inflight=0',
     '--max-mutating-requests-inflight=0'
   ]

@@ -1,4 +1,5 @@
-// The workload of the scenario `week`: it keeps replacing pods, and leaves no more objects than Kubernetes itself keeps.
+// The workload of the `week` benchmark replaces pods continuously. It accumulates no objects beyond the history that
+// Kubernetes itself retains.
 
 import type { KubernetesObject } from '../lib/testing/index.js'
 
@@ -21,7 +22,7 @@ const deployment = (name: string, replicas: number, spec: object): KubernetesObj
   spec: { replicas, selector: { matchLabels: { app: name } }, template: { metadata: { labels: { app: name } }, spec } }
 })
 
-/** Each version starts a rollout. */
+/** Applying this Deployment with a new version starts a rollout. */
 export const web = (version: number): KubernetesObject =>
   deployment('web', 3, {
     containers: [

@@ -1,6 +1,8 @@
-// week: whether memory, the data directory and the logs level off under a steady workload, and what an hour of cluster time costs.
+// The `week` benchmark checks that memory, the data directory and the logs level off under a steady workload. It also
+// measures the cost of an hour of cluster time.
 //
-// The store's history and its log grow and are cut in cycles. So each figure is the highest hourly sample in a quarter of the run.
+// The store's history and log grow and are compacted in cycles, so each result is the highest hourly sample in a
+// quarter of the run.
 
 import * as path from 'node:path'
 import { Client } from '../lib/testing/index.js'
@@ -12,14 +14,14 @@ import type { Figure, Scenario } from './scenario.js'
 import { web, workload } from './week-workload.js'
 
 const hourMs = 3_600_000
-/** No CronJob misses a run. What is due more often, such as a node's Lease, happens once a step. */
+/** With this step, no CronJob misses a run. More frequent tasks, such as renewing a node's Lease, run once per step. */
 const coarseStepMs = 60_000
-/** As `kabuki clock advance 1h`. */
+/** The step that `kabuki clock advance 1h` uses. */
 const fineStepMs = 1_000
 const stepsPerCall = 30
 const quarters = 4
 
-/** Megabytes, by what takes them. */
+/** Memory and disk use in megabytes, by category. */
 type Sample = Record<string, number>
 
 interface Cost {
@@ -91,7 +93,10 @@ function meanCost(costs: readonly Cost[], stepMs: number): Figure[] {
   ]
 }
 
-/** A cluster that has stopped working levels off too, and so does one whose components restart. */
+/**
+ * Counts rollouts and restarts, because memory would also level off if the cluster had stopped working or its
+ * components had restarted.
+ */
 async function workDone(cluster: ClusterProcess, client: Client): Promise<Figure[]> {
   const pods = await client.list('v1', 'Pod', { namespace: 'default' })
   const crashes = pods.reduce((sum, { status }) => sum + (status.containerStatuses?.[0].restartCount ?? 0), 0)

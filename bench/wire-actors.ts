@@ -1,16 +1,16 @@
-// The two actors of the wire benchmark: one asks and tells, the other answers and counts.
+// The wire benchmark has two actors. The driver sends asks and tells, and the peer replies to the asks and counts the tells.
 
 import { type Actor, type AnyActor, ask, type Flow, type Later, type Ref } from '../lib/runtime/actor/index.js'
 import { pod } from './pod.js'
 
 export interface PeerProtocol {
   range(query: { readonly n: number }): { readonly ok: number; readonly n: number }
-  /** One message of many; every `creditEvery` of them the sender hears of it. */
+  /** Counts a one-way message. After every `creditEvery` messages, the peer grants the sender more credit. */
   event(item: unknown): void
 }
 
 export interface DriverProtocol {
-  /** Answered when all asks are: how many milliseconds they took. */
+  /** Replies with the elapsed milliseconds once all asks have completed. */
   asks(run: { readonly to: string; readonly count: number; readonly inFlight: number }): number
   tells(run: { readonly to: string; readonly count: number; readonly as: 'bytes' | 'object' }): number
   more(): void

@@ -1,4 +1,5 @@
-// The bare counterparts of the wire benchmark, in two worker threads: ping-pong, and msgpackr batches without actors.
+// The baselines of the wire benchmark run in two worker threads without actors. One is a plain ping-pong, and the other
+// sends msgpackr batches.
 
 import { isMainThread, MessageChannel, type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads'
 import { Packr, Unpackr } from 'msgpackr'
@@ -23,7 +24,7 @@ interface Envelope {
 
 const envelope = (type: string, body: unknown, id: number): Envelope => ({ from: 'm1/a', to: 'm2/b', type, body, id })
 
-/** Batches of at most 16, flushed at the end of the port's event. */
+/** Sends envelopes in batches of at most 16, and flushes after each message event of the port. */
 class BareLink {
   readonly #port: MessagePort
   readonly #packr = new Packr({ sequential: true })
@@ -121,7 +122,7 @@ export class Bare {
     this.#driver = new Worker(new URL(import.meta.url), { workerData: { role: 'driver', port: port1 }, transferList: [port1] })
   }
 
-  /** How many milliseconds it took. */
+  /** Resolves to the duration of the run in milliseconds. */
   run(run: BareRun): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#driver.removeAllListeners('error')

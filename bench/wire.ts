@@ -1,4 +1,5 @@
-// What messages between two actors in two worker threads cost, beside bare messages between two bare threads.
+// Measures the cost of messages between two actors in two worker threads, compared with plain messages between two
+// threads.
 //
 // node dist/bench/wire.js [--rounds N]
 

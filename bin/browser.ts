@@ -26,7 +26,7 @@ export function browserOf(url: string, seat: Seat): readonly [program: string, .
   const { DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION } = seat.environment
   if (!seat.isTerminal || SSH_CONNECTION) return undefined
   if (seat.platform === 'darwin') return ['open', url]
-  // `start` would pass the URL through a shell.
+  // The Windows "start" command would pass the URL through a shell.
   if (seat.platform === 'win32') return ['rundll32', 'url.dll,FileProtocolHandler', url]
   return DISPLAY || WAYLAND_DISPLAY ? ['xdg-open', url] : undefined
 }

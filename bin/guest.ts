@@ -14,7 +14,7 @@ export function runGuest(program: string, args: readonly string[], kubeconfig: s
   })
 }
 
-/** For `kabuki up -- PROGRAM`: if the program cannot start, prints why and resolves to 127. */
+/** Runs the program of `kabuki up -- PROGRAM`. If the program cannot start, this prints the reason and resolves to 127. */
 export const attend = ([program = '', ...args]: readonly string[], kubeconfig: string): Promise<number> =>
   runGuest(program, args, kubeconfig).catch((error: NodeJS.ErrnoException) => {
     writeError(`kabuki: ${program} did not start: ${error.code === 'ENOENT' ? 'command not found' : error.message}\n`)

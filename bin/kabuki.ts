@@ -12,7 +12,7 @@ import { fail, forgiveReaders, usageFault, writeError } from './output.js'
 
 const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
 
-/** Also true for `kabuki help sim`. */
+/** Returns whether the subcommand appears anywhere on the command line, so it also matches `kabuki help sim`. */
 const isCalled = (command: string): boolean => process.argv.includes(command)
 
 const program = new Command('kabuki')

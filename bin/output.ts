@@ -6,7 +6,7 @@ import * as path from 'node:path'
 import { folded, printable } from '../lib/runtime/std/index.js'
 
 const widthDefault = 80 // Some terminals report no width.
-const unread = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO: the terminal is gone.
+const unread = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO means that the terminal was closed.
 
 export const write = (text: string): void => void process.stdout.write(printable(text))
 export const writeError = (text: string, written?: () => void): void => void process.stderr.write(printable(text), written)

@@ -1,4 +1,4 @@
-// Prints which Kubernetes version the clients of a foreground cluster need, once for each version.
+// Prints a hint when a client of a foreground cluster needs a later Kubernetes version. Each version is suggested only once.
 
 import type { Cluster } from '../lib/cluster/index.js'
 import { versionHint } from '../lib/kubernetes/health/index.js'

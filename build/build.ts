@@ -1,4 +1,5 @@
-// build: what `tsc` does not make: the resources generated from upstream's packages, the package's types, and the bundles of the threads.
+// Runs the build steps that follow `tsc`. It generates the resources from upstream's packages, creates the bundles, and
+// writes the package's type declarations.
 
 import { fileURLToPath } from 'node:url'
 import { bundle } from './bundle.js'

@@ -1,4 +1,4 @@
-// bundle: the few files that threads load. A worker thread that reads many small modules starts several times slower.
+// Bundles the code into a few large files, because a worker thread that loads many small modules starts several times slower.
 
 import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -27,7 +27,7 @@ const threadBundles: Readonly<Record<string, readonly string[]>> = {
   ...sharedBundles
 }
 
-/** For debugging: every bundle is then a plain module with a source map, and has no V8 cache. */
+/** With this debugging flag, every bundle is a plain module with a source map, and has no V8 code cache. */
 const hasSourceMaps = process.argv.includes('--source-maps')
 
 const common = {
@@ -44,13 +44,16 @@ const common = {
   logLevel: 'warning'
 } as const satisfies BuildOptions
 
-// Dependencies written for CommonJS call `require`, which an ES module has not.
+// CommonJS dependencies call `require`, which an ES module does not have.
 const requireBanner = "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
 const urlBanner = "const __moduleUrl = require('node:url').pathToFileURL(__filename).href;"
 
 const upFile = 'command-up.cjs'
 
-/** No thread starts before `kabuki up` is loaded. So it is one compiled file, as the code of a thread is, and not thirty ES modules. */
+/**
+ * No thread can start until `kabuki up` has loaded. So, like a thread's code, the command is one precompiled file
+ * instead of thirty ES modules.
+ */
 const compiledUp: Plugin = {
   name: 'up',
   setup({ onLoad, onResolve }) {
@@ -60,8 +63,9 @@ const compiledUp: Plugin = {
 }
 
 /**
- * Writes `dist/bundle/`: the command, the roster and what runs seeds, and for each actor what its worker thread runs: one CommonJS file, since
- * every file, and the loader of ES modules, costs each thread anew.
+ * Writes `dist/bundle/`, which holds the command, the actor catalog, the simulator's seed runners, and the worker
+ * thread code of each actor. A thread's code is one CommonJS file, because every thread pays again for each file and
+ * for the ES module loader.
  */
 export async function bundle(): Promise<void> {
   const outdir = `${root}bundle`
@@ -72,19 +76,20 @@ export async function bundle(): Promise<void> {
       { in: `${root}bin/kabuki.js`, out: 'kabuki' },
       { in: `${root}actors/roster.js`, out: 'roster' },
       ...Object.entries(filesApart).map(([out, file]) => ({ in: `${root}${file}`, out })),
-      // A thread of programs whose roster is their own.
+      // The worker entry point for programs that supply their own actor catalog.
       { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },
       ...['cluster', 'outer', 'janitor'].map(name => ({ in: `${root}bin/${name}-process.js`, out: `${name}-process` })),
       { in: `${root}lib/testing/clock/node-preload.js`, out: 'clock-preload' },
       { in: `${root}lib/containers/pod-network/node/tunnel-worker.js`, out: 'tunnel-worker' },
-      // A machine of `kabuki run`.
+      // The worker thread for one machine of `kabuki run`.
       { in: `${root}lib/user-actors/threads/system-worker.js`, out: 'system-worker' },
-      // What a pool of threads runs for `kabuki sim`.
+      // The thread pool and the seed runners of `kabuki sim`.
       { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
       ...['store', 'system', 'cluster'].map(name => ({ in: `${root}lib/simulation/node/${name}-seed.js`, out: `${name}-seed` }))
     ],
     outdir,
-    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/(bin|lib\/faults|lib\/user-actors\/threads)\/.*\.js$/)], // A command loads only what it calls.
+    // Bypassing the index modules lets each command load only the code that it calls.
+    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/(bin|lib\/faults|lib\/user-actors\/threads)\/.*\.js$/)],
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }
@@ -102,7 +107,7 @@ export async function bundle(): Promise<void> {
       compile({ name, file: `thread-${name}.cjs`, contents: threadOf(actors), actors }, outdir)
     ),
     compile({ name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'", actors: [] }, outdir),
-    // Programs that tests start again and again.
+    // The envtest programs are precompiled because tests start them many times.
     ...['etcd', 'apiserver'].map(name =>
       compile(
         {
@@ -124,8 +129,9 @@ export async function bundle(): Promise<void> {
 }
 
 /**
- * What programs import. It is CommonJS, for who calls `require`: jest does unless told otherwise, and cannot load an ES module that way. Who
- * imports it gets the same, so an error is an `ApiError` to both; and nothing that only a server needs is loaded into their process.
+ * Bundles a public entry point of the package. The bundle is CommonJS, because jest uses `require` by default and
+ * cannot load an ES module that way. The ES module entry re-exports the same bundle, so both share classes such as
+ * `ApiError`. Code that only a server needs is not loaded into the caller's process.
  */
 async function library(door: string, name: string, outdir: string): Promise<Metafile> {
   const { metafile } = await build({
@@ -144,10 +150,10 @@ async function library(door: string, name: string, outdir: string): Promise<Meta
 
 interface Program {
   readonly name: string
-  /** What is to be run. */
+  /** The name of the output file to run. */
   readonly file: string
   readonly contents: string
-  /** Which run there. */
+  /** The actors that run in this bundle. */
   readonly actors: readonly string[]
 }
 
@@ -171,7 +177,10 @@ async function compile({ name, file, contents, actors }: Program, outdir: string
   return built.metafile
 }
 
-/** A module's container has a thread of its own. It runs the code of `containers`, but not with that cache, which holds much that it never calls. */
+/**
+ * A container that runs a JS module has its own thread. That thread uses the `containers` bundle with a separate code
+ * cache, because the usual cache holds much code that it never calls.
+ */
 function containerThread(outdir: string): void {
   const cache = new Script(readFileSync(`${outdir}/code-containers.js`, 'latin1'), { filename: 'code-containers.js' }).createCachedData()
   writeFileSync(`${outdir}/${coldCacheName('container')}`, cache)
@@ -179,13 +188,16 @@ function containerThread(outdir: string): void {
 }
 
 /**
- * V8 keeps a text with one character beyond Latin 1 in two bytes each: a Greek letter costs a thread megabytes. What esbuild leaves of them stands in
- * regular expressions.
+ * Escapes non-ASCII characters, which esbuild leaves in regular expressions. V8 stores a whole string with two bytes
+ * per character if one is outside Latin-1, so a single Greek letter would cost each thread megabytes.
  */
 const inAscii = (text: string): string =>
   text.replace(/[^\0-\x7f]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
-/** A file of actors/ is named after what it exports: `kube-proxy.ts` has `kubeProxy`. Others of the roster are found when asked for. */
+/**
+ * Generates the entry module of a thread. It relies on each file in actors/ being named after its export, as
+ * `kube-proxy.ts` is after `kubeProxy`. Other actors are loaded from the actor catalog on demand.
+ */
 function threadOf(actors: readonly string[]): string {
   const own = actors.map(actor => ({ actor, name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) }))
   return `

@@ -1,6 +1,6 @@
-// Debian: packages of the system's distribution for tests and benchmarks, unpacked into dist/cache.
+// Downloads Debian packages for tests and benchmarks, and unpacks them into dist/cache.
 //
-// Guarantee: nothing is installed, and nothing outside that cache is written, not even as root.
+// Guarantee: nothing is installed, and nothing outside that cache is written, even when running as root.
 
 import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -10,7 +10,10 @@ import { fileURLToPath } from 'node:url'
 const cache = fileURLToPath(new URL('../cache', import.meta.url))
 const stepTimeoutMs = 300_000
 
-/** A folder of the cache. Several test processes may make it at once: it appears whole, by the first rename. */
+/**
+ * Returns a folder in the cache, and creates it if needed. Several test processes may create it at once. The first
+ * rename wins, so the folder appears atomically.
+ */
 export function cached(name: string, make: (folder: string) => void): string {
   const folder = path.join(cache, name)
   if (fs.existsSync(folder)) return folder
@@ -28,7 +31,7 @@ export function cached(name: string, make: (folder: string) => void): string {
   return folder
 }
 
-/** The folder with the files of a package, and of what it depends on, as far as `follows` says. Throws why it cannot be had. */
+/** Returns a folder with the files of a package and of the dependencies that `follows` accepts. Throws if they cannot be downloaded. */
 export const unpacked = (name: string, follows: (dependency: string) => boolean = () => false): string =>
   cached(name, folder => {
     const work = path.join(folder, 'apt')
@@ -47,7 +50,7 @@ export const unpacked = (name: string, follows: (dependency: string) => boolean 
 
 function downloader(work: string): (names: readonly string[]) => string[] {
   fs.mkdirSync(path.join(work, 'lists', 'partial'), { recursive: true })
-  // The system's hooks would clean the system's caches.
+  // Disable the system's apt hooks, which would clean the system's caches.
   const hooks = ['Pre-Invoke', 'Post-Invoke', 'Post-Invoke-Success'].map(hook => `#clear APT::Update::${hook};`)
   const caches = [`Dir::Cache "${work}";`, 'Dir::Cache::pkgcache "pkgcache.bin";']
   fs.writeFileSync(path.join(work, 'apt.conf'), [...hooks, ...caches, ''].join('\n'))
@@ -57,7 +60,7 @@ function downloader(work: string): (names: readonly string[]) => string[] {
     try {
       apt('download', ...names)
     } catch {
-      // The system's lists may be empty, as in most containers, or too old.
+      // The system's package lists may be outdated, or empty as in most containers, so we fetch a private copy.
       lists = ['-o', `Dir::State::Lists=${path.join(work, 'lists')}`]
       apt('update')
       apt('download', ...names)

@@ -1,14 +1,15 @@
-// declarations: the types that the package ships. Of all that `tsc` writes, users need only what the package's doors lead to.
+// Collects the type declarations that the package ships. Only the files that are reachable from the package's entry
+// points are included.
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 
 const relativeImport = /(?:from |import |import\()["'](\.[^"']+)\.js["']/g
-/** Each with the bundle that has its values. */
+/** Maps each entry point to the bundle that holds its runtime exports. */
 const doors = { 'lib/index': 'index.cjs', 'lib/user-actors/entry-point/index': 'actors.cjs' }
 
-/** Writes `types/` in that folder, which is where `tsc` has written and the bundles are. */
+/** Writes `types/` into `dist`, the folder that holds the output of `tsc` and the bundles. */
 export function writeDeclarations(dist: string): void {
   const write = (path: string, text: string): void => {
     mkdirSync(dirname(join(dist, 'types', path)), { recursive: true })
@@ -29,7 +30,7 @@ function forRequire(values: readonly string[]): string {
   const module = `import('./index.js', { with: { 'resolution-mode': 'import' } })`
   const types = `export type * from './index.js' with { 'resolution-mode': 'import' }`
   const constants = values.map(name => `export declare const ${name}: typeof ${module}.${name}`)
-  // A constant hides the type of the same name, which a class has.
+  // Declaring a class as a constant hides its type of the same name, so we export the type again.
   const classes = values.filter(name => /^[A-Z]/.test(name)).map(name => `export type ${name} = ${module}.${name}`)
   return `${[types, ...constants, ...classes].join('\n')}\n`
 }

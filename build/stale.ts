@@ -1,4 +1,5 @@
-// stale: what `tsc` made of sources that were renamed or removed since. It never deletes, and a test of old would still run.
+// Deletes the compiled output of source files that were renamed or removed. `tsc` never deletes its output, so a
+// removed test would otherwise still run.
 
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,7 +1,8 @@
-// zip: read one member of a zip archive held in memory.
+// Reads one member of a zip archive that is held in memory.
 //
-// Enough for the archives we depend on: stored and deflated members, no encryption, no zip64.
-// Guarantee: what is returned has the length and CRC-32 the archive's directory states, or this throws.
+// It supports only what our dependencies' archives need: stored and deflated members, without encryption or zip64.
+//
+// Guarantee: it throws unless the data has the length and CRC-32 that the archive's directory specifies.
 
 import { inflateRawSync } from 'node:zlib'
 
@@ -12,7 +13,7 @@ const commentBytesMax = 0xffff
 const stored = 0
 const deflated = 8
 
-/** The bytes of the member of that name. */
+/** Returns the uncompressed contents of the named member. */
 export function readMember(archive: Buffer, name: string): Buffer {
   for (const entry of entries(archive)) if (entry.name === name) return extract(archive, entry)
   throw new Error(`zip: no member ${name}`)
@@ -55,7 +56,8 @@ function findEnd(archive: Buffer): number {
 }
 
 function extract(archive: Buffer, entry: Entry): Buffer {
-  // The lengths of name and extra field differ between the directory and the member's own header.
+  // The lengths of the name and the extra field can differ between the directory and the member's local header, so we
+  // read them from the header.
   const start = entry.headerOffset + 30 + archive.readUInt16LE(entry.headerOffset + 26) + archive.readUInt16LE(entry.headerOffset + 28)
   const packed = archive.subarray(start, start + entry.packedBytes)
   const bytes = unpack(packed, entry)

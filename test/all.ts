@@ -36,10 +36,10 @@ function run(test, files: readonly string[], lanes: number, variables = {}): voi
   }
 }
 
-/** Spreads both sorts of file evenly, so that files that mostly wait always run next to busy ones. */
+/** Orders the files so that tests that mostly wait always run alongside CPU-heavy tests. */
 function interleaved(files: readonly string[]): string[] {
   const waits = (file: string): boolean => /^(docs|e2e|kubernetes)\//.test(file)
-  // These are slow and last by name. At the end they would leave a core idle.
+  // These slow files sort last by name. If they also ran last, they would leave a core idle.
   const startsFirst = (file: string): boolean => /^(e2e\/workloads|mutation\/)/.test(file)
   return [files.filter(waits), files.filter(file => !waits(file))]
     .flatMap(sort => sort.map((file, at) => ({ file, place: startsFirst(file) ? 0 : (at + 0.5) / sort.length })))
@@ -60,5 +60,6 @@ if (values.long) {
   }
 } else {
   const files = filesOf(['suites/', ...ownProcess]).filter(file => chosen.length === 0 || chosen.some(path => file.startsWith(path)))
-  run(t, interleaved(files), 3) // One more than a small machine's cores: files that start clusters wait a third of the time.
+  // Run one more file than a small machine has cores, because tests that start clusters wait for a third of the time.
+  run(t, interleaved(files), 3)
 }

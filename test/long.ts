@@ -2,5 +2,5 @@
 
 export const isLong = process.env.KABUKI_LONG === '1'
 
-/** For tap's `skip` option. */
+/** The value for tap's `skip` option on tests that run only in `test:long`. */
 export const unlessLong = isLong ? false : 'only in test:long'

@@ -10,7 +10,10 @@ interface Part {
   readonly files: RegExp
   /** How many files run at a time. */
   readonly lanes: number
-  /** Splits the part into `name-1`, `name-2` and so on. Each runs the same files with `SHARE=1/4`, and they select their tests by it. */
+  /**
+   * Splits the part into shards named `name-1`, `name-2` and so on. Each shard runs the same files with a variable such
+   * as `SHARE=1/4`, which the files use to select their tests.
+   */
   readonly shares?: number
 }
 
@@ -37,7 +40,7 @@ export const parts: readonly Part[] = [
   { name: 'other', files: /^/, lanes: 3 }
 ]
 
-/** What runs as one job: a part, or one share of it. */
+/** Each job runs one part, or one shard of a part. */
 export const jobs = parts.flatMap(part => {
   const { name, shares } = part
   if (shares === undefined) return [{ name, part, variables: {} }]

@@ -1,7 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the samples are sources in strings.
-// Tidy: the layout and the style, executed. Each rule is tried on strings first, so that it is known to be able to fail.
+// Enforces the repository's layout and style rules. Each rule is first run on sample sources, to prove that it can
+// fail.
 //
-// `node dist/test/tidy.test.js <root>` looks at another checkout.
+// Run `node dist/test/tidy.test.js <root>` to check another checkout.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve as resolvePath } from 'node:path'
@@ -49,7 +50,7 @@ function readSources(top: string): Source[] {
 interface Rule {
   readonly name: string
   readonly check: (sources: readonly Source[]) => string[]
-  /** Sources it must complain about, one complaint each, and one it must not mind. */
+  /** Each `bad` source must cause exactly one violation, and the `good` source none. */
   readonly bad: readonly (readonly [path: string, text: string])[]
   readonly good: readonly [path: string, text: string]
 }
@@ -58,7 +59,7 @@ const long = (lines: number, first: string): string => `${first}\n${'  work()\n'
 
 const rules: readonly Rule[] = [
   {
-    name: 'assertions can fail',
+    name: 'tests use strict assertions that can fail',
     check: strictMatchers,
     bad: ['same(a, b)', 'has(a, b)', 'match(a, [])', 'match(a, {}, "why")', 'hasStrict(a, { b: [1, []] })'].map(call => [
       'test/a.test.ts',
@@ -67,13 +68,13 @@ const rules: readonly Rule[] = [
     good: ['test/a.test.ts', 't.strictSame(a, []); t.match(f([], {}), { a: {}, b: g([]), c: d ?? [] })']
   },
   {
-    name: "a user's key finds no inherited property",
+    name: 'lookups by a user-supplied key ignore inherited properties',
     check: ownKeysOnly,
     bad: ['labels[key]', 'a.labels?.[term.topologyKey]', 'annotations[name] = b'].map(text => ['lib/a.ts', text]),
     good: ['lib/a.ts', 'getOwn(labels, key); labels[hashLabel]; for (const key in labels) use(labels[key] as string)']
   },
   {
-    name: 'imports go down',
+    name: 'folders import only from lower layers',
     check: sources => importsGoDown(sources),
     bad: [
       ['lib/runtime/std/heap.ts', "import { Cell } from '../actor/index.js'"],
@@ -89,7 +90,7 @@ const rules: readonly Rule[] = [
     ]
   },
   {
-    name: 'other folders are imported through their door',
+    name: 'other folders are imported only through their index file',
     check: sources => throughTheDoor(sources),
     bad: [
       ['lib/runtime/actor/cell.ts', "import { Heap } from '../std/heap.js'"],
@@ -101,19 +102,19 @@ const rules: readonly Rule[] = [
     ]
   },
   {
-    name: 'every folder has a door',
+    name: 'every folder has an index file',
     check: sources => everyFolderHasADoor(sources),
     bad: [['lib/kubernetes/proxy/rules.ts', '// rules']],
     good: ['lib/kubernetes/proxy/index.ts', '// door']
   },
   {
-    name: 'actors import only types of each other',
+    name: 'actors import only types from each other',
     check: actorsShareTypesOnly,
     bad: [['actors/apiserver.ts', "import { store } from './store.js'"]],
     good: ['actors/apiserver.ts', "import type { StoreArgs } from './store.js'"]
   },
   {
-    name: 'npm packages and node:* only where the layout says',
+    name: 'npm packages and node:* modules are imported only where the layout allows them',
     check: sources => packagesWhereAllowed(sources),
     bad: [
       ['lib/store/raft/log.ts', "import BTree from 'sorted-btree'"],
@@ -123,7 +124,7 @@ const rules: readonly Rule[] = [
     good: ['lib/runtime/threads/links/link.ts', "import { Packr } from 'msgpackr'\nimport { join } from 'node:path'"]
   },
   {
-    name: 'pure code names no clock, chance, promise or I/O',
+    name: 'pure code uses no clock, randomness, promises or I/O',
     check: sources => noBannedWords(sources),
     bad: [
       ...banned
@@ -139,7 +140,7 @@ const rules: readonly Rule[] = [
     ]
   },
   {
-    name: 'pure code obeys the compiler',
+    name: "pure code does not bypass the compiler's checks",
     check: sources => compilerIsObeyed(sources),
     bad: [
       ['lib/store/raft/raft.ts', '/// <reference types="node" />'],
@@ -159,7 +160,7 @@ const rules: readonly Rule[] = [
     good: ['bin/kabuki.ts', '#!/usr/bin/env node\n// kabuki: what it is\nmain()']
   },
   {
-    name: 'names are kebab-case nouns that say something',
+    name: 'file names are descriptive kebab-case nouns',
     check: sources => kebabNames(sources),
     bad: [
       ['lib/store/raft/readIndex.ts', ''],
@@ -170,7 +171,7 @@ const rules: readonly Rule[] = [
     good: ['actors/controller-manager.ts', '']
   },
   {
-    name: 'no text is asked to match an empty one',
+    name: 'no test matches against an empty string, which would always pass',
     check: matchesCanFail,
     bad: [['test/dashboard/views.test.ts', "t.match(say('', 1), { told: [{ reason: '' }] }, 'nothing')"]],
     good: ['test/dashboard/views.test.ts', "t.match(say(''), { reason: /^$/, of: [`${a}`, `${b} is`] }, '')\nt.equal(say('a'), '')"]
@@ -205,10 +206,14 @@ t.test('the layout table has no cycle', async t => {
   t.strictSame(tableIsOrdered(), [])
   t.equal(tableIsOrdered({ a: { imports: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)
   t.equal(tableIsOrdered({ a: { imports: [], types: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)
-  t.equal(tableIsOrdered({ 'b/c': { imports: [] }, 'a/d': { imports: ['b/c'] } }, ['a', 'b']).length, 1, 'nor one between districts')
+  t.equal(
+    tableIsOrdered({ 'b/c': { imports: [] }, 'a/d': { imports: ['b/c'] } }, ['a', 'b']).length,
+    1,
+    'a cycle between layers is detected'
+  )
 })
 
-t.test('imports go down inside large folders', async t => {
+t.test('the subfolders of a large folder import only from lower subfolders', async t => {
   const complaintsOf = (file: string, text: string, more = {}): number =>
     partsGoDown([sourceOf(`lib/store/raft/${file}`, text)], { 'lib/store/raft': { imports: [], parts: ['a', 'b'], ...more } }).length
   t.equal(complaintsOf('b/x.ts', "import { y } from '../a/y.js'"), 0)
@@ -220,21 +225,21 @@ t.test('imports go down inside large folders', async t => {
   report(t, partsGoDown(sources))
 })
 
-/** One line for each complaint. */
+/** Reports each violation as a separate failure. */
 function report(t: Test, complaints: readonly string[]): void {
   for (const complaint of complaints) t.fail(complaint, { stack: '', at: null })
-  t.equal(complaints.length, 0, 'this checkout is tidy')
+  t.equal(complaints.length, 0, 'the checkout has no violations of this rule')
 }
 
 for (const { name, check, bad, good } of rules) {
   t.test(name, async t => {
-    for (const [path, text] of bad) t.equal(check([sourceOf(path, text)]).length, 1, `complains about ${path}: ${text.slice(0, 60)}`)
-    if (bad.length > 0) t.strictSame(check([sourceOf(...good)]), [], 'does not mind what is right')
+    for (const [path, text] of bad) t.equal(check([sourceOf(path, text)]).length, 1, `the rule reports ${path}: ${text.slice(0, 60)}`)
+    if (bad.length > 0) t.strictSame(check([sourceOf(...good)]), [], 'the rule accepts the valid sample')
     report(t, check(sources))
   })
 }
 
-t.test('the ratchet only turns one way', async t => {
+t.test('an exception to a size limit cannot grow, and must be removed once it is unnecessary', async t => {
   const list = [{ name: 'a', lines: 500, reason: 'old' }]
   t.strictSame(ratchet('file', 400, new Map([['a', 450]]), list), [])
   for (const now of [{ a: 501 }, { a: 400 }, {}, { a: 500, b: 401 }]) {
@@ -259,12 +264,12 @@ t.test('comments and imports do not count toward the length of a file or functio
   )
 })
 
-t.test('exceptions are needed', async t => {
+t.test('every listed exception is still in use', async t => {
   report(t, exceptionsAreUsed(sources))
   t.equal(exceptionsAreUsed([sourceOf('a.ts', 'x')], [{ file: 'a.ts', words: ['Date'], reason: '' }]).length, 1)
 })
 
-t.test('tokens: comments, strings, templates and expressions are set apart', async t => {
+t.test('the tokenizer separates code from comments, strings, templates and regular expressions', async t => {
   const words = (text: string): string =>
     tokensOf(text)
       .filter(({ kind }) => kind === 'word')
@@ -278,10 +283,10 @@ t.test('tokens: comments, strings, templates and expressions are set apart', asy
     ['#a.b @c', '#a b @c']
   ]
   for (const [text, expected] of cases) t.equal(words(text), expected, text)
-  t.equal(tokensOf("'a'\n`b\n${c}\n`\nd").at(-1)?.line, 5, 'lines are counted')
+  t.equal(tokensOf("'a'\n`b\n${c}\n`\nd").at(-1)?.line, 5, 'tokens have the correct line numbers')
 })
 
-t.test('tokens: imports', async t => {
+t.test('the import scanner finds every import and recognizes type-only ones', async t => {
   const cases: readonly (readonly [string, string])[] = [
     ["import a, { b, type c } from 'd'", 'd'],
     ["import type { a } from 'b'", 'b (types)'],
@@ -298,7 +303,7 @@ t.test('tokens: imports', async t => {
   }
 })
 
-t.test('tokens: functions and their lines', async t => {
+t.test("the function scanner finds each function's name and line count", async t => {
   const cases: readonly (readonly [string, string])[] = [
     ['function f(a: number): void {\n}', 'f 2'],
     ['const f = (a = {}): { b: 1 } => {\n\n}', 'f 3'],

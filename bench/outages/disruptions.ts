@@ -1,4 +1,4 @@
-// The workload and the disruptions that both kabuki and upstream Kubernetes get.
+// Defines the workload and the disruptions that are applied to both kabuki and upstream Kubernetes.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { UpstreamCluster } from './upstream-cluster.js'
@@ -9,11 +9,11 @@ export const nodeNames = [clientNode, 'worker-2', targetNode]
 
 export interface Disruption {
   readonly name: string
-  /** Calls are counted for this long from its start. */
+  /** Calls are counted for this long after the disruption starts. */
   readonly windowMs: number
-  /** The control plane notices it only by missing heartbeats. */
+  /** Set if the control plane can detect the disruption only through missing heartbeats. */
   readonly stopsHeartbeats?: true
-  /** The step of a kabuki experiment. */
+  /** The step that causes the disruption in a kabuki experiment. */
   readonly step: object
   readonly inUpstream: (cluster: UpstreamCluster) => unknown
 }
@@ -21,9 +21,9 @@ export interface Disruption {
 export interface Trial {
   readonly calls: number
   readonly failed: number
-  /** From the start of the first failed call until the call after the last one is due. */
+  /** The time from the start of the first failed call until the call after the last failed one is due. */
   readonly outageMs: number
-  /** Only those about the calls. */
+  /** The experiment's warnings that concern the calls. */
   readonly warnings: readonly string[]
 }
 
@@ -72,7 +72,10 @@ export const disruptions: readonly Disruption[] = [
 ]
 
 export const heartbeatMs = 10_000
-/** A shell command. A node's grace period counts from its last heartbeat, so the fault always comes midway between two. */
+/**
+ * A shell command that waits until midway between two heartbeats. A node's grace period counts from its last heartbeat,
+ * so the fault must always come at the same point.
+ */
 export const untilMidHeartbeat = `{ kubectl -n kube-node-lease get lease ${targetNode} --watch-only 2>/dev/null & } | grep -q . &&
   sleep ${heartbeatMs / 2_000}`
 
@@ -99,7 +102,7 @@ export const settleMs = 3_000
 const pollMs = 500
 const recoveryMsMax = 120_000
 
-/** Waits until all nodes take pods, and removes the last trial's pods with their restart counts. */
+/** Waits until all nodes are schedulable, and deletes the previous trial's pods so that their restart counts do not carry over. */
 export async function resetWorkload(kubectl: Kubectl): Promise<void> {
   const endMs = performance.now() + recoveryMsMax
   while ((await kubectl('get', 'nodes', '-o=jsonpath={range .items[*]}{.metadata.name}{.spec.taints},{end}')) !== `${nodeNames},`) {

@@ -1,4 +1,4 @@
-// Runs the disruptions on kabuki as a user does, with `kabuki chaos run`. The figures are those of the experiment's report.
+// Runs the disruptions on kabuki as a user would, with `kabuki chaos run`. The results come from the experiment's report.
 
 import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -30,7 +30,7 @@ export const standIns: Side = use => withCluster([], cluster => use(onThreads(cl
 
 export const runc: Side = use => withRuncCluster([], (cluster, registry) => use(onThreads(cluster, registry.image('nginx'))))
 
-/** No command can watch the simulator's heartbeats, so the rounds are spread evenly over one period. */
+/** A shell command cannot watch heartbeats in the simulator, so the rounds are spread evenly over one heartbeat period. */
 export const simulator: Side = use =>
   use((disruption, round, rounds) => {
     const wait = `${Math.round((heartbeatMs * (round + 0.5)) / rounds)}ms`

@@ -1,6 +1,7 @@
-// outages: the calls that a Service loses in five disruptions, on upstream Kubernetes and on each of kabuki's hosts.
+// The `outages` benchmark counts the failed calls to a Service during five disruptions. It compares upstream Kubernetes
+// with kabuki's stand-ins, runc containers and simulator.
 //
-// The clusters mostly wait, so they run at the same time. Each figure is the mean of its rounds.
+// The clusters mostly wait, so they run concurrently. Each result is the mean over its rounds.
 
 import type { Figure, Mark, Scenario } from '../scenario.js'
 import { type Disruption, disruptions, type Side, type Trial } from './disruptions.js'

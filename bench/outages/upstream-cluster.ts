@@ -1,7 +1,7 @@
-// A cluster of upstream's programs on the machines of a lab. No part of kabuki runs in it.
+// Runs a cluster of upstream's binaries on the machines of a test lab. No kabuki component runs in it.
 //
-// The control plane runs with the flags that kubeadm gives it, but outside pods and without leader election. Each node has a kubelet,
-// containerd, and kube-proxy in iptables mode, all with their default timing. There is no cluster DNS.
+// The control plane runs with the flags that kubeadm generates, but outside pods and without leader election. Each node
+// has a kubelet, containerd, and kube-proxy in iptables mode, all with their default timing. There is no cluster DNS.
 
 import * as path from 'node:path'
 import { parse } from 'yaml'
@@ -14,7 +14,7 @@ const kubeletKubeconfig = '/etc/kubernetes/kubelet.conf'
 const kubeletConfig = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration', clusterDNS: ['10.96.0.10'] }
 
 export class UpstreamCluster {
-  /** The machine of the control plane, where `kubectl` is the administrator. */
+  /** The control plane's machine, on which kubectl has administrator credentials. */
   readonly plane: Machine
   readonly #nodes = new Map<string, Machine>()
 
@@ -22,12 +22,12 @@ export class UpstreamCluster {
     this.plane = plane
   }
 
-  /** Why it cannot run here, if anything is missing. */
+  /** Returns the reason why the cluster cannot run on this host, or undefined if it can. */
   static obstacle(): string | undefined {
     return Lab.obstacle([...controlPlane, 'kubeadm', 'kubectl', 'kube-proxy', 'iptables']) ?? Lab.nodeObstacle()
   }
 
-  /** Resolves when the nodes have registered. The cluster ends with the lab. */
+  /** Resolves when the nodes have registered. Stopping the lab stops the cluster. */
   static async start(lab: Lab, nodeNames: readonly string[]): Promise<UpstreamCluster> {
     const cluster = new UpstreamCluster(await lab.machine('plane'))
     await cluster.#startControlPlane()
@@ -52,7 +52,7 @@ export class UpstreamCluster {
     return this.#nodes.get(name) as Machine
   }
 
-  /** Kills all its processes. It boots again, but sends and receives no packet until it is reconnected. */
+  /** Kills all processes of a node. The node boots again, but stays off the network until it is reconnected. */
   async powerOff(name: string): Promise<void> {
     const node = this.node(name)
     node.cut()

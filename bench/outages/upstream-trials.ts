@@ -19,7 +19,7 @@ import { UpstreamCluster } from './upstream-cluster.js'
 
 const caller = fileURLToPath(new URL('./caller.js', import.meta.url))
 const portsPerTrial = 1_024
-/** The client is the only pod on its node. */
+/** The glob matches a single namespace, because the client is the only pod on its node. */
 const inClientPod = ['sh', '-c', 'exec nsenter --net="$(echo /run/netns/cni-*)" "$@"', 'sh']
 
 export const upstream: Side = async use => {

@@ -101,7 +101,7 @@ interface State {
   config: Config
   leaseUntilMs: number
   copiedIn: number
-  /** How many updates the successor is known to have, and how many the tail. */
+  /** `received` counts the updates that the successor is known to have, and `committed` counts those that the tail has. */
   received: number
   committed: number
 }
@@ -134,8 +134,9 @@ function acknowledge(ctx: Ctx, state: State): void {
 
 function append(ctx: Ctx, state: State, updates: string[]): void {
   state.history.push(...updates)
-  // Section 3, the update propagation invariant: a replica has every update that its successor has. The head forwards x, and restarts
-  // before it saves. It puts y in the same place, and takes the acknowledgement of x for that of y. bob reads x, writes y, and reads x.
+  // The update propagation invariant (section 3) says that a replica has every update that its successor has. With the
+  // bug, the head forwards x and restarts before it saves. It stores y at the same index, and mistakes the
+  // acknowledgement of x for that of y. The client bob reads x, writes y, and reads x again.
   if (state.bug === 'forward-before-save') forward(ctx, state)
   ctx.save({ history: state.history })
   if (state.bug !== 'forward-before-save') forward(ctx, state)
@@ -143,8 +144,9 @@ function append(ctx: Ctx, state: State, updates: string[]): void {
 
 function adopt(ctx: Ctx, state: State, config: Config): void {
   state.config = config
-  // Section 3, "Failure of Other Servers": the new successor gets the updates that the tail has not acknowledged. r2 receives x and fails
-  // before r3 does. r1 sends r3 only what follows x, so r3 waits for x forever.
+  // Section 3, "Failure of Other Servers", requires that a new successor gets the updates that the tail has not
+  // acknowledged. With the bug, r2 receives x and fails before x reaches r3. r1 sends r3 only the updates after x, so
+  // r3 waits for x forever.
   if (state.bug !== 'pending-not-resent') state.received = state.committed
   acknowledge(ctx, state)
 }
@@ -175,8 +177,8 @@ const replica: Actor<Replica, { bug: Bug | undefined }, State> = {
     *write(ctx, state, { value }) {
       if (state.config.chain[0] !== ctx.self) return refuse('not the head')
       if (state.history.length >= updatesMax) return refuse('the history is full')
-      // Section 2: an update is not idempotent, so a retry must not repeat it. The response to ann's write of x is lost. bob reads x and
-      // writes y. ann's retry then writes x again.
+      // An update is not idempotent (section 2), so a retry must not repeat it. With the bug, the response to ann's
+      // write of x is lost, bob reads x and writes y, and ann's retry then writes x again.
       if (state.bug === 'retry-applied-twice' || !state.history.includes(value)) append(ctx, state, [value])
       if (isTail(ctx, state)) state.committed = state.history.length
       show(ctx, state)
@@ -185,8 +187,8 @@ const replica: Actor<Replica, { bug: Bug | undefined }, State> = {
       return state.committed > index && state.history[index] === value ? undefined : doubt('not committed')
     },
     read(ctx, state) {
-      // Section 3 assumes that a removed server has stopped. r3 is cut off from the master, which makes r2 the tail. ann writes x, and bob
-      // then reads the earlier value from r3.
+      // Section 3 assumes that a removed server has stopped. With the bug, r3 is cut off from the master, which makes
+      // r2 the tail. The client ann writes x, and bob then reads the earlier value from r3.
       const hasLease = state.bug === 'removed-tail-reads' || ctx.nowMs < state.leaseUntilMs
       return isTail(ctx, state) && hasLease ? (state.history.at(-1) ?? null) : refuse('not the tail')
     },

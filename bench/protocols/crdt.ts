@@ -11,7 +11,7 @@ const retransmitMs = 100
 const outboxMax = 100 // A replica stops updating while this many operations are unacknowledged.
 const elements = ['apple', 'bread', 'eggs', 'milk', 'rice']
 
-/** `clock` counts the operations of each replica that its origin had applied, including this one. An add has one new tag. */
+/** `clock` counts, for each replica, the operations that the origin had applied, including this one. An add carries one new tag. */
 interface Operation {
   kind: 'add' | 'remove'
   element: string
@@ -53,10 +53,11 @@ function apply(state: State, origin: string, { kind, element, tags, clock }: Ope
 
 function isDeliverable(state: State, origin: string, { clock }: Operation): boolean {
   const next = countOf(state.clock, origin) + 1
-  // Section 2.2.2: an operation is delivered once. r2 applies r1's add and removes the element. A retransmission then adds it again.
+  // Section 2.2.2 requires that an operation is delivered once. With the bug, r2 applies r1's add and removes the
+  // element, and a retransmission then adds it again.
   const isNext = state.bug === 'applied-twice' ? countOf(clock, origin) <= next : countOf(clock, origin) === next
-  // Specification 15 requires causal delivery, and the order of each sender is not enough. r2 removes what r1 has added. r3 gets the remove
-  // before the add, and keeps the element.
+  // Specification 15 requires causal delivery, so per-sender order is not enough. With the bug, r2 removes an element
+  // that r1 added. r3 gets the remove before the add, and keeps the element.
   if (state.bug === 'remove-overtakes-add') return isNext
   return isNext && replicas.every(at => at === origin || countOf(clock, at) <= countOf(state.clock, at))
 }
@@ -96,8 +97,8 @@ function update(ctx: Ctx, state: State): void {
       : { kind: 'add', element, tags: [`${ctx.self}#${countOf(clock, ctx.self)}`], clock }
   apply(state, ctx.self, operation)
   state.outbox.push(operation)
-  // Specification 15 requires unique tags. r1 sends an add, and restarts before it saves its counter. Its next operation has the same
-  // number, so the others ignore it.
+  // Specification 15 requires unique tags. With the bug, r1 sends an add and restarts before it saves its counter. Its
+  // next operation has the same number, so the other replicas ignore it.
   if (state.bug === 'tag-reused') send(ctx, state)
   save(ctx, state)
   show(ctx, state)

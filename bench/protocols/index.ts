@@ -1,5 +1,6 @@
-// Lists the planted bugs that the search benchmark looks for. The file PROTOCOL.ts in this folder exports `systemOf(bug)`, which returns
-// the system with that bug, or its correct twin if no bug is given. This file imports nothing, so Node can load it directly.
+// Lists the planted bugs that the search benchmark looks for. The file PROTOCOL.ts in this folder exports
+// `systemOf(bug)`, which returns the system with that bug, or the correct system if no bug is given. This file imports
+// nothing, so Node can load it directly.
 
 export const bugs = [
   { protocol: 'raft', bug: 'vote-not-saved', about: 'A server forgets its vote when it restarts.' },

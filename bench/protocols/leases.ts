@@ -21,7 +21,7 @@ import type { BugOf } from './index.js'
 type Bug = BugOf<'leases'>
 
 const leaseMs = 500
-const marginMs = 10 // A client stops using its lease this much earlier.
+const marginMs = 10 // A client stops using its lease this long before it expires.
 const recallMs = 50
 const requestMs = 200
 const writeShare = 0.1
@@ -46,7 +46,7 @@ interface ServerState {
   sequences: Record<string, number>
   lastLease: number
   leases: { holder: Address<Client>; id: number; untilMs: number }[]
-  /** Leases from before a restart may be valid until then. */
+  /** Leases granted before a restart may be valid until this time. */
   recoveredMs: number
   waitingWrites: number
 }
@@ -67,8 +67,8 @@ function* recallLeases(ctx: Context<ServerState>, state: ServerState): Flow {
 
 const server: Actor<Server, { bug: Bug | undefined }, ServerState> = {
   init(ctx, { bug }, saved) {
-    // Section 2: after a crash, the server delays writes for the longest term that it has granted. ann gets a lease, and the server
-    // restarts. bob writes at once, and ann reads her cache.
+    // After a crash, the server must delay writes for the longest term that it has granted (section 2). With the bug,
+    // ann gets a lease and the server restarts. bob writes at once, and ann reads a stale value from her cache.
     const recoveredMs = ctx.nowMs + (saved === undefined || bug === 'restart-forgets-leases' ? 0 : leaseMs)
     const state: ServerState = { bug, value: null, sequences: {}, lastLease: 0, leases: [], recoveredMs, waitingWrites: 0, ...saved }
     show(ctx, state)
@@ -94,8 +94,8 @@ const server: Actor<Server, { bug: Bug | undefined }, ServerState> = {
       show(ctx, state)
     },
     release(ctx, state, { lease }) {
-      // A release must name its lease, as an unlock must name its lock's token. ann's release is delayed, and arrives after she has got a
-      // new lease. bob writes without a recall, and ann reads her cache.
+      // A release must name its lease, as an unlock must name its lock's token. With the bug, ann's delayed release
+      // ends her next lease. bob then writes without a recall, and ann reads a stale value from her cache.
       const isAny = state.bug === 'late-release'
       state.leases = state.leases.filter(({ holder, id }) => holder !== ctx.from || !(isAny || id === lease))
       show(ctx, state)
@@ -117,11 +117,13 @@ function* read(ctx: Context<ClientState>, state: ClientState): Flow<Outcome<stri
   const outcome = yield* ask(serverAt, requestMs, 'read')
   if (!outcome.ok) return outcome
   const { value, lease } = outcome.value
-  // Section 3.1: the time that the grant takes to arrive shortens the term. ann's grant is delayed, and the recalls do not reach her. The
-  // lease expires at the server, bob writes, and ann reads her cache.
+  // The time that a grant takes to arrive must shorten the term (section 3.1). With the bug, ann's grant is delayed and
+  // the recalls do not reach her. The lease expires at the server, bob writes, and ann reads a stale value from her
+  // cache.
   const fromMs = state.bug === 'term-from-response' ? ctx.nowMs : sentMs
-  // The race between a callback and a fetch in AFS, and in NFSv4.1 (RFC 8881, section 2.10.6.3). The recall overtakes the grant, and ann
-  // releases the lease. The grant arrives, bob's write completes, and ann reads her cache.
+  // This is the race between a callback and a fetch in AFS and NFSv4.1 (RFC 8881, section 2.10.6.3). With the bug, the
+  // recall overtakes the grant, and ann releases the lease. The grant then arrives, bob's write completes, and ann
+  // reads a stale value from her cache.
   const isValid = lease !== null && (state.bug === 'recall-overtakes-grant' || lease > state.recalled)
   state.cache = isValid ? { value, lease, untilMs: fromMs + leaseMs - marginMs } : null
   return { ok: true, value }

@@ -62,8 +62,9 @@ const acceptor: Actor<Acceptor, { bug: Bug | undefined }, AcceptorState> = {
       const known = slotAt(state, slot)
       if (ballot < known.promised) return ctx.tell(ctx.from, 'rejected', { slot, promised: known.promised })
       known.promised = ballot
-      // Section 2.2: an acceptor remembers its promise even if it restarts. a1 and a2 promise ballot 1 to p1, then a2 and a3 promise
-      // ballot 2 to p2. a2 restarts and accepts p1's value, as does a1. a2 and a3 then accept p2's value.
+      // An acceptor must remember its promise across restarts (section 2.2). With the bug, a1 and a2 promise ballot 1
+      // to p1, then a2 and a3 promise ballot 2 to p2. a2 restarts and accepts p1's value, as does a1. a2 and a3 then
+      // accept p2's value.
       if (state.bug !== 'promise-not-saved') ctx.save({ slots: state.slots })
       ctx.show({ slot, ...known })
       ctx.tell(ctx.from, 'promise', { slot, ballot, accepted: known.accepted })
@@ -71,8 +72,9 @@ const acceptor: Actor<Acceptor, { bug: Bug | undefined }, AcceptorState> = {
     accept(ctx, state, { slot, ballot, value }) {
       const known = slotAt(state, slot)
       if (ballot < known.promised) return ctx.tell(ctx.from, 'rejected', { slot, promised: known.promised })
-      // A known misreading of phase 2(b) in section 2.2. a1 and a2 promise ballots 1 and 2. a2 and a3 accept p2's value, but a3 has missed
-      // the prepare, so it then accepts p1's value with ballot 1. p1 retries with a1 and a3, and finds only its own value.
+      // This bug is a known misreading of phase 2(b) in section 2.2. Suppose that a1 and a2 promise ballots 1 and 2. a2
+      // and a3 accept p2's value, but a3 has missed the prepare, so it then accepts p1's value with ballot 1. p1
+      // retries with a1 and a3, and finds only its own value.
       if (state.bug !== 'accept-keeps-promise') known.promised = ballot
       known.accepted = { ballot, value }
       ctx.save({ slots: state.slots })
@@ -86,7 +88,7 @@ interface ProposerState {
   bug: Bug | undefined
   /** The value of each slot. The proposer works on the first slot after these. */
   chosen: number[]
-  /** Its last ballot in that slot, and the highest that an acceptor has reported. */
+  /** The proposer's last ballot in the current slot, and the highest ballot that an acceptor has reported. */
   ballot: number
   highest: number
   promises: { from: string; accepted: Proposal | null }[]
@@ -94,8 +96,9 @@ interface ProposerState {
 }
 
 function save(ctx: Context<ProposerState>, { bug, chosen, ballot }: ProposerState): void {
-  // Section 2.5: a proposer keeps its highest ballot in stable storage. Only a1 accepts x from p1. p1 restarts, and a2 and a3 accept y with
-  // the same ballot. p2 hears from a1 and a2, cannot tell which proposal is later, and picks x.
+  // A proposer must keep its highest ballot in stable storage (section 2.5). With the bug, only a1 accepts x from p1.
+  // p1 restarts, and a2 and a3 accept y with the same ballot. p2 gets promises from a1 and a2, cannot tell which
+  // proposal is later, and picks x.
   if (bug === 'ballot-reused') ctx.save({ chosen })
   else ctx.save({ chosen, ballot })
 }
@@ -144,10 +147,12 @@ const proposer: Actor<Proposer, { bug: Bug | undefined }, ProposerState> = {
   },
   on: {
     promise(ctx, state, { slot, ballot, accepted }) {
-      // Section 2.2, phase 2(a): the responses must be to this ballot. a2's promise for ballot 1 is delayed. a2 and a3 accept p2's value.
-      // p1 retries with ballot 3, counts the old promise and a new one from a1, and proposes its own value.
+      // The promises must be for the current ballot (section 2.2, phase 2(a)). With the bug, a2's promise for ballot 1
+      // is delayed while a2 and a3 accept p2's value. p1 retries with ballot 3, counts the old promise and a new one
+      // from a1, and proposes its own value.
       const isCurrent = state.bug === 'stale-promise-counted' || ballot === state.ballot
-      // Section 2.1: messages can be duplicated. a2 and a3 accept p2's value. a1's promise reaches p1 twice, and p1 proposes its own value.
+      // Messages can be duplicated (section 2.1). With the bug, a2 and a3 accept p2's value, a1's promise reaches p1
+      // twice, and p1 proposes its own value.
       const isNew = state.bug === 'duplicate-promise-counted' || state.promises.every(({ from }) => from !== ctx.from)
       if (slot === state.chosen.length && isCurrent && isNew) state.promises.push({ from: ctx.from, accepted })
     },

@@ -21,7 +21,7 @@ import type { BugOf } from './index.js'
 type Bug = BugOf<'raft'>
 
 const heartbeatMs = 50
-const electionMs = 150 // Each timeout is between this and twice this.
+const electionMs = 150 // Each election timeout is between one and two times this value.
 const requestMs = 300
 const entriesMax = 2_000 // There are no snapshots. This is enough for a run of four minutes.
 
@@ -60,7 +60,8 @@ const show = (ctx: Ctx, { role, term, log, applied }: State): void => ctx.show({
 const resetElection = (ctx: Ctx): void => ctx.timer('election', electionMs * (1 + ctx.random()))
 
 function save(ctx: Ctx, { bug, term, votedFor, log, applied }: State): void {
-  // Figure 2 lists votedFor as persistent. n1 and n3 are candidates in one term. n2 votes for n1, restarts, and votes for n3.
+  // Figure 2 lists `votedFor` as persistent. With the bug, n1 and n3 are candidates in the same term, and n2 votes for
+  // n1, restarts, and votes for n3.
   if (bug === 'vote-not-saved') ctx.save({ term, log, applied })
   else ctx.save({ term, votedFor, log, applied })
 }
@@ -97,8 +98,9 @@ function applyUpTo(state: State, index: number): boolean {
 function advanceCommit(ctx: Ctx, state: State): void {
   // The leader and one follower are a majority.
   const index = Math.max(...Object.values(state.followers).map(({ matchIndex }) => matchIndex))
-  // Section 5.4.2 and figure 8. n1 appends x in term 1 and n3 appends y in term 2, but neither replicates it. n1 leads term 3, copies x
-  // to n2 and commits it. Before an entry of term 3 reaches n2, n3 wins term 4 with n2's vote, and replaces x with y.
+  // A leader may count replicas only for entries of its own term (section 5.4.2, figure 8). With the bug, n1 appends x
+  // in term 1 and n3 appends y in term 2, but neither replicates it. n1 leads term 3, copies x to n2 and commits it.
+  // Before an entry of term 3 reaches n2, n3 wins term 4 with n2's vote, and replaces x with y.
   const mayCommit = state.bug === 'old-term-commit' || termAt(state, index) === state.term
   if (!mayCommit || !applyUpTo(state, index)) return
   save(ctx, state)
@@ -108,8 +110,9 @@ function advanceCommit(ctx: Ctx, state: State): void {
 /** Returns whether the log changed. */
 function merge(state: State, prevIndex: number, entries: Entry[]): boolean {
   const firstNew = entries.findIndex(({ term }, at) => termAt(state, prevIndex + at + 1) !== term)
-  // Figure 2, AppendEntries, step 3: only a conflict removes entries. n2 acknowledges x, and n1 commits it. An earlier append then
-  // reaches n2 and removes x. n1 fails before it sends x again, and n3, which never got x, commits another entry in its place.
+  // Only a conflict may remove entries (figure 2, AppendEntries, step 3). With the bug, n2 acknowledges x and n1
+  // commits it. An earlier append then reaches n2 and removes x. n1 fails before it sends x again, and n3, which never
+  // got x, commits another entry in its place.
   const truncates = state.bug === 'stale-append-truncates' && state.log.length > prevIndex + entries.length
   if (firstNew < 0 && !truncates) return false
   state.log = [...state.log.slice(0, prevIndex), ...entries]
@@ -150,8 +153,8 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
       ctx.tell(ctx.from, 'vote', { term })
     },
     vote(ctx, state, { term }) {
-      // Section 5.1: a message from an earlier term is stale. n2's vote for n1 in term 1 is delayed. n1 and n3 are candidates in term 2,
-      // and n2 votes for n3. The old vote arrives, and n1 also becomes leader.
+      // A message from an earlier term is stale (section 5.1). With the bug, n2's vote for n1 in term 1 is delayed. n1
+      // and n3 are candidates in term 2, and n2 votes for n3. The old vote arrives, and n1 also becomes leader.
       const isCurrent = state.bug === 'stale-vote-counted' || term === state.term
       if (state.role !== 'candidate' || !isCurrent || state.votes.includes(ctx.from)) return
       if (state.votes.push(ctx.from) < majority) return
@@ -171,8 +174,9 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
         const index = prevIndex + entries.length
         const hasMerged = merge(state, prevIndex, entries)
         const hasApplied = applyUpTo(state, Math.min(commit, index))
-        // Figure 2: state is saved before responding. n2 acknowledges x and crashes before the save, and n1 commits x. n1 fails before it
-        // sends x again, and n3, which never got x, commits another entry in its place.
+        // State must be saved before responding (figure 2). With the bug, n2 acknowledges x and crashes before the
+        // save, and n1 commits x. n1 fails before it sends x again, and n3, which never got x, commits another entry in
+        // its place.
         if (state.bug === 'ack-before-save') respond(true, index)
         if (hasMerged || hasApplied) save(ctx, state)
         if (state.bug !== 'ack-before-save') respond(true, index)

@@ -65,8 +65,8 @@ function* transact(ctx: Context<CoordinatorState>, state: CoordinatorState): Flo
   state.votes = null
   if (!isUnanimous()) return announce('abort')
   state.committing.push({ id, waitingFor: [...participants] })
-  // Section 2.1: the commit record is forced to disk first. Only east gets the commit, and the coordinator crashes before it saves. It then
-  // answers west's inquiry with "abort".
+  // The commit record must be forced to disk first (section 2.1). With the bug, only east gets the commit, and the
+  // coordinator crashes before it saves. It then replies "abort" to west's inquiry.
   if (state.bug === 'commit-before-save') announce('commit')
   saveCoordinator(ctx, state)
   if (state.bug !== 'commit-before-save') announce('commit')
@@ -105,8 +105,9 @@ const coordinator: Actor<Coordinator, { bug: Bug | undefined }, CoordinatorState
       saveCoordinator(ctx, state)
     },
     inquire(ctx, state, { id }) {
-      // Section 2.2: abort is presumed only if the coordinator knows nothing of the transaction. east votes yes, restarts and inquires
-      // while west's vote is on its way. It is told to abort, and then the coordinator commits.
+      // Abort is presumed only if the coordinator knows nothing of the transaction (section 2.2). With the bug, east
+      // votes yes, restarts and inquires while west's vote is in flight. The coordinator tells east to abort, and then
+      // commits.
       const isUndecided = state.bug !== 'abort-presumed-early' && id === state.lastId && state.votes !== null
       if (!isUndecided) ctx.tell(ctx.from, state.committing.some(one => one.id === id) ? 'commit' : 'abort', { id })
     }
@@ -120,7 +121,7 @@ interface ParticipantState {
   bug: Bug | undefined
   /** The transactions in each stage. */
   ids: Record<Stage, number[]>
-  /** Those that were already prepared at the last inquiry or at the start. */
+  /** The transactions that were already prepared at the last inquiry or at startup. */
   overdue: number[]
 }
 
@@ -151,12 +152,12 @@ const participant: Actor<Participant, { bug: Bug | undefined }, ParticipantState
   on: {
     prepare(ctx, state, { id }) {
       const stage = stageOf(state, id)
-      // Section 2.1: a decision is final. A duplicate of the prepare reaches east after the commit, and east prepares again. The
-      // coordinator has forgotten the transaction, so it answers east's inquiry with "abort".
+      // A decision is final (section 2.1). With the bug, a duplicate prepare reaches east after the commit, and east
+      // prepares again. The coordinator has forgotten the transaction, so it replies "abort" to east's inquiry.
       const isNew = stage === undefined || (state.bug === 'late-prepare' && stage === 'committed')
       const isYes = isNew ? stage !== undefined || ctx.random() >= refusedShare : stage !== 'aborted'
-      // Section 2.1: the prepare record is forced to disk first. east votes yes and crashes before it saves. It takes the commit for the
-      // repetition of an old one, and acknowledges it. Only west has committed.
+      // The prepare record must be forced to disk first (section 2.1). With the bug, east votes yes and crashes before
+      // it saves. It mistakes the commit for a duplicate of an old one and acknowledges it, so only west has committed.
       if (state.bug === 'vote-before-save') ctx.tell(coordinatorAt, 'vote', { id, isYes })
       if (isNew) enter(ctx, state, id, isYes ? 'prepared' : 'aborted')
       if (state.bug !== 'vote-before-save') ctx.tell(coordinatorAt, 'vote', { id, isYes })

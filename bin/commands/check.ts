@@ -34,7 +34,7 @@ export interface CheckOptions {
 
 const exitCodes = { passed: 0, violated: 1, unknown: 3 } as const
 const badInput = 2
-const linesMax = 200 // Limits the smallest history in text output; JSON has all of it.
+const linesMax = 200 // Text output shows at most this many lines of the shrunk history. JSON output has all of them.
 
 export async function check(file: string, options: CheckOptions): Promise<void> {
   const decoded = await read(file)
@@ -79,7 +79,7 @@ async function* textOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string
   yield decoder?.decode() ?? ''
 }
 
-/** API histories are not shrunk: a subset says little, and their violations already name the conflicting requests. */
+/** API histories are not shrunk, because a subset is not informative and their violations already name the conflicting requests. */
 function shrink(decoded: Decoded, { violations }: HistoryVerdict): Decoded | undefined {
   const [first] = violations
   if (first === undefined || decoded.kind === 'api') return undefined

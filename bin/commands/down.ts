@@ -9,7 +9,7 @@ const endTimeoutMs = 30_000
 const lookEveryMs = 20
 
 export async function down(options: CommandOptions): Promise<void> {
-  // A cluster of an earlier release names no faults.
+  // A cluster that runs an earlier release does not return `faults`.
   const { pid, faults = [] } = await call<{ pid: number; faults?: readonly FaultRecord[] }>(options, 'down', {})
   const untilMs = performance.now() + endTimeoutMs
   while (await isRunning(options.dataDir, 1_000)) {

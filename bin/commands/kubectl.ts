@@ -25,7 +25,7 @@ export async function kubectl(args: readonly string[], { dataDir }: { readonly d
   })
 }
 
-/** Only what comes before `--` is kubectl's own. */
+/** Only the arguments before `--` belong to kubectl. */
 function needsCluster(args: readonly string[]): boolean {
   const end = args.indexOf('--')
   const own = end < 0 ? args : args.slice(0, end)

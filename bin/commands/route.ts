@@ -25,7 +25,7 @@ function textOf(target: string, { proxies, silent, hasKernelRules }: Route): str
   if (first === undefined) return [...lines, `service ${target} was not found: \`kubectl get services -A\` lists all services`].join('\n')
   lines.push(`${first.rules[0]?.service}: ${proxyModes[first.mode]} (${first.mode})`)
   if (hasKernelRules) lines.push('for real pods, the kernel chooses one endpoint and tries no other')
-  // Most nodes agree. Differences are listed by node.
+  // Usually all nodes have the same rules. If they differ, the output groups them by node.
   const views = new Map<string, string[]>()
   for (const { node, rules } of known) {
     const text = rules.map(({ name, endpoints }) => `  ${name} -> ${endpoints.map(at).join(', ') || 'no endpoints'}`).join('\n')

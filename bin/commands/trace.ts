@@ -12,7 +12,7 @@ import { type CommandOptions, print } from './call.js'
 import { pageOf } from './dashboard.js'
 
 export interface TraceOptions extends CommandOptions {
-  /** Keep recording for this long first. */
+  /** How long to keep recording before the trace is saved, in milliseconds. */
   readonly for?: number
 }
 

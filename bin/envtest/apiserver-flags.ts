@@ -71,7 +71,10 @@ export const apiserverForms: FlagForms = {
   'watch-cache-sizes': 'idle'
 }
 
-/** Test suites do not do this work themselves. Other controllers stay off, because tests expect unchanged workloads and count accounts. */
+/**
+ * These controllers run by default, because test suites do not do their work by hand. The others stay off, because
+ * tests expect their workloads to stay unchanged, and count service accounts.
+ */
 const controllersDefault = [
   'garbage-collector-controller',
   'namespace-controller',
@@ -79,7 +82,7 @@ const controllersDefault = [
   'clusterrole-aggregation-controller'
 ]
 const pluginsOptional = ['OwnerReferencesPermissionEnforcement']
-/** Off by default in upstream, and not implemented here. All other plugins are on or have no effect. */
+/** These admission plugins are off by default upstream, and not implemented here. All other plugins are on or have no effect. */
 const pluginsAbsent = new Set([
   ...['AlwaysDeny', 'AlwaysPullImages', 'DenyServiceExternalIPs', 'EventRateLimit', 'ExtendedResourceToleration', 'ImagePolicyWebhook'],
   ...['LimitPodHardAntiAffinityTopology', 'NamespaceAutoProvision', 'PodNodeSelector', 'PodTolerationRestriction']
@@ -116,7 +119,8 @@ export function clusterOptionsOf(flags: Flags, environment: Readonly<Record<stri
     allowsAll: modes.length === 0 || modes.includes('AlwaysAllow'), // Upstream's default is AlwaysAllow.
     admissionPlugins: plugins.filter(name => pluginsOptional.includes(name)),
     disabledAdmissionPlugins: listed(flags, 'disable-admission-plugins'),
-    credentials: { ...credentialsOf(flags), hasAdministrator: nodes > 0 } // Kubelets have certificates of the cluster's own.
+    // With nodes, the cluster needs its own client credentials, because it issues the kubelets' certificates.
+    credentials: { ...credentialsOf(flags), hasAdministrator: nodes > 0 }
   }
 }
 

@@ -22,7 +22,8 @@ async function main(words: readonly string[]): Promise<void> {
   endWithParent()
   endWhenTold()
   const say = (text: string): void => writeError(`kube-apiserver (kabuki): ${text}\n`)
-  const settings = await settingsOf(Object.fromEntries(flags.values)) // First, so that a bad flag is reported before a missing file.
+  // Read the settings first, so that a bad flag is reported before a missing file.
+  const settings = await settingsOf(Object.fromEntries(flags.values))
   const needsClock = last(flags, 'clock') === 'true'
   const clockSocket = testClockSocket(needsClock)
   const options = clusterOptionsOf(flags, process.env)

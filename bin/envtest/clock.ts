@@ -9,7 +9,7 @@ export function testClockSocket(isRequired: boolean): string | undefined {
   if (socket !== undefined || !isRequired) return socket
   const message = '--clock: this test was built without the clock: run `go test "$(npx kabuki clock go-flag)"`'
   try {
-    // envtest hides the output of its programs, and reports only that they did not start.
+    // Write to the test's own stderr, because envtest hides the output of its programs and reports only that they did not start.
     appendFileSync(`/proc/${process.ppid}/fd/2`, `kabuki envtest ${message}\n`)
   } catch {
     // Only Linux has that file.
@@ -17,7 +17,7 @@ export function testClockSocket(isRequired: boolean): string | undefined {
   throw new Error(message)
 }
 
-/** A test has one clock, so only the first of its API servers that run at the same time gets it. */
+/** A test process has only one clock. If it runs several API servers at once, it follows the clock of the first. */
 export async function offerClock(cluster: Cluster, socket: string): Promise<void> {
   // envtest's administrator is in this group.
   const params: FollowParams = { action: 'listen', socket, user: 'the test', group: 'system:masters', relays: [] }

@@ -2,7 +2,10 @@
 // switches without a value (docs/reference/envtest.md).
 // Every flag takes effect, is listed as having no effect, or is rejected.
 
-/** A `text` flag needs a value. A `switch` may have one after `=`. The `idle` forms are the same, but have no effect. */
+/**
+ * A `text` flag needs a value, and a `switch` may have one after `=`. `idle` and `idle switch` flags are parsed in the
+ * same two ways, but are ignored.
+ */
 export type FlagForm = 'text' | 'switch' | 'idle' | 'idle switch'
 export type FlagForms = Readonly<Record<string, FlagForm>>
 
@@ -16,7 +19,7 @@ export function parseFlags(forms: FlagForms, words: readonly string[]): Flags {
   const idle: string[] = []
   for (let index = 0; index < words.length; index++) {
     const word = words[index] as string
-    if (word === '') continue // Old callers' templates leave empty arguments.
+    if (word === '') continue // The argument templates of older envtest callers can expand to empty arguments.
     const { name = '', value } = /^--?(?<name>[\w-]+)(?:=(?<value>.*))?$/s.exec(word)?.groups ?? {}
     const form = Object.hasOwn(forms, name) ? forms[name] : undefined
     if (form === undefined) throw new Error(`${word.split('=')[0]} is not supported by this stand-in; --help lists the supported flags`)

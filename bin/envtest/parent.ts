@@ -1,4 +1,4 @@
-// Makes envtest's programs exit with their parent. An interrupted test stops nothing, and would leave them running forever.
+// Makes envtest's programs exit with their parent. An interrupted test does not stop them, so they would otherwise run forever.
 
 const lookEveryMs = 500
 

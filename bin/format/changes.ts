@@ -25,7 +25,7 @@ function problemsBetween(before: readonly Problem[], after: readonly Problem[], 
   const subjects = new Set([...told.map(line => line.split(' ', 1)[0]), 'store', 'controller-manager', 'scheduler'])
   const isUntold = ({ subject, text }: Problem): boolean => !subjects.has(subject) && !text.includes(' cut off from ')
   const [said, still] = [new Set(before.map(({ text }) => text)), new Set(after.map(({ subject }) => subject))]
-  const isSeen = !still.has('api') // While the API is down, a missing problem may not be resolved.
+  const isSeen = !still.has('api') // While the API is down, a problem can disappear from the list without being resolved.
   return [
     ...after.filter(problem => isUntold(problem) && !said.has(problem.text)).map(({ text }) => text),
     ...before.filter(problem => isUntold(problem) && isSeen && !still.has(problem.subject)).map(({ text }) => `resolved: ${text}`)

@@ -24,7 +24,7 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
     ['cluster', [id, `up ${formatDuration(uptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]],
     ['kubernetes', [status.kubernetesVersion ?? []].flat()],
     ['api', status.advertised === undefined ? [api] : [api, status.advertised]],
-    ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]], // Kept on one line, for copying.
+    ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]], // The endpoints stay on one line, so that the user can copy them.
     ['stored in', keptIn === '' ? [] : [keptIn]],
     ['members', memberWords(status)],
     ['kubeconfig', [kubeconfig]],
@@ -55,7 +55,7 @@ const dnsWords = ({ state, onDemand, restarts }: ActorLine): string[] =>
     ? ['starts on first use']
     : [state === 'held' ? 'held down' : state, ...(restarts === 0 ? [] : [`restarted ${times(restarts)}`])]
 
-/** The host ports that replace pod and service ports for programs on this machine. */
+/** Returns the host ports that programs on this machine must use instead of pod and service ports. */
 const movedIn = ({ actors }: ClusterStatus): string[] => [
   ...new Set(actors.flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : [])))
 ]

@@ -27,7 +27,10 @@ export class StoryLines {
 
 const keyOf = ({ atUs, text }: Sentence): string => `${atUs} ${text}`
 
-/** The narrator's verdict is dropped, because `verdictLines` also takes active faults into account. */
+/**
+ * Detects the event feed's own "healthy" sentence. We drop it in favour of `verdictLines`, which also takes active
+ * faults into account.
+ */
 const isVerdict = ({ text }: Sentence): boolean => text.startsWith('Everything is healthy')
 
 /** Reports a missing milestone only if the fault could have caused it. */

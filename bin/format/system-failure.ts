@@ -13,7 +13,7 @@ export interface Logged {
 const strikesShownMax = 40
 const stepWidth = 66
 
-/** `steps` are the sentences of the faults that were aimed at events. */
+/** `steps` describes the faults that targeted specific events. */
 export function failureLines(
   failure: Failure,
   strikes: readonly Strike[],

@@ -40,7 +40,7 @@ function logOf(given: Given): AuditSettings['log'] {
     path: file === '-' ? file : writable(path.resolve(file)),
     rotation,
     format: given.choice('audit-log-format', ['json', 'legacy']) ?? 'json',
-    // Upstream blocks requests on the log by default; kabuki does so only on request.
+    // By default, upstream blocks each request until its audit event is logged. Kabuki does so only if `--audit-log-mode` asks for it.
     delivery: deliveryOf(given, 'log', { batchEventsMax: most, batchWaitMs: 0, isThrottled: false })
   }
 }

@@ -70,7 +70,7 @@ function webhookOf(given: Given): Settings['tokenWebhook'] {
   if (file === undefined) return undefined
   return {
     server: serverOf(flag, file),
-    version: given.choice('authentication-token-webhook-version', ['v1', 'v1beta1']) ?? 'v1beta1', // As upstream's.
+    version: given.choice('authentication-token-webhook-version', ['v1', 'v1beta1']) ?? 'v1beta1', // Upstream also defaults to v1beta1.
     keptMs: given.durationMs('authentication-token-webhook-cache-ttl', webhookKeptMs)
   }
 }

@@ -10,7 +10,8 @@ type BuiltIn = Exclude<Authorizers[number]['type'], 'Webhook'>
 
 const modes = ['RBAC', 'Node', 'Webhook', 'AlwaysAllow', 'AlwaysDeny']
 const webhookFile = 'authorization-webhook-config-file'
-const [allowedMs, deniedMs, timeoutMs] = [300_000, 30_000, 30_000] // As upstream's.
+/** These are upstream's defaults for the two cache TTLs and the webhook timeout. */
+const [allowedMs, deniedMs, timeoutMs] = [300_000, 30_000, 30_000]
 
 /** Returns undefined for the default authorizers. */
 export async function authorizersOf(given: Given): Promise<Authorizers | undefined> {

@@ -2,7 +2,7 @@
 
 import { familyOf, parseIpRange } from '../../lib/runtime/std/index.js'
 
-const sizeBitsMax = 20 // As upstream: a million addresses are enough.
+const sizeBitsMax = 20 // As in upstream, a range can have at most about a million addresses.
 const sizeBitsMin = 3
 
 export const rangeForm =

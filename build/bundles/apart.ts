@@ -1,14 +1,17 @@
-// Apart: what the bundle of a thread or a program does without until it is asked for. Then it comes from a file beside, which is there once for all.
+// Keeps rarely needed modules out of the bundles of threads and programs. Each is built once, as a separate file, and
+// loaded on demand.
 //
-// Those are the host's ports that its actors do not name, for an actor that comes into the thread later; the API server's rules and the stand-ins'
-// images where only a flag needs them; and what injects faults, measures the first write after them, shows them as objects, runs the page's
-// experiments, changes nodes and moves the clocks of programs.
+// These modules are:
+// - the ports that a bundle's actors do not declare, which an actor that joins the thread later may need
+// - the API server's rules and the stand-in images, where only a flag needs them
+// - the code that injects faults, measures the first write after a fault, exposes faults as objects, runs the
+//   dashboard's experiments, changes nodes, and moves the clocks of programs
 
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
 import { load } from '../../actors/roster.js'
 
-/** Files beside the bundles, and what each has, in `dist`. */
+/** Maps the name of each separate file to its source module in `dist`. */
 export const filesApart = {
   ports: 'lib/cluster/ports.js',
   server: 'lib/kubernetes/apiserver/index.js',
@@ -21,7 +24,7 @@ export const filesApart = {
   nodes: 'lib/cluster/control/nodes.js'
 } as const
 
-/** How each is named where it is imported. */
+/** The pattern that matches the import specifier of each of these modules. */
 const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
   [/^\.\/ports\.js$/, 'ports'],
   [/\/apiserver\/index\.js$/, 'server'],
@@ -36,7 +39,7 @@ const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
 
 const portLoader = /^( *'?([\w-]+)'?: .*?)async \(\) => \(await import\('[^']+'\)\)\.\w+(?:\(\))?/gm
 
-/** `actors`: those that run there. */
+/** `actors` are the actors that run in the bundle. */
 export async function apart(actors: readonly string[]): Promise<Plugin> {
   const named = await Promise.all(actors.map(async actor => (await load(actor)).ports ?? []))
   const own = new Set(named.flat().map(({ name }) => name))

@@ -1,7 +1,8 @@
-// Command: `kabuki` as a file that a shell starts and Node reads.
+// Turns the `kabuki` command into a file that is both a shell script and JavaScript.
 //
-// Some things Node can be told only as it starts (`lib/runtime/threads/launch.ts`). So the file begins as a shell script, which starts Node with this same
-// file; there the script is a comment. `node kabuki.js` works too, without them.
+// Some Node options can only be set at startup (see `lib/runtime/threads/launch.ts`). So the file begins with a shell
+// script that starts Node on the same file, where the script is a comment. `node kabuki.js` also works, but without
+// those options.
 
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { launchText } from '../../lib/runtime/threads/index.js'

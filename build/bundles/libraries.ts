@@ -1,7 +1,8 @@
-// libraries: npm packages that are large and needed by few threads. Each is bundled once, beside the threads' own bundles, and loaded
-// when it is first asked for.
+// Bundles the large npm packages that only a few threads need. Each is bundled once, next to the thread bundles, and
+// loaded on first use.
 //
-// So the package that users install depends on no other: it needs no install script, and `overrides`, which do not reach users, no more.
+// As a result, the published package has no dependencies. It needs no install script, and does not rely on `overrides`,
+// which do not apply to users' installations.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
@@ -9,14 +10,17 @@ import { build, type Metafile, type Plugin } from 'esbuild'
 
 interface Library {
   readonly name: string
-  /** Below `dist/bundle`. */
+  /** The output path, relative to `dist/bundle`. */
   readonly file: string
-  /** Every thread that could need it names it, and hardly one does: it is loaded when something of it is first used. For `import`, not `import()`. */
+  /**
+   * If set, a static `import` of the library is deferred until one of its exports is used. This suits libraries that
+   * many threads import but few use. It is not meant for `import()`.
+   */
   readonly isLate?: true
 }
 
 const modules: readonly Library[] = [{ name: 'just-bash', file: 'libraries/just-bash.js' }]
-// They are CommonJS, and piscina looks for `worker.js` beside itself.
+// These libraries are CommonJS. Piscina expects its worker script in the same folder as its own bundle.
 const commonJs: readonly Library[] = [
   { name: 'piscina', file: 'libraries/commonjs/piscina.js' },
   { name: 'yaml', file: 'libraries/commonjs/yaml.js', isLate: true },
@@ -31,8 +35,8 @@ const lateOfNode: ReadonlySet<string> = new Set(
 )
 
 /**
- * What the simulated shell could load and never does: SQLite, a JavaScript engine and two compressions that need native code. A command
- * that asks for one of them says that it is absent.
+ * Optional packages that the simulated shell never loads: SQLite, a JavaScript engine, and two compression libraries
+ * that need native code. A command that needs one reports that it is missing.
  */
 const absent = ['sql.js', 'quickjs-emscripten', '@mongodb-js/zstd', 'node-liblzma', '@napi-rs/nice']
 
@@ -46,7 +50,10 @@ const common = {
   logLevel: 'error'
 } as const
 
-/** Bundles find a library by its file: all of them lie in `dist/bundle` itself. */
+/**
+ * Redirects imports of these libraries to their separate files. The relative paths work because all bundles are
+ * directly in `dist/bundle`.
+ */
 export const besideTheBundles: Plugin = {
   name: 'libraries',
   setup({ onResolve, onLoad }) {
@@ -71,7 +78,10 @@ export const besideTheBundles: Plugin = {
   }
 }
 
-/** just-bash loads each command, and its HTTP client, when it is first used. The shell has its own of most, and never asks for those. */
+/**
+ * Leaves out the just-bash commands that our shell never uses, because it has its own version of most. This is possible
+ * because just-bash loads each command, and its HTTP client, on first use.
+ */
 async function withoutUnusedCommands(root: string): Promise<Plugin> {
   const { libraryPrograms } = await import(pathToFileURL(`${root}dist/lib/containers/shell/node/programs/library.js`).href)
   return {
@@ -87,11 +97,11 @@ async function withoutUnusedCommands(root: string): Promise<Plugin> {
   }
 }
 
-/** What it exports by name. */
+/** Returns the named exports of a library. */
 const namesOf = async (library: string): Promise<readonly string[]> =>
   Object.keys(await import(library)).filter(key => key !== 'default' && key !== 'module.exports')
 
-/** Writes them below `outdir`; what they are made of is for their licenses. */
+/** Writes the library bundles below `outdir`. Returns their metafiles, from which the licenses are collected. */
 export async function bundleLibraries(outdir: string, root: string, requireBanner: string): Promise<readonly Metafile[]> {
   const shared = { ...common, external: absent, absWorkingDir: root }
   const folder = `${outdir}/libraries/commonjs`
@@ -112,7 +122,7 @@ export async function bundleLibraries(outdir: string, root: string, requireBanne
       })
     ),
     ...commonJs.map(async ({ name, file }) => {
-      // Named one by one, so that an ES module can import them by name.
+      // List the exports explicitly, so that an ES module can import them by name.
       const contents = `export { ${(await namesOf(name)).join(', ')} } from '${name}'`
       return build({ ...shared, stdin: { contents, resolveDir: root }, outfile: `${outdir}/${file}`, format: 'cjs' })
     }),

@@ -1,4 +1,4 @@
-// licenses: whose code the bundles hold, and under which terms: one text beside them.
+// Writes one file that lists every third-party package in the bundles, with its license.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,10 +6,10 @@ import type { Metafile } from 'esbuild'
 
 const licenseFile = /^(licen[cs]e|copying|notice)/i
 
-/** `node_modules/@grpc/grpc-js` of a file in it. */
+/** Returns the folder of the package that contains a file, such as `node_modules/@grpc/grpc-js`. */
 const packageOf = (input: string): string | undefined => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0]
 
-/** Throws if a package says nothing of its license: it must not be handed on. */
+/** Throws if a package declares no license, because it must not be redistributed then. */
 export function writeLicenses(metafiles: readonly Metafile[], root: string, file: string): void {
   const inputs = metafiles.flatMap(({ inputs }) => Object.keys(inputs))
   const folders = [...new Set(inputs.map(packageOf))].filter(folder => folder !== undefined).sort()

@@ -1,10 +1,13 @@
-// loader: what a thread runs first: it finds its code, and what V8 had compiled of it.
+// Generates the loader that a thread runs first. It loads the thread's code together with a V8 code cache.
 //
-// Compiling is a good part of what a thread's start costs. V8 takes what it had compiled before, if it is the same V8 with the same options, of which
-// `--max-old-space-size` is one. The build leaves that for its own Node without options. Any other leaves its own at its first start, once the cluster has
-// come up, in the same folder if it may: its next start takes a quarter less of the processor. So does every Node for code that the build could only
-// compile and not run, such as that of `kabuki up` itself.
-// What comes out of that cache cannot `import()` (Node 20: "A dynamic import callback was not specified"): the loader does it.
+// Compiling is a large part of a thread's startup cost. V8 accepts a cache only from the same V8 with the same options,
+// which include `--max-old-space-size`. The build writes a cache for its own Node without options. Any other Node
+// writes its own cache into the same folder, if permitted, once its first cluster is up. Its next start then uses a
+// quarter less CPU. Every Node also does this for code that the build could compile but not run, such as `kabuki up`
+// itself.
+//
+// Cached code cannot call `import()` (Node 20 throws "A dynamic import callback was not specified"), so the loader
+// passes it a function for that.
 
 import { statSync } from 'node:fs'
 
@@ -13,8 +16,9 @@ const warmMs = 2_000
 const ownMax = 8
 
 /**
- * Tells one build of Node from every other. V8's own check is not enough: it takes the code of another patch release of Node, whose built-in objects lie
- * elsewhere, and crashes (nodejs/node#62781). The loader has this function as text, so it names nothing of this file. Threads inherit its result.
+ * Returns an id for this exact build of Node. V8's own check is not enough: it accepts a cache from another patch
+ * release of Node, whose built-in objects are laid out differently, and crashes (nodejs/node#62781). This function is
+ * copied into the loader as text, so it must not refer to anything else in this file. Threads inherit its result.
  */
 function nodeBuild(stat: typeof statSync): string {
   const bytes = stat(process.execPath, { throwIfNoEntry: false })?.size
@@ -29,7 +33,7 @@ export const cacheName = (name: string): string => `code-${name}.${nodeBuild(sta
 /** File name of the code cache for code that has not run, which holds few compiled functions. */
 export const coldCacheName = (name: string): string => `code-${name}.cold-${nodeBuild(statSync)}.cache`
 
-/** `name`: of its caches. */
+/** `name` selects the cache files, and `code` selects the bundle. */
 export const loaderOf = (
   name: string,
   code = name

@@ -1,8 +1,8 @@
-// warm: has V8's caches of the threads' code hold what a cluster runs. V8 compiles a function when it is first called, and a cache of code that
-// nobody ran has hardly any: a start took a fifth more of the processor.
+// Warms the V8 code caches of the thread bundles. V8 compiles a function only when it is first called, so the cache of
+// code that never ran is nearly empty, and a start with it takes a fifth more CPU.
 //
-// So a small cluster runs once, with a pod, and then each thread writes what was compiled in it. A cache is a help, not a need: where no cluster can run,
-// those stay that were made without.
+// The build therefore runs a small cluster with one pod, and then has each thread write its cache. Warm caches are
+// optional: if no cluster can run on the build machine, the cold ones are kept.
 
 import { mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,10 +20,10 @@ const lookMs = 50
 
 const shapes: readonly Partial<ClusterOptions>[] = [
   { nodes: 1, stores: 3 },
-  { nodes: 0, stores: 1, threads: 'one' } // As envtest starts it.
+  { nodes: 0, stores: 1, threads: 'one' } // This is the configuration that envtest uses.
 ]
 
-/** False: no cluster could run here. `outdir`: where the bundles are. */
+/** Returns false if no cluster could run on this machine. `outdir` is the folder with the bundles. */
 export async function warmCaches(outdir: string): Promise<boolean> {
   try {
     for (const shape of shapes) await warm(outdir, shape)
@@ -67,7 +67,7 @@ async function warm(outdir: string, shape: Partial<ClusterOptions>): Promise<voi
   }
 }
 
-/** Several threads may run the same code: each writes a file of its own, whole. */
+/** Several threads may run the same bundle, so each writes its own cache file, atomically. */
 const writerOf = (name: string): string => `const { BroadcastChannel, threadId } = require('node:worker_threads')
 const channel = new BroadcastChannel('${channelName}')
 channel.onmessage = () => {
@@ -81,7 +81,7 @@ channel.unref()
 const written = (outdir: string, name: string): string[] =>
   readdirSync(outdir).filter(file => file.startsWith(`${cacheName(name)}.`) && !file.endsWith('.part'))
 
-/** Who did most has compiled most. */
+/** Keeps the largest cache, which comes from the thread that ran the most code. */
 function keepLargest(outdir: string, name: string): void {
   const [largest] = written(outdir, name)
     .map(file => ({ file, bytes: statSync(join(outdir, file)).size }))

@@ -1,18 +1,19 @@
-// Doors: a bundle is split by files, and a folder's door leads to all of them: so whoever takes one name through a door is led to its file. What only
-// one script needs is then in that script alone.
+// An esbuild plugin that rewrites each import from a folder's index module into an import from the file that defines
+// the name. esbuild splits code by file, and an index module pulls in all files of its folder. With direct imports,
+// code that only one script needs ends up in that script alone.
 
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Plugin } from 'esbuild'
 
-/** `filter`: the modules whose imports are led past the doors. */
+/** `filter` selects the modules whose imports are rewritten. */
 export const doorsFor = (filter: RegExp): Plugin => ({
   name: 'doors',
   setup: ({ onLoad }) => onLoad({ filter }, ({ path }) => ({ contents: behindDoors(path) }))
 })
 export const doors = doorsFor(/\/dist\/(lib|actors)\/.*\.js$/)
 
-/** The text of a module that names files instead of doors. */
+/** Returns the source of a module, with its index imports replaced by direct imports. */
 function behindDoors(path: string): string {
   return readFileSync(path, 'utf8').replace(
     /^import \{([^}]+)\} from '(\.[^']*\/index\.js)';$/gm,

@@ -1,4 +1,5 @@
-// Opening: the playground up to the first stop of its tour, recorded. A cluster is 0.7 MB of code: a browser shows these frames while that is on its way.
+// Records the playground up to the first stop of its guided tour. The browser plays these frames while it downloads the
+// cluster's 0.7 MB of code.
 
 import { readFileSync } from 'node:fs'
 import { find, loadAll } from '../../actors/roster.js'
@@ -7,7 +8,7 @@ import { firstStopUs } from '../../lib/dashboard/views/index.js'
 import { controllersOf } from '../../lib/kubernetes/controllers/index.js'
 import { defaultShape, plan, simulatedGround } from '../../lib/topology/index.js'
 
-/** The tour's first stop, and so much more that every message under way then is known. */
+/** The recording runs slightly past the tour's first stop, so that it includes every message that is in flight at that stop. */
 const untilUs = firstStopUs + 10_000
 
 export async function recordOpening(schemasFile: string): Promise<readonly Frame[]> {

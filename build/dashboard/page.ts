@@ -1,6 +1,9 @@
-// Page: what browsers load, in `dist/resources/page`: the document, its style and its script; `world.js`, in which a cluster plays in the tab;
-// `sim.js`, which does that with the workloads and checkers of `kabuki sim`; `experiment.js`; `system.js`, for a user's own actors; and parts
-// that they share or load later. Nothing is from elsewhere.
+// Builds the files that browsers load, in `dist/resources/page`. They load nothing from other sites. The files are:
+// - the dashboard's HTML, styles and script
+// - `world.js`, which simulates a cluster in the browser tab
+// - `sim.js`, which does so with the workloads and checkers of `kabuki sim`
+// - `experiment.js`, for chaos experiments, and `system.js`, for a user's own actors
+// - the chunks that these share or load later
 
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -48,7 +51,8 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
   for (const name of ['page.js', ...parts]) compileAtOnce(join(outdir, name))
   const schemas = `${root}resources/schemas.json`
   copyFileSync(schemas, join(outdir, 'schemas.json'))
-  // The workers are built apart from the page: parts shared with them would make the page load what only they need.
+  // The workers are built separately from the dashboard, because shared chunks would make the dashboard load code that
+  // only the workers need.
   const workers = await build({
     ...common,
     entryPoints: [
@@ -59,7 +63,7 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
     outdir,
     define: { 'import.meta.opening': JSON.stringify(await recordOpening(schemas)) }
   })
-  // In one piece: what it shared with the others would hold much of a cluster.
+  // This worker is built as a single file, because chunks shared with the other workers would contain much of the cluster's code.
   const system = await build({
     ...common,
     splitting: false,
@@ -69,7 +73,7 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
   return [metafile, workers.metafile, system.metafile]
 }
 
-/** The texts of `examples/chaos` and of its manifests, by the names that they have there. */
+/** Returns the contents of the YAML files in `examples/chaos`, including its manifests, keyed by relative path. */
 function exampleExperiments(): Record<string, string> {
   const folder = join(checkout, 'examples/chaos')
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.yaml'))
@@ -82,13 +86,16 @@ function partsOf({ outputs }: Metafile): string[] {
   return page?.imports.filter(({ kind }) => kind === 'import-statement').map(({ path }) => basename(path)) ?? []
 }
 
-/** The document names all parts of its script: so they come side by side, and not each after the one that asks for it. */
+/** Adds a preload link for each chunk, so that the browser fetches them in parallel instead of discovering them one by one. */
 function withParts(document: string, parts: readonly string[]): string {
   const links = parts.map(part => `<link rel="modulepreload" href="${part}">`)
   return document.replace('<script type="module" src', `${links.join('\n    ')}\n    $&`)
 }
 
-/** Chromium then compiles all of it while it loads, on another thread, and not each function when it is first called: half of the script's time until the first picture. */
+/**
+ * This hint makes Chromium compile the whole file on a background thread while it loads. Otherwise it compiles each
+ * function at its first call, which takes half of the script time before the first paint.
+ */
 function compileAtOnce(file: string): void {
   writeFileSync(file, `//# allFunctionsCalledOnLoad\n${readFileSync(file, 'utf8')}`)
 }

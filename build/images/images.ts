@@ -1,4 +1,5 @@
-// Images: real ones for tests and benchmarks without the internet, made of Debian's packages. All have BusyBox.
+// Builds real container images from Debian packages, for tests and benchmarks that have no internet access. Every image
+// includes BusyBox.
 
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -7,17 +8,17 @@ import { kubernetesVersions } from '../../lib/kubernetes/gates/index.js'
 import { unpacked } from '../debian.js'
 
 export interface TestImage {
-  /** Archives of tar, not compressed. */
+  /** Uncompressed tar archives. */
   readonly layers: readonly Buffer[]
   readonly config: object
-  /** Besides `1`. */
+  /** The tags that the image has in addition to `1`. */
   readonly tags: readonly string[]
 }
 
 interface Recipe {
   readonly packages?: readonly string[]
   readonly tags?: readonly string[]
-  /** Makes the top layer in an empty folder. `$FILES` is the folder of the first package. */
+  /** A shell script that builds the top layer in an empty folder. `$FILES` is the folder of the first package. */
   readonly script: string
   readonly owner?: number
   readonly config: object
@@ -26,7 +27,7 @@ interface Recipe {
 const nginxConf = `user nginx; pid /tmp/nginx.pid; events {}
 http { server { listen 80; location / { return 200 "real $hostname sees $remote_addr\\n"; } } }`
 
-/** As the official image does it: root prepares the folder, and the server runs as postgres. */
+/** As in the official image, root prepares the data folder, and the server runs as the user postgres. */
 const postgresStart = `#!/bin/sh -e
 if [ "$(id -u)" = 0 ]; then
   mkdir -p "$PGDATA"; chown postgres "$PGDATA"; chmod 700 "$PGDATA"
@@ -35,13 +36,16 @@ fi
 [ -e "$PGDATA/PG_VERSION" ] || { initdb --auth=trust --no-locale && echo host all all all trust >>"$PGDATA/pg_hba.conf"; }
 exec postgres -c listen_addresses='*' -c unix_socket_directories=/tmp -c jit=off`
 
-/** A privileged container gets a /proc and a /sys that it may write, and kube-proxy would size the whole kernel's table of connections. */
+/**
+ * Makes the kernel-wide settings read-only. A privileged container can write to /proc and /sys, and kube-proxy would
+ * otherwise resize the host's conntrack table.
+ */
 const proxyStart = `#!/bin/sh -e
 mount --bind /proc/sys /proc/sys; mount --bind /proc/sys/net /proc/sys/net
 mount -o remount,bind,ro /proc/sys; mount -o remount,bind,ro /sys
 exec /opt/kube-proxy "$@"`
 
-/** kubeadm's add-on asks for the version of its cluster. */
+/** kubeadm's kube-proxy add-on pulls the tag that matches the cluster's version. */
 const proxyTags = [...Array.from({ length: 9 }, (_, patch) => `v1.34.${patch + 1}`), ...kubernetesVersions.map(version => `v${version}.0`)]
 
 const recipes = {
@@ -53,7 +57,7 @@ const recipes = {
       ln -s /dev/stdout var/log/nginx/access.log; ln -s /dev/stderr var/log/nginx/error.log`,
     config: { Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' }
   },
-  // Upstream's program from the PATH, for either of its modes.
+  // Upstream's kube-proxy binary from the PATH, with the tools for both iptables and nftables mode.
   'kube-proxy': {
     packages: ['iptables', 'nftables', 'netbase'],
     tags: proxyTags,
@@ -62,7 +66,7 @@ const recipes = {
       cat >kube-proxy <<'END'\n${proxyStart}\nEND\nchmod +x kube-proxy`,
     config: { Cmd: ['kube-proxy'] }
   },
-  // Node from the PATH, with the libraries that it loads.
+  // The Node binary from the PATH, with its shared libraries.
   node: {
     script: `mkdir opt; cp "$(node -p process.execPath)" opt/node; ldd opt/node | grep -o '/[^ ]*' | xargs cp -L --parents -t .`,
     config: { Entrypoint: ['/opt/node'] }

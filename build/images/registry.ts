@@ -1,4 +1,4 @@
-// Registry: Debian's docker-registry on loopback, with the images of images.ts as `HOST/test/NAME:1`.
+// Runs Debian's docker-registry on loopback. It serves the images of `images.ts` as `HOST/test/NAME:1`.
 
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -15,7 +15,7 @@ import { type ImageName, imageOf, type TestImage } from './images.js'
 export type { ImageName }
 
 export interface Registry {
-  /** `127.0.0.1:PORT`. */
+  /** The registry's address, as `127.0.0.1:PORT`. */
   readonly host: string
   image(name: ImageName): string
   stop(): Promise<void>
@@ -30,8 +30,9 @@ const json = (value: object): Buffer => Buffer.from(JSON.stringify(value))
 export const imageAt = (host: string, name: ImageName): string => `${host}/test/${name}:1`
 
 /**
- * For `PROGRAM serve FILE`; never with the package's own configuration, which listens on all addresses.
- * Throws if Debian's packages cannot be had. Images are made once, for each version of their recipes.
+ * Returns the program and the configuration for `PROGRAM serve FILE`. Never use the package's own configuration, which
+ * listens on all addresses. The images are built once per version of their recipes. Throws if the Debian packages
+ * cannot be downloaded.
  */
 export function registryOf(names: readonly ImageName[], host: string): { program: string; config: string } {
   const version = digestOf(fs.readFileSync(new URL('images.js', import.meta.url))).slice(-8)
@@ -48,9 +49,9 @@ export function registryOf(names: readonly ImageName[], host: string): { program
   }
 }
 
-/** Throws as `registryOf`. */
+/** Throws if the Debian packages cannot be downloaded. */
 export async function startRegistry(names: readonly ImageName[]): Promise<Registry> {
-  registryOf(names, '') // Before a port is chosen: this may take minutes.
+  registryOf(names, '') // Build the images before choosing a port, because building may take minutes.
   const probe = createServer().listen(0, '127.0.0.1')
   await once(probe, 'listening')
   const host = `127.0.0.1:${(probe.address() as AddressInfo).port}`
@@ -77,7 +78,7 @@ async function answered(host: string): Promise<void> {
   }
 }
 
-/** As the registry keeps what is pushed. */
+/** Writes an image directly in the registry's storage layout, as if it had been pushed. */
 function store(root: string, name: string, { layers, config, tags }: TestImage): void {
   const write = (file: string, content: string | Buffer): void => {
     fs.mkdirSync(path.dirname(path.join(root, file)), { recursive: true })

@@ -1,6 +1,8 @@
-// A lab by hand: `node dist/build/lab/by-hand.js FOLDER plane node:far-1` keeps those machines until it is ended.
+// Runs a lab for manual use. `node dist/build/lab/by-hand.js FOLDER plane node:far-1` keeps those machines running
+// until the process is stopped.
 //
-// `FOLDER/NAME COMMAND…` runs a command on a machine. `echo cut NAME >FOLDER/orders` cuts it off; `reconnect` and `kill` go the same way.
+// `FOLDER/NAME COMMAND…` runs a command on a machine. `echo cut NAME >FOLDER/orders` disconnects a machine, and
+// `reconnect` and `kill` are sent in the same way.
 
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -33,7 +35,7 @@ for (const word of wanted) {
 }
 console.log(`ready; to end it: kill ${process.pid}`)
 
-// Open for writing too, so that it does not end with each writer.
+// Open the FIFO for writing too, so that it does not reach EOF whenever a writer closes it.
 for await (const line of createInterface(new Socket({ fd: fs.openSync(fileOf('orders'), 'r+'), writable: false }))) {
   const [order, name = ''] = line.split(' ')
   const machine = machines.get(name)

@@ -1,6 +1,8 @@
-// Control plane: several kabukis that are one cluster, each on a machine of a lab beside a member of etcd.
+// Runs a control plane of several kabuki processes that form one cluster. Each runs on its own lab machine, next to an
+// etcd member.
 //
-// They are started as an administrator would. All name the members of etcd in the same order, so most use one of another machine.
+// They are started as an administrator would start them. All list the etcd members in the same order, so most use a
+// member on another machine.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -15,16 +17,16 @@ export interface Member {
   readonly dataDir: string
   /** The API server's URL. */
   readonly url: string
-  /** How far its time of day is ahead. */
+  /** How far the member's wall clock is ahead. */
   readonly skewMs: number
-  /** Its latest `kabuki up`. */
+  /** The member's most recent `kabuki up` process. */
   kabuki?: Program
 }
 
 interface Options {
-  /** One for each machine. Default: three whose clocks agree. */
+  /** The clock skew of each machine. The default is three machines without skew. */
   readonly skewsMs?: readonly number[]
-  /** More words for each `kabuki up`. Its working directory is the machine's. */
+  /** Extra arguments for each `kabuki up`, which runs in its machine's directory. */
   readonly words?: readonly string[]
 }
 
@@ -34,7 +36,10 @@ const keysFile = 'member.keys'
 const etcdMsMax = 120_000
 const pollMs = 200
 
-/** A time namespace leaves the time of day alone, so a module that every thread loads first moves it. OpenSSL still sees the true time. */
+/**
+ * A time namespace does not affect the wall clock, so every thread preloads a module that shifts `Date.now`. OpenSSL
+ * still sees the real time.
+ */
 const skewing = (ms: number): string => `--import=data:text/javascript,${encodeURIComponent(`const{now}=Date;Date.now=()=>now()+${ms}`)}`
 
 export class ControlPlane {
@@ -46,7 +51,7 @@ export class ControlPlane {
     this.#words = words
   }
 
-  /** Resolves when all are ready. They end with the lab. Needs `etcd` and `etcdctl` on the PATH. */
+  /** Resolves when all members are ready. They stop when the lab does. This needs `etcd` and `etcdctl` on the PATH. */
   static async start(lab: Lab, { skewsMs = [0, 0, 0], words = [] }: Options = {}): Promise<ControlPlane> {
     const members: Member[] = []
     for (const [index, skewMs] of skewsMs.entries()) {
@@ -70,7 +75,7 @@ export class ControlPlane {
     return this.members.map(({ machine }) => `http://${machine.address}:2379`)
   }
 
-  /** After `machine.kill()`: starts its etcd and its kabuki again, and resolves when that is ready. */
+  /** Restarts a member's etcd and kabuki after `machine.kill()`, and resolves when kabuki is ready. */
   async boot(member: Member): Promise<void> {
     this.#startEtcd(member)
     await this.startKabuki(member)
@@ -84,7 +89,7 @@ export class ControlPlane {
     await member.kabuki.printed(/kabuki is up/)
   }
 
-  /** The words that run a command of kabuki for that member. */
+  /** Returns the command line that runs a kabuki command against this member. */
   command({ dataDir }: Member, ...words: string[]): string[] {
     return [process.execPath, bundle, ...words, '--data-dir', dataDir]
   }

@@ -1,4 +1,4 @@
-// Lab: other machines for tests and benchmarks, made of namespaces.
+// The lab emulates several machines with Linux namespaces, for tests and benchmarks.
 
 export { ControlPlane, type Member } from './control-plane.js'
 export { Lab, rerunInOwnNetwork } from './lab.js'

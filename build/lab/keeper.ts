@@ -1,4 +1,5 @@
-// Keeper: a script of the shell that holds a new network namespace for as long as its input is open, so no longer than this process lives.
+// Runs a shell script that keeps a new network namespace alive while its stdin is open. The namespace therefore never
+// outlives this process.
 
 import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,18 +15,18 @@ export class Keeper {
 
   constructor(name: string, script: string, args: readonly string[] = [], env = process.env) {
     this.#name = name
-    // Detached, since Ctrl-C is not to end what cleans up.
+    // The script is detached, so that Ctrl-C does not kill it before it has cleaned up.
     this.#child = spawn('unshare', ['--net', 'sh', '-c', script, 'sh', ...args], { env, detached: true })
     this.pid = this.#child.pid as number
     this.#closed = once(this.#child, 'close')
     this.#lines = createInterface(this.#child.stdout)[Symbol.asyncIterator]()
-    this.#child.stdin.on('error', () => {}) // `line` says why it ended.
+    this.#child.stdin.on('error', () => {}) // Write errors are ignored, because `line` reports why the script exited.
     this.#child.stderr.on('data', chunk => {
       this.#errors += chunk
     })
   }
 
-  /** The next line that it prints. Throws if it ends first. */
+  /** Returns the next line that the script prints. Throws if the script exits first. */
   async line(): Promise<string> {
     const { done, value } = await this.#lines.next()
     if (!done) return value
@@ -37,7 +38,10 @@ export class Keeper {
     this.#child.stdin.write('\n')
   }
 
-  /** Runs lines of `ip -batch` in its network. Only after its first line: before, it may still be in the host's. */
+  /**
+   * Runs `ip -batch` commands in the namespace. Call this only after the script has printed its first line, because
+   * until then it may still be in the host's network.
+   */
   ip(lines: string): void {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) throw new Error(`the ${this.#name} has ended`)
     execFileSync('nsenter', [`--target=${this.pid}`, '--net', 'ip', '-batch', '-'], { input: `${lines}\n`, stdio: 'pipe' })

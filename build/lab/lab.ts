@@ -1,7 +1,10 @@
-// Lab: machines on a LAN of their own, 198.18.0.0/24, for tests and benchmarks of what runs on several.
+// A lab is a set of emulated machines on a private LAN, 198.18.0.0/24, for tests and benchmarks that need several
+// machines.
 //
-// The switch is a bridge in a network namespace of its own. It is the machines' gateway too, and knows no way out.
-// Guarantee: the host's network is not changed and cannot be reached, and labs do not see each other.
+// The switch is a bridge in its own network namespace. It is also the machines' gateway, and has no route to the
+// outside.
+//
+// Guarantee: the host's network is neither changed nor reachable, and labs are isolated from each other.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -13,17 +16,17 @@ import { missingOf } from './programs.js'
 const addressOf = (host: number): string => `198.18.0.${host}`
 const gatewayHost = 254
 const ownHost = 253
-/** Holds the network namespace that `rerunInOwnNetwork` left. */
+/** The environment variable in which `rerunInOwnNetwork` records the original network namespace. */
 const leftVariable = 'KABUKI_LAB_LEFT'
 const ownNetwork = (): string => fs.readlinkSync('/proc/self/ns/net')
 
 export class Lab {
-  // With forwarding on, a packet for the world outside is refused at once.
+  // With forwarding enabled, the switch rejects packets for outside addresses immediately.
   readonly #switch = new Keeper('switch', 'echo 1 >/proc/sys/net/ipv4/ip_forward && echo && read -r _')
   readonly #machines: Machine[] = []
   #hosts = 0
 
-  /** Why no lab can run here, or one of `programs` cannot; undefined if nothing stands in the way. */
+  /** Returns the reason why a lab, or one of `programs`, cannot run on this host, or undefined if they can. */
   static obstacle(programs: readonly string[] = []): string | undefined {
     if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'machines of namespaces need Linux and root'
     const missing = missingOf(['ip', 'unshare', 'nsenter', 'mount', ...programs])
@@ -32,7 +35,10 @@ export class Lab {
     return status === 0 ? undefined : `namespaces are not allowed here: ${stderr.trim()}`
   }
 
-  /** Why a lab can have no nodes here. The first time, this fetches Debian's packages and makes the images. */
+  /**
+   * Returns the reason why a lab cannot run Kubernetes nodes on this host, if any. The first call downloads Debian
+   * packages and builds the images.
+   */
   static nodeObstacle(): string | undefined {
     try {
       return void nodeEquipment()
@@ -41,14 +47,14 @@ export class Lab {
     }
   }
 
-  /** Throws why it cannot run here. */
+  /** Throws if a lab cannot run on this host. */
   static async start(): Promise<Lab> {
     const obstacle = Lab.obstacle()
     if (obstacle !== undefined) throw new Error(obstacle)
     const lab = new Lab()
     try {
       await lab.#switch.line()
-      // A bridge without an address of its own takes that of a port, and changes it when that is cut.
+      // Give the bridge a fixed MAC address. Otherwise it uses the address of a port, and changes it when that port is disconnected.
       lab.#switch.ip(`link add lan up address 02:00:00:00:00:01 type bridge\naddress add ${addressOf(gatewayHost)}/24 dev lan`)
       return lab
     } catch (error) {
@@ -57,17 +63,17 @@ export class Lab {
     }
   }
 
-  /** The first has the address 198.18.0.1, the next .2. */
+  /** Adds a machine. Addresses are assigned in order, starting at 198.18.0.1. */
   machine(name: string): Promise<Machine> {
     return this.#add(name, {})
   }
 
-  /** A machine that is ready for `kubeadm join`: see node.ts. Throws why there can be none here. */
+  /** Adds a machine that is ready for `kubeadm join` (see `node.ts`). Throws if this host cannot run nodes. */
   node(name: string): Promise<Machine> {
     return this.#add(name, nodeEquipment())
   }
 
-  /** Puts this process on the LAN, once, and returns its address. Only after `rerunInOwnNetwork`. */
+  /** Connects this process to the LAN and returns its address. Call it at most once, and only after `rerunInOwnNetwork`. */
   attachSelf(): string {
     if ((process.env[leftVariable] ?? ownNetwork()) === ownNetwork()) throw new Error('call rerunInOwnNetwork first')
     const port = this.#portOf('self', ownHost)
@@ -82,7 +88,7 @@ export class Lab {
   }
 
   async #add(name: string, equipment: Equipment): Promise<Machine> {
-    // It also names a link, and stands in scripts.
+    // The name is restricted because it is also used as an interface name and in shell scripts.
     if (!/^[a-z][a-z0-9-]{0,14}$/.test(name)) throw new Error(`a machine's name has up to 15 small letters, digits and dashes: ${name}`)
     const machine = await Machine.start(this.#portOf(name, ++this.#hosts), equipment)
     this.#machines.push(machine)
@@ -94,7 +100,10 @@ export class Lab {
   }
 }
 
-/** Runs this program again in an empty network, and exits as that does. There it returns. Call `Lab.nodeObstacle` before: nothing can be fetched there. */
+/**
+ * Runs this program again in an empty network namespace, and exits with its status. In that second process, the
+ * function just returns. Call `Lab.nodeObstacle` first, because nothing can be downloaded from the empty network.
+ */
 export function rerunInOwnNetwork(): void {
   if (process.env[leftVariable] !== undefined) return
   const words = ['--pdeathsig', 'KILL', 'unshare', '--net', process.execPath, ...process.execArgv, ...process.argv.slice(1)]

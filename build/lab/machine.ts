@@ -1,8 +1,11 @@
-// Machine: another computer for a test or benchmark, made of namespaces: its own network, processes, mounts and host name.
+// Emulates a separate computer for a test or benchmark. It has its own namespaces for the network, processes, mounts
+// and host name.
 //
-// It sees the host's files, but has a home of its own, and keeps what it writes to /etc and /usr to itself.
-// Settings of the whole kernel are read-only on it.
-// Guarantee: when this process ends, however, all on the machine ends, and its cgroups and files are removed.
+// It sees the host's files, but has its own home directory, and its writes to /etc and /usr are private. Kernel-wide
+// settings are read-only.
+//
+// Guarantee: however this process exits, all processes on the machine are killed, and its cgroups and files are
+// removed.
 
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -20,34 +23,37 @@ export interface RunOptions {
 }
 
 export interface Ran {
-  /** Null: a signal ended it. */
+  /** The exit code, or null if a signal killed the command. */
   readonly status: number | null
   readonly stdout: string
   readonly stderr: string
 }
 
-/** A machine's port of the switch. */
+/** The port on the lab's switch to which a machine is connected. */
 export interface Port {
   readonly name: string
   readonly address: string
   readonly gateway: string
-  /** Runs lines of `ip -batch` on the switch. */
+  /** Runs `ip -batch` commands on the switch. */
   configure(lines: string): void
 }
 
-/** What a kind of machine adds to the plain one. The scripts are the shell's. */
+/** The additional setup for a special kind of machine, such as a Kubernetes node. */
 export interface Equipment {
-  /** Folders to put before the PATH. */
+  /** Folders to prepend to PATH. */
   readonly folders?: readonly string[]
-  /** The cgroups below which the machine gets its own. */
+  /** The parent cgroups under which the machine's own cgroups are created. */
   readonly cgroups?: readonly string[]
-  /** Runs in the machine's directory at every boot. */
+  /** A shell script that runs in the machine's directory at every boot. */
   readonly boot?: string
 }
 
 const runMsMax = 120_000
 
-/** Stays in the host's mounts, to clean up. The first process ends with 0 to have the machine boot again. */
+/**
+ * This script stays in the host's mount namespace, so that it can clean up. It reboots the machine whenever the init
+ * process exits with 0.
+ */
 const keeperScript = (cgroups: string, directory: string): string => `while (
   for group in ${cgroups}; do
     mkdir -p "$group" || exit
@@ -59,7 +65,7 @@ const keeperScript = (cgroups: string, directory: string): string => `while (
 for group in ${cgroups}; do find "$group" -depth -type d -delete; done
 rm -rf ${directory}`
 
-/** The machine's first process. It prints its number on the host, and reaps orphans while it waits for a line. */
+/** The machine's init process. It prints its pid on the host, and then reaps orphans while it waits for a line on stdin. */
 const initScript = ({ name, address }: Port, boot: string): string => `cd "$HOME"
 read -r pid _ </proc/self/stat
 mount -t proc proc /proc
@@ -79,7 +85,10 @@ echo $pid
 export class Machine {
   readonly name: string
   readonly address: string
-  /** Its home and working directory, at the same path on the host. It outlasts `kill`, but not the lab. */
+  /**
+   * The machine's home and working directory, which has the same path on the host. It survives `kill`, and is deleted
+   * when the lab stops.
+   */
   readonly directory: string
   readonly #port: Port
   readonly #env: NodeJS.ProcessEnv
@@ -112,12 +121,12 @@ export class Machine {
     }
   }
 
-  /** The host's number of the machine's first process. `kill` changes it. */
+  /** The host pid of the machine's init process. It changes after `kill`. */
   get pid(): number {
     return this.#pid
   }
 
-  /** The command that runs `words` on the machine, for who spawns it by other means. It holds until `kill`. */
+  /** Returns a command line that runs `words` on the machine, for callers that spawn it themselves. It is valid until `kill`. */
   command(words: readonly string[], env: NodeJS.ProcessEnv = {}): [string, ...string[]] {
     const variables = Object.entries({ ...this.#env, ...env }).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`))
     const namespaces = ['--net', '--mount', '--uts', '--ipc', '--pid', '--cgroup']
@@ -133,12 +142,15 @@ export class Machine {
     return new Program(child)
   }
 
-  /** Runs a module by Node with a channel: `program.child.send`, `process.send`. It prints to this process's output. */
+  /**
+   * Runs a Node module with an IPC channel, for `program.child.send` and `process.send`. The module inherits this
+   * process's stdout and stderr.
+   */
   fork(module: string, args: readonly string[] = [], env?: NodeJS.ProcessEnv): Program {
     return this.start([process.execPath, module, ...args], { env, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
   }
 
-  /** A text is a line of the shell. Resolves whatever the status; what takes too long is killed. */
+  /** Runs a command and resolves regardless of its exit status. A string is run by the shell. The command is killed if it times out. */
   async attempt(command: string | readonly string[], { env, input = '', timeoutMs = runMsMax }: RunOptions = {}): Promise<Ran> {
     const program = this.start(typeof command === 'string' ? ['sh', '-ec', command] : command, { env })
     program.child.stdin?.on('error', () => {}).end(input)
@@ -147,21 +159,24 @@ export class Machine {
     return { status: program.child.exitCode, stdout: program.stdout, stderr: program.stderr }
   }
 
-  /** Resolves to what it printed. Throws unless it succeeds. */
+  /** Runs a command and resolves to its stdout. Throws if the command fails. */
   async run(command: string | readonly string[], options?: RunOptions): Promise<string> {
     const { status, stdout, stderr } = await this.attempt(command, options)
     if (status !== 0) throw new Error(`on ${this.name}, ${[command].flat().join(' ')} ended with ${status}: ${stderr || stdout}`)
     return stdout
   }
 
-  /** Kills all on it at once. It boots again with its files, address and routes, but without what `start` started. */
+  /**
+   * Kills all processes on the machine at once. The machine reboots with its files, address and routes, but programs
+   * from `start` are not restarted.
+   */
   async kill(): Promise<void> {
     this.#keeper.send()
     this.#resume()
     this.#pid = Number(await this.#keeper.line())
   }
 
-  /** From now on the switch drops its packets, in silence. */
+  /** Makes the switch silently drop the machine's packets. */
   cut(): void {
     this.#port.configure(`link set dev ${this.name} nomaster`)
   }
@@ -180,12 +195,18 @@ export class Machine {
     await stopped
   }
 
-  /** nsenter stops when its program does, and a namespace ends only when nsenter has reaped that. */
+  /**
+   * Resumes any stopped nsenter process. nsenter suspends itself when its program is stopped, and a namespace cannot
+   * end until nsenter has reaped that program.
+   */
   #resume(): void {
     for (const child of this.#programs) child.kill('SIGCONT')
   }
 }
 
-/** Without a default route a kubelet finds no address, and no packet for a Service reaches kube-proxy's rules. */
+/**
+ * Returns the `ip` commands that configure a machine's network. Without the default route, a kubelet finds no address,
+ * and packets for a Service never reach kube-proxy's rules.
+ */
 export const linkLines = ({ address, gateway }: Port): string =>
   `link set lo up\nlink set eth0 up\naddress add ${address}/24 dev eth0\nroute add default via ${gateway}`

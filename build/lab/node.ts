@@ -1,8 +1,12 @@
-// Node: what makes a machine ready for `kubeadm join`: containerd, CNI, a registry of the test images, and a stand-in for systemd.
+// Prepares a lab machine for `kubeadm join`, with containerd, CNI, a registry of the test images, and a stand-in for
+// systemd.
 //
-// A kubelet writes settings of the whole kernel, makes `/kubepods`, and fills /var and /run. Here it finds those settings as it wants them, has
-// cgroups and those folders of its own, and the host's root is read-only. Logs are in `log` of the machine's directory.
-// Pods get the range of their Node. Nothing routes between nodes: that is `Machine.route`.
+// A kubelet normally changes kernel-wide settings, creates the `/kubepods` cgroup, and writes to /var and /run. Here
+// those settings appear to have the values it wants, its cgroups and folders are private, and the host's root is
+// read-only. Logs are in `log` in the machine's directory.
+//
+// Pods get addresses from their Node's pod CIDR. There are no routes between nodes unless you add them with
+// `Machine.route`.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -11,13 +15,13 @@ import { type ImageName, imageAt, registryOf } from '../images/registry.js'
 import type { Equipment } from './machine.js'
 import { folderOf, missingOf, onPath } from './programs.js'
 
-/** On each node's loopback, from which containerd pulls without TLS. */
+/** The registry listens on each node's loopback address, from which containerd pulls without TLS. */
 const registryHost = '127.0.0.1:5000'
-/** For kubeadm's add-on: it has `kube-proxy`, if that is on the PATH. */
+/** The image repository for kubeadm's add-on. It has a `kube-proxy` image if that binary is on the PATH. */
 export const nodeRepository = `${registryHost}/test`
 export const nodeImage = (name: 'busybox' | 'nginx' | 'pause'): string => imageAt(registryHost, name)
 
-/** As `setupKernelTunables` of the kubelet wants them. */
+/** The values that the kubelet's `setupKernelTunables` expects. */
 const kernelSettings =
   'vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000'
 
@@ -38,7 +42,7 @@ disabled_plugins = ["io.containerd.internal.v1.opt"]
   cni = { bin_dir = "${cniFolder}", conf_dir = "/run/cni", conf_template = "/run/lab/cni.json" }
 `
 
-/** Laid over the cluster's configuration: only what is different about this machine. */
+/** Overrides for the cluster's kubelet configuration. They cover only what is different about a lab machine. */
 const kubeletConfig = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
   kind: 'KubeletConfiguration',
@@ -47,12 +51,12 @@ const kubeletConfig = {
   failSwapOn: false,
   makeIPTablesUtilChains: false,
   resolvConf: '',
-  // A host whose disk is nearly full is to lose neither pods nor images.
+  // The kubelet must not evict pods or delete images just because the host's disk is nearly full.
   evictionHard: { 'memory.available': '0%' },
   imageGCHighThresholdPercent: 100
 }
 
-/** As the unit and the drop-in of kubeadm's package, with `Restart=always`. */
+/** Emulates the systemd unit and drop-in from kubeadm's package, including `Restart=always`. */
 const kubeletUnit = `cd /etc/kubernetes
 while :; do
   until [ ! -e /run/lab/stopped ] && [ -s /var/lib/kubelet/config.yaml ] && [ -s bootstrap-kubelet.conf -o -s kubelet.conf ]; do sleep 0.2; done
@@ -63,7 +67,7 @@ while :; do
   sleep 1
 done`
 
-/** What kubeadm asks of it. */
+/** A fake `systemctl` that supports only the commands that kubeadm uses. */
 const systemctl = `#!/bin/sh
 end() { [ ! -e /run/lab/kubelet.pid ] || kill "$(cat /run/lab/kubelet.pid)"; }
 case "$*" in
@@ -79,7 +83,7 @@ interface Hierarchy {
   readonly folder: string
   /** Arguments for `mount`. */
   readonly options: string
-  /** The cgroup of this process. The machine's is below it, so limits of a benchmark hold for it too. */
+  /** The cgroup of this process. The machine's cgroup is created below it, so that a benchmark's limits also apply to the machine. */
   readonly own: string
 }
 
@@ -92,7 +96,7 @@ const hierarchies = (): Hierarchy[] =>
     }))
     .filter(({ folder }) => fs.existsSync(folder))
 
-/** Fetches Debian's packages and makes the images, the first time. Throws why there can be no node here. */
+/** The first call downloads Debian packages and builds the images. Throws if this host cannot run a node. */
 export function nodeEquipment(): Equipment {
   const missing = missingOf(['kubelet'])
   if (missing !== undefined) throw new Error(missing)

@@ -1,4 +1,4 @@
-// Program: one that runs on a machine, with the end of what it printed.
+// A handle on a program that runs on a lab machine. It keeps the most recent part of the program's output.
 
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -10,9 +10,9 @@ const printMsMax = 120_000
 const pollMs = 10
 
 export class Program {
-  /** nsenter, which hands its input, output and status to the program, but no signal. */
+  /** The nsenter process. It passes through the program's input, output and exit status, but does not forward signals. */
   readonly child: ChildProcess
-  /** Resolves to its status, or to null if a signal ended it. */
+  /** Resolves to the exit code, or to null if a signal killed the program. */
   readonly ended: Promise<number | null>
   stdout = ''
   stderr = ''
@@ -32,14 +32,17 @@ export class Program {
     }
   }
 
-  /** Its number on the host. Undefined in its first moment, and when it has ended. */
+  /** The program's pid on the host. It is undefined until nsenter has forked, and after the program has exited. */
   get pid(): number | undefined {
     const { pid, exitCode, signalCode } = this.child
     if (exitCode !== null || signalCode !== null) return undefined
     return Number(fs.readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')) || undefined
   }
 
-  /** Waits until either of its outputs matches. Throws, with both, if it ends or takes too long. */
+  /**
+   * Waits until stdout or stderr matches the pattern. If the program exits or the timeout passes first, throws an error
+   * with both outputs.
+   */
   async printed(pattern: RegExp, timeoutMs = printMsMax): Promise<RegExpExecArray> {
     for (const endMs = performance.now() + timeoutMs; ; await sleep(pollMs)) {
       const found = pattern.exec(this.stdout) ?? pattern.exec(this.stderr)
@@ -52,7 +55,7 @@ export class Program {
     const { pid } = this
     try {
       if (pid !== undefined) process.kill(pid, signal)
-    } catch {} // It has just ended.
+    } catch {} // The program has just exited.
     if (pid === undefined || signal === 'SIGCONT' || signal === 'SIGKILL') this.child.kill(pid === undefined ? signal : 'SIGCONT')
   }
 
@@ -61,7 +64,7 @@ export class Program {
     return this.ended
   }
 
-  /** Kills it, and does not wait for children that hold its output. */
+  /** Kills the program, without waiting for child processes that keep its output streams open. */
   abandon(): void {
     this.signal('SIGKILL')
     for (const stream of this.child.stdio) stream?.destroy()

@@ -1,4 +1,4 @@
-// Programs: where those are that a lab runs.
+// Locates the executables that a lab runs.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -7,10 +7,10 @@ import { unpacked } from '../debian.js'
 export const onPath = (program: string): string | undefined =>
   process.env.PATH?.split(path.delimiter).find(folder => fs.existsSync(path.join(folder, program)))
 
-/** The folder of a program: on the PATH, or else in Debian's package. */
+/** Returns the folder that contains a program, from the PATH or else from an unpacked Debian package. */
 export const folderOf = (program: string, debian: string, folder: string): string => onPath(program) ?? path.join(unpacked(debian), folder)
 
-/** A sentence that names those that are not on the PATH, if any. */
+/** Returns a message that lists the programs missing from the PATH, or undefined if none are. */
 export function missingOf(programs: readonly string[]): string | undefined {
   const missing = programs.filter(program => onPath(program) === undefined)
   return missing.length === 0 ? undefined : `not on the PATH: ${missing.join(', ')}`

@@ -1,4 +1,4 @@
-// Gates: reads the feature gates of each upstream release, and writes their history (lib/kubernetes/gates/history.ts).
+// Reads the feature gates of each upstream release, and writes their history to `lib/kubernetes/gates/history.ts`.
 
 import { parse } from 'yaml'
 import { type KubernetesVersion, minorOf } from '../../lib/kubernetes/gates/index.js'
@@ -13,7 +13,7 @@ interface Spec {
   readonly minCompatibilityVersion?: string
 }
 
-/** Returns the state of each gate in the words of the history: `beta on needs ImageVolume`. */
+/** Returns the state of each gate in the format of the history table, such as `beta on needs ImageVolume`. */
 export function readGates(version: KubernetesVersion): Map<string, string> {
   const needs = readNeeds(version)
   return new Map(
@@ -25,10 +25,13 @@ export function readGates(version: KubernetesVersion): Map<string, string> {
   )
 }
 
-/** By default a component stays compatible with the release before it, so a step that rules this out does not count. */
+/**
+ * By default, a component stays compatible with the previous release. So we ignore a gate's spec if its minimum
+ * compatibility version rules that out.
+ */
 function* listedGates(version: KubernetesVersion): Generator<[string, Spec]> {
   const list = readSource(version, 'k8s.io/kubernetes/test/compatibility_lifecycle/reference/versioned_feature_list.yaml')
-  // The list of 1.34 has the names of the constants, which are not always those of the gates.
+  // The list in 1.34 uses the names of the Go constants, which sometimes differ from the names of the gates.
   const constants = readSource(version, featuresFile).matchAll(/(\w+) featuregate\.Feature = "(\w+)"/g)
   const names = new Map([...constants].map(([, constant, name]) => [constant, name]))
   for (const { name, versionedSpecs } of parse(list) as { name: string; versionedSpecs: Spec[] }[]) {
@@ -37,7 +40,7 @@ function* listedGates(version: KubernetesVersion): Generator<[string, Spec]> {
   }
 }
 
-/** Upstream's list leaves out the gates of these two libraries. The last step of a gate counts. */
+/** Upstream's list omits the gates of these two libraries. If a gate has several versioned specs, the last one wins. */
 function* libraryGates(version: KubernetesVersion): Generator<[string, Spec]> {
   for (const file of ['k8s.io/client-go/features/known_features.go', 'k8s.io/component-base/logs/api/v1/kube_features.go']) {
     let name = ''

@@ -1,6 +1,7 @@
-// Releases: writes the tables of facts about upstream's releases, and lists what one of them changed (docs/contributing/releases.md).
+// Regenerates the tables of upstream's feature gates and API types, and lists what one release changed
+// (docs/contributing/releases.md).
 //
-//     npm run releases [-- VERSION]
+// Usage: `npm run releases [-- VERSION]`
 
 import { writeFileSync } from 'node:fs'
 import { parse } from 'yaml'

@@ -1,4 +1,4 @@
-// Source: the Go modules of an upstream release. The `go` command downloads them into its cache.
+// Gives access to the Go modules of an upstream release. The `go` command downloads them into its cache.
 
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
 
-/** The patch release from which the facts of each version are taken. */
+/** The patch release that we read for each minor version. */
 const patches: Readonly<Record<KubernetesVersion, number>> = { '1.34': 3, '1.35': 12, '1.36': 8, '1.37': 3 }
 
 const directories = new Map<string, string>()

@@ -1,7 +1,8 @@
-// Structs: reads the facts about the API types of an upstream release.
+// Reads the definitions of the API types of an upstream release.
 //
-// The Go structs give names, types and tags, which upstream's encoder and decoder go by. The OpenAPI documents that upstream recorded
-// from that release's API server say what is required and how lists merge. If the two disagree about a type's fields, this throws.
+// The Go structs give the names, types and tags, which upstream's encoder and decoder use. The OpenAPI documents that
+// upstream recorded from that release's API server specify which fields are required and how lists merge. If the two
+// sources disagree about a type's fields, this throws.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -71,14 +72,17 @@ function readPackage(version: KubernetesVersion, short: string): ApiTypes {
   return types
 }
 
-/** Returns a function that writes the names in a type of this file in their short form. */
+/**
+ * Returns a function that qualifies the names in a Go type expression from this file with their short package, as in
+ * `core/v1.PodSpec`.
+ */
 function qualifierOf(code: string, own: string): (type: string) => string {
   const imported = code.matchAll(/^(?:import |\t)(?:(\w+) )?"(k8s\.io\/.*?(\w+))"/gm)
   const imports = new Map([...imported].map(([, alias, path = '', last]) => [alias ?? last, shortPackage(path)]))
   return type => type.replace(/\b(?:(\w+)\.)?([A-Z]\w*)/g, (_, from, name) => `${from === undefined ? own : imports.get(from)}.${name}`)
 }
 
-/** A constant has a literal, or the value of a constant of the core group. */
+/** Returns the values of an enum type. Each constant is either a string literal or a reference to a constant of the core group. */
 function enumOf(name: string, code: string, version: KubernetesVersion): string {
   const constants = code.matchAll(new RegExp(`^\\s*(?:const )?\\w+ +(?:${name} += |= ${name}\\()(?:"(.*?)"|v1\\.(\\w+))`, 'gm'))
   const ofCore = (other = '') => new RegExp(`\\t${other} .*= "(.*?)"`).exec(readSource(version, 'k8s.io/api/core/v1/types.go'))?.[1]
@@ -113,7 +117,7 @@ function readDocuments(version: KubernetesVersion): Record<string, Documented> {
   )
 }
 
-/** What the documents say about an inlined field is noted at the struct that declares it. */
+/** Adds the attributes from the OpenAPI documents. Those of an inlined field are recorded on the struct that declares the field. */
 function addDocumented(types: ApiTypes, documents: Readonly<Record<string, Documented>>): void {
   for (const [name, type] of types) {
     const document = documents[modelName(name)]

@@ -1,21 +1,22 @@
-// API table: reads and writes `api.txt`, the facts about the Go types of upstream's API in every version.
+// Reads and writes `api.txt`, a table of the Go types of upstream's API in every version.
 //
-// A line is a type, or an indented field of the type above it. After the name come its facts, each a word or `word=value`.
-// `since` and `until` name the first and the last version of which the line is true. docs/contributing/schemas.md lists the other facts.
+// Each line is a type, or an indented field of the type above it. The name is followed by attributes, each written as
+// `key` or `key=value`. `since` and `until` give the first and last version to which the line applies.
+// docs/contributing/schemas.md lists the other attributes.
 
 import { readFileSync } from 'node:fs'
 import { type KubernetesVersion, kubernetesVersions, latestVersion, minorOf } from '../../lib/kubernetes/gates/index.js'
 
-/** A word without a value has ''. */
+/** An attribute without a value maps to the empty string. */
 export type Facts = Readonly<Record<string, string | undefined>>
 
 export interface ApiType {
   readonly facts: Facts
-  /** By JSON name, in the order of the struct. An inlined struct has its type's name after `+`. */
+  /** The fields by JSON name, in declaration order. The key of an inlined struct is `+` followed by its type name. */
   readonly fields: Map<string, Facts>
 }
 
-/** By short name: `core/v1.PodSpec`. */
+/** The API types, keyed by short name, such as `core/v1.PodSpec`. */
 export type ApiTypes = ReadonlyMap<string, ApiType>
 
 export const apiTableFile = new URL('../../../build/schemas/api.txt', import.meta.url)
@@ -75,7 +76,7 @@ export function apiTableText(releases: ReadonlyMap<KubernetesVersion, ApiTypes>)
   return `${lines.join('\n')}\n`
 }
 
-/** Returns one line for each run of versions with the same facts. */
+/** Returns one line for each range of consecutive versions with the same attributes. */
 function linesOf(name: string, factsIn: (version: KubernetesVersion) => Facts | undefined): string[] {
   const runs: { readonly text: string | undefined; readonly since: string | undefined; until?: string | undefined }[] = []
   for (const version of kubernetesVersions) {

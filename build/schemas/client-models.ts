@@ -1,6 +1,6 @@
-// Client models: what the JavaScript client's generated classes know of upstream's OpenAPI, read as text.
+// Extracts upstream's OpenAPI descriptions from the source text of the JavaScript client's generated classes.
 //
-// Only their descriptions are read. The generator of those classes loses that of a property whose type is another model.
+// The generator of those classes drops the description of any property whose type is another model.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ export interface ClientModel {
   readonly descriptions: ReadonlyMap<string, string>
 }
 
-/** Models by class name: `V1Pod`. */
+/** Returns the models, keyed by class name, such as `V1Pod`. */
 export function readClientModels(): Map<string, ClientModel> {
   const directory = join(packageDirectory(clientPackage), 'dist', 'gen', 'models')
   const models = new Map<string, ClientModel>()
@@ -41,7 +41,7 @@ function readModel(name: string, code: string, declaration: string): ClientModel
 
 const propertyPattern = /(?:\/\*\*\s*\n\s*\* ([^\n]*)\n\s*\*\/\s*\n\s*)?'([^']+)'\??:/g
 
-/** The text of a comment in generated code, which escapes HTML first and quotes second. */
+/** Unescapes a comment in the generated code. The generator escapes HTML first and quotes second. */
 export function unescapeComment(text: string): string {
   return text
     .replace(/&(#39|quot|lt|gt|#x60|#x3D|#123|#125|amp);/g, (entity, name: string) => entities[name] ?? entity)

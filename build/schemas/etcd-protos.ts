@@ -1,8 +1,8 @@
-// Etcd protos: `resources/etcd.json`, what the messages and methods of etcd's v3 API look like on the wire.
+// Generates `resources/etcd.json`, which describes the wire format of the messages and methods of etcd's v3 API.
 //
-// Read from the proto files that the npm client of etcd ships, by proto-loader. Per message a list of fields:
-// `[number, JSON name, type, 1 if it is repeated, the message it holds]`; per method its messages, and which side streams. The client is older
-// than etcd 3.5: a few fields are added.
+// It uses proto-loader to read the proto files that etcd's npm client ships. Each message is a list of fields of the
+// form `[number, JSON name, type, 1 if repeated, nested message]`. Each method has its message types and flags for
+// streaming. The client predates etcd 3.5, so we add a few fields.
 
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -37,7 +37,7 @@ const newer: Readonly<Record<string, readonly WireField[]>> = {
 
 const clientDirectory = dirname(createRequire(import.meta.url).resolve('etcd3/package.json'))
 
-/** For the stamp of what was generated. */
+/** The version is part of the stamp that decides whether the resources must be regenerated. */
 export const etcdClientVersion = (): string => JSON.parse(readFileSync(join(clientDirectory, 'package.json'), 'utf8')).version
 
 export function readEtcdProtos(): EtcdDescriptor {
@@ -47,7 +47,7 @@ export function readEtcdProtos(): EtcdDescriptor {
   for (const [name, definition] of Object.entries(loaded)) {
     if ('format' in definition) {
       const { type } = definition as unknown as { readonly type: ProtoMessage }
-      if ('field' in type) messages[name] = type.field.map(field => fieldOf(name, field)) // Else an enum.
+      if ('field' in type) messages[name] = type.field.map(field => fieldOf(name, field)) // A type without fields is an enum.
       continue
     }
     for (const { path, requestType, responseType, requestStream, responseStream } of Object.values(definition)) {
@@ -84,6 +84,6 @@ function fieldOf(message: string, { name, number, label, type, typeName }: Proto
   return known === 'message' ? [number, json, known, repeated, resolved(message, typeName)] : [number, json, known, repeated]
 }
 
-/** Messages of the same package are named without it. */
+/** Returns the full name of a message type. Proto files omit the package for messages of the same package. */
 const resolved = (message: string, typeName: string): string =>
   typeName.startsWith('.') ? typeName.slice(1) : typeName.includes('.') ? typeName : `${message.split('.')[0]}.${typeName}`

@@ -1,6 +1,8 @@
-// Models: upstream's API types under their OpenAPI names, with everything our products need to know of each.
+// Builds the models from which the schemas and OpenAPI documents are generated. A model is one of upstream's API types,
+// under its OpenAPI name.
 //
-// The structure comes from the API table. Descriptions are upstream's sentences, so they come from the JavaScript client's classes.
+// The structure comes from `api.txt`. The descriptions are upstream's text, and come from the JavaScript client's
+// classes.
 
 import type { KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
 import type { Schema } from '../../lib/kubernetes/object/index.js'
@@ -11,7 +13,7 @@ import type { ClientModel } from './client-models.js'
 const meta = 'io.k8s.apimachinery.pkg.apis.meta.v1.'
 const extensions = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.'
 
-/** Types with a JSON form of their own (Go's json.Unmarshaler). */
+/** The types that have a custom JSON encoding (Go's json.Unmarshaler). */
 export const ownForms: Readonly<Record<string, Schema>> = {
   'io.k8s.apimachinery.pkg.api.resource.Quantity': { type: 'string', format: 'quantity' },
   'io.k8s.apimachinery.pkg.util.intstr.IntOrString': { format: 'int-or-string', intOrString: true },
@@ -42,7 +44,7 @@ export function buildModels(version: KubernetesVersion, types: ApiTypes, classes
   return { version, byName, nameOfClass }
 }
 
-/** An item of a list that does not name itself has the key's default. */
+/** Gives each key field of a map-type list its default, which identifies a list item that omits the key. */
 function defaultKeys({ listMapKeys = [], items }: Schema, models: ReadonlyMap<string, Model>): void {
   const model = models.get(items?.ref ?? '')
   const properties = model?.schema.properties as Record<string, Schema> | undefined
@@ -86,7 +88,7 @@ export function inlinedFields({ fields }: ApiType, types: ApiTypes): Map<string,
 
 function propertySchema({ type = '', omitempty, patch, patchKey, list, listKeys, map }: Facts, types: ApiTypes): Schema {
   const base = typeSchema(type, types)
-  // encoding/json: a struct is never empty, and a pointer only if it is nil, whatever it points to.
+  // For encoding/json, a struct is never empty, and a pointer is empty only if it is nil.
   const keepsEmpty = type.startsWith('*') || base.type === undefined
   return {
     ...base,
@@ -110,7 +112,7 @@ const scalars: Readonly<Record<string, Schema>> = {
   string: { type: 'string' }
 }
 
-/** As Go prints a type: `v1.PullPolicy`. */
+/** Formats a type name as Go prints it, such as `v1.PullPolicy`. */
 export const goTypeOf = (type: string): string => type.replace(/\w+\//g, '')
 
 export function typeSchema(type: string, types: ApiTypes): Schema {
@@ -136,7 +138,7 @@ export function isNullable(type: string, types: ApiTypes): boolean {
   return type.startsWith('*') || format === 'byte' || (ref === undefined && !(kind in scalarZeros))
 }
 
-/** Returns what encoding/json writes for a field that nobody set, or undefined if it is left out. */
+/** Returns the value that encoding/json writes for an unset field, or undefined if it omits the field. */
 function writtenZero({ type = '', omitempty, omitzero }: Facts, types: ApiTypes): unknown {
   if (omitzero !== undefined) return undefined
   if (isNullable(type, types)) return omitempty === undefined ? null : undefined
@@ -145,7 +147,10 @@ function writtenZero({ type = '', omitempty, omitzero }: Facts, types: ApiTypes)
   return omitempty === undefined ? scalarZeros[schema.type ?? ''] : undefined
 }
 
-/** What the client may call a type: by group where two groups have the name. It knows a newer type only in an earlier stage. */
+/**
+ * Returns the class names that the JavaScript client may use for a type. The client adds the group if two groups share
+ * the name, and may know a recent type only in its alpha or beta version.
+ */
 function classNames(short: string): string[] {
   const [group, version, name] = short.split(/[/.]/).map(word => word.charAt(0).toUpperCase() + word.slice(1))
   return [`${group}${version}`, version, 'V1beta1', 'V1alpha3', 'V1alpha1'].map(prefix => `${prefix}${name}`)

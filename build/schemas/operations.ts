@@ -1,4 +1,4 @@
-// Operations: paths, verbs, parameters and types of upstream's API, read from the JavaScript client's generated code.
+// Reads the paths, verbs, parameters and types of upstream's API operations from the JavaScript client's generated code.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ function readApi(code: string): Operation[] {
   if (end < 0) throw new Error('operations: an API of the client has no response processor')
   const answers = readAnswers(code.slice(end))
   const operations: Operation[] = []
-  // A method of the request factory: its comment, its name, and what it does up to its return.
+  // Matches a method of the request factory, and captures its comment, its name, and its body up to the return statement.
   const pattern = /\/\*\*\n((?:\s+\* [^\n]*\n)+)\s+\*\/\n\s+async (\w+)\([^)]*\) \{\n([\s\S]*?)\n\s+return requestContext;/g
   for (const [, comment, name, body] of code.slice(0, end).matchAll(pattern)) {
     operations.push(readOperation(comment as string, name as string, body as string, answers))
@@ -38,7 +38,7 @@ function readOperation(comment: string, name: string, body: string, answers: Rea
   if (path === undefined || method === undefined) throw new Error(`operations: cannot read ${name}`)
   const descriptions = new Map<string, string>()
   for (const [, parameter, text] of comment.matchAll(/@param (\w+) ?([^\n]*)/g)) descriptions.set(parameter as string, text as string)
-  // The client's own name of a parameter may differ (`_continue`), but its description stands under that.
+  // The client renames some parameters, such as `_continue`, and documents them under that name.
   const describe = (parameter: string): string => unescapeComment(descriptions.get(parameter) ?? descriptions.get(`_${parameter}`) ?? '')
   const query = [...body.matchAll(/setQueryParam\("([^"]+)", ObjectSerializer\.serialize\(\w+, "([^"]+)"/g)]
   const bodyClass = /serialize\(body, "([^"]+)"/.exec(body)?.[1]

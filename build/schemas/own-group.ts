@@ -1,4 +1,5 @@
-// Own group: the OpenAPI document of kabuki.dev, which `kubectl explain` prints. The spec of a Fault is derived from the catalogue.
+// Builds the OpenAPI document of the API group kabuki.dev, which `kubectl explain` prints. The spec of a Fault is
+// derived from the fault catalogue.
 
 import { camelCase, catalogue, type FaultOption, optionsOf } from '../../lib/faults/index.js'
 import { type OwnPlural, ownGroup, ownNames, ownVersion } from '../../lib/kubernetes/names/index.js'
@@ -18,7 +19,10 @@ function typeOf({ type }: FaultOption, isFlag: boolean): Json {
   return type === 'choice' || type === 'text' ? { type: 'string' } : { 'x-kubernetes-preserve-unknown-fields': true }
 }
 
-/** Each option by its flag, and by its field where that is called otherwise. It says what it means to which actions. */
+/**
+ * Returns a property for each option under its flag name, and another under its field name if that differs. Each
+ * description lists what the option means for each action.
+ */
 function optionProperties(): Json {
   const found = new Map<string, { readonly type: Json; readonly meanings: Map<string, string[]> }>()
   const faults = catalogue.filter(({ mends }) => mends !== true)
@@ -88,7 +92,7 @@ const header: Schema = {
 }
 const verbOfAction: Readonly<Record<string, string>> = { post: 'create', put: 'update' }
 
-/** By its name. The document of version 2 stays upstream's. */
+/** Returns the group's OpenAPI v3 documents by name. The OpenAPI v2 document contains only upstream's groups. */
 export function ownDocuments(machinery: Machinery): Map<string, Json> {
   const kinds = Object.entries(ownNames).map(([plural, { kind }]): CustomKind => {
     const names = { group: ownGroup, version: ownVersion, kind, plural, schemaName: `dev.kabuki.${ownVersion}.${kind}` }

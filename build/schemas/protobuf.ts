@@ -1,9 +1,21 @@
-// Protobuf: `resources/protobuf.json`, how the fields of upstream's messages are numbered, from the tags of the Go types.
+// Generates `resources/protobuf.json`, which holds the protobuf field numbers of upstream's messages, from the tags of
+// the Go types.
 //
-// Per model a list of fields: `[number, JSON name ('' for an inlined message), type, presence]`. Types: `s` string, `i` integer, `b` boolean,
-// `d` double, `y` bytes, `q` Quantity, `x` IntOrString, `t` Time, `u` MicroTime, `f` FieldsV1, `r` RawExtension, `l` a message that holds
-// a list of strings, `m:<model>`; `B:`, `A:`, `P:` and a model: it, or a boolean, a list of it, a list of strings; before it `[]` for a list,
-// `{}` for a map of strings to it. Presence: 0, it is written if it is there; 1, always, and JSON leaves out the zero value; 2, always.
+// Each model is a list of fields of the form `[number, JSON name, type, presence]`. The JSON name is empty for an
+// inlined message.
+//
+// The type codes are:
+// - `s` string, `i` integer, `b` boolean, `d` double, `y` bytes
+// - `q` Quantity, `x` IntOrString, `t` Time, `u` MicroTime, `f` FieldsV1, `r` RawExtension
+// - `l` for a message that wraps a list of strings, and `m:<model>` for another message
+// - `B:<model>` for the model or a boolean, `A:<model>` for the model or a list of it, and `P:<model>` for the model or
+//   a list of strings
+// - the prefix `[]` for a list, and the prefix `{}` for a map with string keys
+//
+// The presence codes are:
+// - 0: the field is written only if it is set
+// - 1: the field is always written in protobuf, but JSON omits its zero value
+// - 2: the field is always written
 
 import type { Schema } from '../../lib/kubernetes/object/index.js'
 import { type ApiTypes, typeName } from './api-table.js'
@@ -26,7 +38,7 @@ const ownForms: Readonly<Record<string, string>> = {
   [`${extensions}JSONSchemaPropsOrStringArray`]: `P:${extensions}JSONSchemaProps`
 }
 
-/** The messages reached from the models named. */
+/** Returns all messages that are reachable from the root models. */
 export function buildMessages(types: ApiTypes, roots: Iterable<string>): Record<string, WireField[]> {
   const messages: Record<string, WireField[]> = {}
   const visit = (model: string): void => {
@@ -50,7 +62,7 @@ export function buildMessages(types: ApiTypes, roots: Iterable<string>): Record<
 const scalars: Readonly<Record<string, string>> = { string: 's', boolean: 'b', number: 'd', integer: 'i' }
 
 function wireType({ type = 'object', format, ref, items, additionalProperties, goType }: Schema): string {
-  // Strings under a name of their own (Verbs, ExtraValue) are a message of their own.
+  // A named list of strings, such as Verbs or ExtraValue, is encoded as a separate message.
   if (items !== undefined) return items.type === 'string' && goType !== undefined ? 'l' : `[]${wireType(items)}`
   if (additionalProperties !== undefined) return `{}${wireType(additionalProperties)}`
   if (ref !== undefined && ref !== `${meta}Duration`) return ownForms[ref] ?? `m:${ref}`

@@ -1,6 +1,7 @@
-// Resources: `dist/resources`, what is generated from upstream's packages, and when it has to be generated anew.
+// Generates `dist/resources` from upstream's packages.
 //
-// Written once per state of its inputs: the API table, the versions of the packages and the compiled generator itself.
+// The files are regenerated only when an input changes: `api.txt`, the versions of the packages, or the compiled
+// generator itself.
 
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -35,7 +36,7 @@ const stampFile = join(dist, 'cache', 'resources.stamp')
 
 type Content = string | Uint8Array
 
-/** Brings `dist/resources` up to date; false if it already was. */
+/** Brings `dist/resources` up to date. Returns false if it already was. */
 export function buildResources(): boolean {
   const stamp = inputs()
   if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === stamp) return false
@@ -60,18 +61,18 @@ export function buildResources(): boolean {
   return true
 }
 
-/** Returns each document as JSON and in protobuf, and the hashes by which clients keep them. */
+/** Returns each OpenAPI document as JSON and as protobuf, and the hashes that clients use as cache keys. */
 function openApiFiles(version: KubernetesVersion, models: Models, ofClient: readonly Operation[]): Record<string, Content> {
   const machinery = machineryOf(models, ofClient)
   const published = publishedKinds(version)
   const paths = new Set(ofClient.map(({ path }) => path))
-  // The client knows all of the core group, but not the kinds and subresources that are newer than it.
+  // The JavaScript client covers the whole core group, but lacks the kinds and subresources that were added after its release.
   const newer = servedKinds(version).flatMap(kind => (kind.group === '' ? [] : operationsLike(kind, machinery)))
   const operations = serve([...ofClient, ...newer.filter(({ path }) => !paths.has(path))], published, models)
   const files: Record<string, Content> = { 'machinery.json': JSON.stringify(machinery) }
   const add = (name: string, document: unknown): string => {
     files[name] = JSON.stringify(document)
-    return createHash('sha512').update(files[name]).digest('hex').toUpperCase() // In every form of the document, this is its ETag.
+    return createHash('sha512').update(files[name]).digest('hex').toUpperCase() // This hash is the document's ETag in every encoding.
   }
   const third = new OpenApiEncoder(3)
   const hashes = new Map<string, string>()

@@ -1,21 +1,24 @@
-// Schemas: `resources/schemas.json`, the structural schemas of the named kinds, by model name.
+// Generates `resources/schemas.json`, which holds the structural schemas of the built-in kinds, by model name.
 //
-// The file is read on the start-up path, so it holds nothing but what lib/kubernetes/object/schema.ts describes.
+// The file is read at startup, so it contains only the fields that `lib/kubernetes/object/schema.ts` describes.
 
 import type { KindNames } from '../../lib/kubernetes/names/index.js'
 import type { Schema } from '../../lib/kubernetes/object/index.js'
 import { closure, type Models } from '../../lib/kubernetes/openapi/index.js'
 import { metaModels } from './served.js'
 
-/** The models that the kinds are made of, with those of the machinery, reduced to their schemas. */
+/** Returns the schemas of all models that the kinds use, and of the API machinery's models. */
 export function buildSchemas(models: Models, kinds: readonly KindNames[]): Record<string, Schema> {
   const schemas: Record<string, Schema> = {}
   for (const model of closure(models, rootsOf(models, kinds))) schemas[model.name] = model.schema
-  // Only documents name the values of an enum. What a server refuses is decided by the rules of each kind.
+  // Enum values appear only in the OpenAPI documents. The server validates them with each kind's own rules, so we drop them here.
   return JSON.parse(JSON.stringify(schemas, (key, value) => (key === 'enum' && Array.isArray(value) ? undefined : value)))
 }
 
-/** A version may lack a kind. Kinds that are only ever created (reviews, bindings) have no lists. */
+/**
+ * Returns the models of the kinds and their lists, where they exist. A version may lack a kind, and create-only kinds
+ * such as reviews and bindings have no list.
+ */
 export function rootsOf(models: Models, kinds: readonly KindNames[]): string[] {
   const lists = kinds.map(({ schemaName }) => `${schemaName}List`).filter(name => models.byName.has(name))
   return [...kinds.map(({ schemaName }) => schemaName).filter(name => models.byName.has(name)), ...lists, ...metaModels]

@@ -1,5 +1,5 @@
-// Served kinds: schemas are generated for every kind that has a name (lib/kubernetes/names); the OpenAPI documents say what the server
-// serves, and no more.
+// Selects the kinds to generate resources for. Schemas are generated for every kind in lib/kubernetes/names, but the
+// OpenAPI documents list only the kinds that the server serves.
 
 import { gatesOf, type KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
 import { type Kind, kindsWith } from '../../lib/kubernetes/kinds/index.js'
@@ -7,7 +7,7 @@ import { bodies, type KindNames, names } from '../../lib/kubernetes/names/index.
 
 export const namedKinds: readonly KindNames[] = [...Object.values(names), ...Object.values(bodies)]
 
-/** What is only asked, and stored nowhere. */
+/** The kinds that clients can create but that are never stored. */
 const questions = [
   names.bindings,
   names.localSubjectAccessReviews,
@@ -18,7 +18,7 @@ const questions = [
   names.tokenReviews
 ]
 
-/** What a cluster of this version serves by default. */
+/** Returns the kinds that a cluster of this version serves by default. */
 export const servedKinds = (kubernetesVersion: KubernetesVersion): readonly Kind[] => kindsWith(gatesOf({ kubernetesVersion }))
 
 export function publishedKinds(version: KubernetesVersion): readonly KindNames[] {
@@ -26,7 +26,7 @@ export function publishedKinds(version: KubernetesVersion): readonly KindNames[]
   return namedKinds.filter(({ schemaName }) => served.has(schemaName))
 }
 
-/** Kinds of the machinery itself, whatever the group: models by name. */
+/** The model names of the API machinery's own types, which all groups share. */
 export const metaModels: readonly string[] = [
   'APIGroup',
   'APIGroupList',

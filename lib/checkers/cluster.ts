@@ -22,20 +22,20 @@ export interface MemberState {
 export interface LogEntryFact {
   readonly index: number
   readonly term: number
-  /** Covers the entry's kind and bytes. */
+  /** A hash of the entry's kind and bytes. */
   readonly hash: number
 }
 
-/** A part of a member's log, as it was at an instant. */
+/** A segment of a member's log, sampled at one instant. */
 export interface LogFact {
   readonly member: string
   readonly atUs: number
-  /** The member's term at that time. */
+  /** The member's term when the sample was taken. */
   readonly term: number
   readonly isLeader: boolean
   readonly commit: number
   readonly lastIndex: number
-  /** Without a gap. Those before the first, and those after the last, were not told. */
+  /** Consecutive entries. The log may hold earlier and later entries that were not sampled. */
   readonly entries: readonly LogEntryFact[]
 }
 
@@ -79,10 +79,10 @@ interface Told {
 
 class Logs {
   readonly #facts: readonly LogFact[]
-  /** By index and term, what was told of it, and of the entry before it. */
+  /** The first observation of each entry, together with the preceding entry, keyed by index and term. */
   readonly #told = new Map<string, Told & { before: LogEntryFact | undefined }>()
   readonly #committed = new Map<number, Told>()
-  readonly #lastOfTerm = new Map<number, Told>() // The last entry that somebody in that term knew to be committed.
+  readonly #lastOfTerm = new Map<number, Told>() // For each term, the last entry that a member in that term knew to be committed.
 
   constructor(facts: readonly LogFact[]) {
     this.#facts = [...facts].sort((a, b) => a.atUs - b.atUs)
@@ -97,7 +97,7 @@ class Logs {
     return wrong
   }
 
-  /** Raft §5.3: entries of one index and term are the same, and so is everything before them. */
+  /** Checks log matching (Raft §5.3): entries with the same index and term are identical, and so are all entries before them. */
   #matching(fact: LogFact): Violation | undefined {
     for (const [at, entry] of fact.entries.entries()) {
       const before = at === 0 ? undefined : fact.entries[at - 1]
@@ -116,7 +116,7 @@ class Logs {
     return undefined
   }
 
-  /** Raft §5.4: what was committed in a term is in the log of the leader of every later term. */
+  /** Checks leader completeness (Raft §5.4): an entry committed in a term is in the log of the leader of every later term. */
   #complete(fact: LogFact): Violation | undefined {
     if (!fact.isLeader) return undefined
     const missing = (told: Told, mine: LogEntryFact | undefined): Violation =>
@@ -125,13 +125,13 @@ class Logs {
       if (told.by.term < fact.term && told.entry.index > fact.lastIndex) return missing(told, undefined)
     for (const mine of fact.entries) {
       const told = this.#committed.get(mine.index)
-      // Known to be committed in a term before this one: not later than the term of who knew it.
+      // The entry was committed no later than the term of the member that reported it, so only leaders of later terms must have it.
       if (told !== undefined && told.by.term < fact.term && !equalEntries(told.entry, mine)) return missing(told, mine)
     }
     return undefined
   }
 
-  /** Raft §5.4.3: what is committed at an index is the same everywhere. */
+  /** Checks state machine safety (Raft §5.4.3): all members commit the same entry at an index. */
   #safe(fact: LogFact): Violation | undefined {
     for (const entry of fact.entries) {
       if (entry.index > fact.commit) break

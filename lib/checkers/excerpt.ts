@@ -11,7 +11,7 @@ const decoder = new TextDecoder()
 
 export const timeOf = (us: number): string => (us === Number.POSITIVE_INFINITY ? 'never' : `${(us / 1000).toFixed(3)} ms`)
 
-/** How it came out; `told`: what an answer says. */
+/** Describes the outcome of an operation. `told` formats the value of a successful response. */
 export function cameOf<V>(outcome: Outcome<V> | undefined, told: (value: V) => string = value => JSON.stringify(value)): string {
   if (outcome === undefined) return 'no response'
   return outcome.ok ? told(outcome.value) : `${outcome.error.definite ? 'rejected' : 'in doubt'}: ${outcome.error.code}`
@@ -30,7 +30,7 @@ export function describeRegister({ client, key, kind, value, expected, outcome, 
   return `${client} [${timeOf(invokedUs)}, ${timeOf(returnedUs)}] ${what} = ${came}`
 }
 
-/** What an operation asked for, without who and when. */
+/** Describes an operation's request, without its client and times. */
 export function asked(operation: Operation): string {
   switch (operation.kind) {
     case 'txn':

@@ -67,5 +67,5 @@ export function firstViolations<V extends Listed>(all: readonly V[], max = viola
   return [...all.slice(0, max - 1), { ...last, omitted, excerpt: `${last.excerpt}\n(${max} of ${all.length} such violations are listed)` }]
 }
 
-/** Includes those that are not listed. */
+/** Counts the violations, including those that `firstViolations` omitted. */
 export const countViolations = (listed: readonly Listed[]): number => listed.reduce((sum, { omitted = 0 }) => sum + 1 + omitted, 0)

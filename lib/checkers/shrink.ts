@@ -1,7 +1,8 @@
 // Shrinks a history, within a budget, to a small part that still violates the same guarantee.
 //
-// Usually two or three responses contradict each other directly (store/facts.ts), and the rest is dropped. Otherwise only what explains
-// nothing is dropped: everything after some instant, and reads and watches. Writes stay, because their values would look invented.
+// Usually two or three responses contradict each other directly (see `store/facts.ts`), and the rest is dropped.
+// Otherwise we drop only what no other response depends on: everything after some instant, and reads and watches.
+// Writes stay, because without them their values would appear to come from nowhere.
 
 import { addTo } from '../runtime/std/index.js'
 import { describeOperation, describeWatch } from './excerpt.js'
@@ -13,23 +14,23 @@ import { checkFacts } from './store/facts.js'
 import type { History, Operation, WatchRecord } from './store/history.js'
 import { checkStore, type StoreQuestion } from './store/store.js'
 
-/** Checks made, and operations in all of them. */
+/** The budget for shrinking. It limits the number of checks, and the total number of operations in those checks. */
 export const shrinkChecksMax = 400
 export const shrinkWorkMax = 2_000_000
 
 interface Broken {
-  /** The promise. */
+  /** The sentence that states the violated guarantee. */
   readonly guarantee: string
   readonly excerpt: string
 }
 
-/** `question.history` breaks that promise; so does what is answered. It may have holes: then it says that it is partial. */
+/** Returns a smaller history that violates the same guarantee as the input. If the result may have gaps, it is marked as `partial`. */
 export function shrinkHistory(question: StoreQuestion, broken: Broken): History {
   const budget = new Budget()
   return shrinkToFacts(question.history, broken, budget) ?? shrinkToBeginning(question, broken, budget)
 }
 
-/** Where facts contradict each other, nothing else is needed. Undefined: they do not. */
+/** Keeps only the responses that contradict each other directly. Returns undefined if there is no direct contradiction. */
 function shrinkToFacts(history: History, { guarantee, excerpt }: Broken, budget: Budget): History | undefined {
   type Unit = { readonly operation: Operation } | { readonly watch: WatchRecord }
   const partial = (units: readonly Unit[]): History => ({
@@ -47,7 +48,7 @@ function shrinkToFacts(history: History, { guarantee, excerpt }: Broken, budget:
   const kept = partial(smallest(start, units => breaks(partial(units))))
   const watches = [...kept.watches]
   for (const [at, watch] of watches.entries()) {
-    // The beginning of a stream is all that its client had seen by then.
+    // A watch can be cut to a prefix, because a prefix is all that its client had seen at some point.
     for (let length = 0; length < watch.batches.length; length++) {
       const shorter = { ...watch, batches: watch.batches.slice(0, length), ended: undefined }
       if (!breaks({ ...kept, watches: watches.with(at, shorter) })) continue
@@ -98,7 +99,7 @@ class Budget {
   }
 }
 
-/** What was asked by then, and what was answered by then of it. */
+/** Returns the history as it was at time `us`. Operations that had not returned by then have no outcome. */
 function upTo({ operations, watches, ...rest }: History, us: number): History {
   const asked = operations.filter(({ invokedUs }) => invokedUs <= us)
   return {
@@ -136,7 +137,10 @@ function shortestBeginning(history: History, breaks: (history: History) => boole
   return best
 }
 
-/** Delta debugging (Zeller and Hildebrandt 2002): parts are left out, halves first, until no single one can be. */
+/**
+ * Finds a minimal subset that satisfies `holds`, by delta debugging (Zeller and Hildebrandt 2002). It removes ever
+ * smaller chunks, starting with halves, until no single element can be removed.
+ */
 export function smallest<V>(all: readonly V[], holds: (some: readonly V[]) => boolean): V[] {
   let kept = [...all]
   if (kept.length > 0 && holds([])) return []
@@ -186,8 +190,9 @@ export function shrinkRegisters(history: RegisterHistory): RegisterHistory {
 }
 
 /**
- * What can only be left out together: whatever writes a value, with everything that saw it. From an order that explains all,
- * such a group can be taken and the rest is still explained; but for a cas that found a difference, which any of them may have made.
+ * Groups the operations that can only be dropped together: the writes of a value, and all operations that saw it.
+ * Removing such a group keeps a valid order valid. The exception is a failed compare-and-swap, which any of the writes
+ * may have caused.
  */
 function groupsOf(operations: readonly RegisterOperation[]): RegisterOperation[][] {
   const parents = new Map<string, string>()

@@ -15,7 +15,7 @@ import { checkStore, type StoreQuestion } from './store/store.js'
 export interface HistoryVerdict {
   readonly verdict: Verdict
   readonly violations: readonly (Violation | ApiViolation)[]
-  /** What could not be decided. Not a pass. */
+  /** The reason why the check was inconclusive, if it was. An inconclusive check is not a pass. */
   readonly unknown: string | undefined
 }
 
@@ -26,7 +26,10 @@ export function checkHistory(decoded: Decoded): HistoryVerdict {
   return { ...found, verdict: 'unknown', unknown: `nothing was checked, because ${why}` }
 }
 
-/** Whether the system told a client anything about its state. A history of failures and timeouts fits every system. */
+/**
+ * Whether any response revealed something about the system's state. A history of only failures and timeouts is
+ * consistent with every system.
+ */
 function hasEvidence({ kind, history }: Decoded): boolean {
   if (kind === 'register') return history.operations.some(({ outcome }) => outcome === 'ok' || outcome === 'differed')
   if (kind === 'api')
@@ -56,7 +59,7 @@ function searched(decoded: Decoded & { readonly kind: 'store' | 'register' | 'au
   return decoded.kind === 'store' ? checkStore(storeQuestion(decoded.history, decoded.header)) : checkRegisters(decoded.history)
 }
 
-/** What is to be asked of a history that comes alone. */
+/** Builds the store checker's input from only a history and its header. */
 export function storeQuestion(history: History, { quiet = false, compactsByItself = false }: HistoryHeader = {}): StoreQuestion {
   const asked = history.operations.reduce((most, one) => (one.kind === 'compact' ? Math.max(most, one.revision) : most), 0)
   return {
@@ -67,7 +70,7 @@ export function storeQuestion(history: History, { quiet = false, compactsByItsel
   }
 }
 
-/** Watches that see every key that anybody wrote or was told of. */
+/** Returns a predicate for the watches that cover every key that any client wrote or saw. */
 function wholeWatches({ operations, watches }: History): (watch: WatchRecord) => boolean {
   let first: string | undefined
   let last = ''

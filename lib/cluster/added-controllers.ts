@@ -9,7 +9,7 @@ import type { AddedController } from '../topology/index.js'
 const folderIn = (dataDir: string): string => path.join(dataDir, 'controllers')
 const fileOf = (dataDir: string, name: string, ending: 'json' | 'mjs'): string => path.join(folderIn(dataDir), `${name}.${ending}`)
 
-/** Throws an Error that says what to do. */
+/** If a file is damaged, throws an error that tells the user how to fix it. */
 export function readAddedControllers(dataDir: string): AddedController[] {
   const files = fs.existsSync(folderIn(dataDir)) ? fs.readdirSync(folderIn(dataDir)).sort() : []
   return files.filter(file => file.endsWith('.json')).map(file => read(dataDir, path.basename(file, '.json')))
@@ -21,7 +21,7 @@ function read(dataDir: string, name: string): AddedController {
     const { watched } = JSON.parse(fs.readFileSync(file, 'utf8')) as AddedController
     if (watched[0]?.plural !== undefined && fs.existsSync(module)) return { name, url: pathToFileURL(module).href, watched }
   } catch {
-    // It is told below.
+    // Fall through to the error below.
   }
   throw new Error(`${file} is damaged, or its module is gone: remove it, and add that controller again with \`kabuki controller add\``)
 }

@@ -5,12 +5,12 @@ import * as path from 'node:path'
 import type { ProgramImage } from '../containers/program/index.js'
 import type { ClusterShape } from '../topology/index.js'
 
-/** By the full name of the image. */
+/** The added programs, keyed by full image name. */
 export type AddedImages = Readonly<Record<string, ProgramImage>>
 
 const fileIn = (dataDir: string): string => path.join(dataDir, 'programs.json')
 
-/** Throws an Error that says what to do. */
+/** If the file is damaged, throws an error that tells the user how to fix it. */
 export function readAddedImages(dataDir: string): AddedImages {
   const file = fileIn(dataDir)
   if (!fs.existsSync(file)) return {}
@@ -18,7 +18,7 @@ export function readAddedImages(dataDir: string): AddedImages {
     const images = JSON.parse(fs.readFileSync(file, 'utf8')) as AddedImages
     if (Object.values(images).every(({ command, cwd, env }) => Array.isArray(command) && typeof cwd === 'string' && env)) return images
   } catch {
-    // It is told below.
+    // Fall through to the error below.
   }
   throw new Error(`${file} is damaged: remove it, and add its images again with \`kabuki image add\``)
 }
@@ -29,7 +29,7 @@ export function writeAddedImages(dataDir: string, images: AddedImages): void {
   fs.renameSync(`${file}.tmp`, file)
 }
 
-/** They come before an image of the same name that the cluster was started with. */
+/** An added image takes precedence over an image of the same name in the cluster's startup options. */
 export function withAddedImages(shape: ClusterShape, dataDir: string): ClusterShape {
   const added = Object.entries(readAddedImages(dataDir)).map(([name, program]) => ({ name, url: '', program }))
   return { ...shape, images: [...added, ...shape.images] }

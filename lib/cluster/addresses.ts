@@ -1,9 +1,11 @@
-// Claims two free /16 ranges of 127.0.0.0/8 for a cluster: P for nodes and pods, and S for Services.
+// Claims two free /16 ranges of 127.0.0.0/8 for a cluster, one for nodes and pods and one for Services.
 //
-// A claim is a listening socket on 127.X.255.254, so the kernel keeps two clusters apart and frees the ranges of a dead one. The next start
-// claims the same ranges again. If another cluster has taken them, it claims others and sets `changed`.
+// A claim is a listening socket on 127.X.255.254, so the kernel keeps two clusters apart and frees the ranges of a dead
+// one. The next start claims the same ranges again. If another cluster has taken them, it claims others and sets
+// `changed`.
 //
-// On a system with only 127.0.0.1 (macOS), `loopback` is 'one', and pod and Service addresses are aliases for ports (address-table.ts).
+// On a system with only 127.0.0.1 (macOS), `loopback` is 'one', and pod and Service addresses are aliases for ports
+// (see `address-table.ts`).
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -12,19 +14,19 @@ import { nodeAddressIn } from '../kubernetes/network/index.js'
 import { type Listen, listenAlone } from './claim.js'
 
 export interface ClaimedAddresses {
-  /** 'many': all of 127.0.0.0/8 can be bound. 'one': only 127.0.0.1. */
+  /** This is 'many' if every address in 127.0.0.0/8 can be bound, and 'one' if only 127.0.0.1 can. */
   readonly loopback: 'many' | 'one'
-  readonly podOctet: number // P: node N is 127.P.N.1, its pods 127.P.N.0/24.
-  readonly serviceOctet: number // S: services are 127.S.0.0/16.
-  readonly changed: boolean // They are not those of the last start.
+  readonly podOctet: number // If this is P, node N has the address 127.P.N.1 and its pods are in 127.P.N.0/24.
+  readonly serviceOctet: number // If this is S, Services are in 127.S.0.0/16.
+  readonly changed: boolean // Whether the ranges differ from those of the previous start.
   release(): Promise<void>
 }
 
 export interface ClaimOptions {
   readonly dataDir: string
-  /** Where to begin to look, from 0 to 1: chance that is not ours to draw. */
+  /** A random number from 0 to 1 that selects where the search for a free range starts. */
   readonly startAt: number
-  /** Tries to listen there; resolves to how to stop. For tests of what other systems do. */
+  /** Listens on an address and resolves to a function that closes the socket. Tests replace it to emulate other operating systems. */
   readonly tryListen?: Listen
 }
 
@@ -32,7 +34,7 @@ const fileName = 'addresses.json'
 const claimPort = 40_404
 const claimHost = '255.254'
 
-/** Refused (an Error) only when no /16 is left. */
+/** Rejects only if no /16 range is free. */
 export async function claimAddresses({ dataDir, startAt, tryListen = listenAlone }: ClaimOptions): Promise<ClaimedAddresses> {
   const file = path.join(dataDir, fileName)
   const before = readClaim(file)
@@ -83,7 +85,7 @@ function readClaim(file: string): Octets | undefined {
     const usable = (octet: unknown): boolean => Number.isInteger(octet) && Number(octet) >= octetFirst && Number(octet) <= octetLast
     return usable(podOctet) && usable(serviceOctet) && podOctet !== serviceOctet ? { podOctet, serviceOctet } : undefined
   } catch {
-    return undefined // None yet, or not readable: as at the first start.
+    return undefined // A missing or unreadable file is treated like a first start.
   }
 }
 

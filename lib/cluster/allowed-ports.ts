@@ -1,9 +1,10 @@
-// Checks `--allow-host-ports` against the rest of a cluster's shape, and writes the rules for it in a cluster with real containers.
+// Checks `--allow-host-ports` against the rest of a cluster's configuration, and generates its nftables rules for a
+// cluster with real containers.
 
 import { contains, hostAlias } from '../io/sockets/index.js'
 import type { ClusterShape } from '../topology/index.js'
 
-/** Throws an Error that says what to do. */
+/** Throws an error with advice for the user if the option conflicts with another one. */
 export function checkAllowedPorts({ allowHostPorts, runtime, serviceCidr, advertiseAddress = '' }: ClusterShape): void {
   if (allowHostPorts.length === 0) return
   if (runtime === 'simulated')

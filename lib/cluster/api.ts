@@ -6,9 +6,9 @@ import { escapeForYaml } from '../runtime/std/index.js'
 import type { ClusterActors } from './cluster-info.js'
 
 export interface ApiAnswer<T> {
-  /** 0: no API server answered, and a write may or may not have happened. */
+  /** The HTTP status. It is 0 if no API server responded, in which case a write may or may not have happened. */
   readonly status: number
-  /** A failure has a `message`. */
+  /** The response body, which has a `message` if the request failed. */
   readonly body: Partial<T> & { readonly message?: string }
 }
 
@@ -20,7 +20,7 @@ const contentTypes: Partial<Record<Method, string>> = {
   APPLY: 'application/apply-patch+yaml'
 }
 
-/** Tries each API server that runs. A PATCH is a strategic merge, an APPLY a server-side apply. */
+/** Tries each running API server in turn. PATCH sends a strategic merge patch, and APPLY does a server-side apply. */
 export async function askApi<T>({ plan, runtime }: ClusterActors, method: Method, path: string, sent?: object): Promise<ApiAnswer<T>> {
   const contentType = contentTypes[method] ?? 'application/json'
   const request = {
@@ -37,11 +37,14 @@ export async function askApi<T>({ plan, runtime }: ClusterActors, method: Method
   return { status: 0, body: { message: 'the API does not respond' } as ApiAnswer<T>['body'] }
 }
 
-/** Throws unless it succeeded. What is not found counts as done: the Node of a terminated instance is gone already. */
+/**
+ * Returns the body, or throws if the request failed. A 404 counts as success, because the Node of a terminated instance
+ * is already gone.
+ */
 export function answered<T>({ status, body }: ApiAnswer<T>, otherwise: string): Partial<T> {
   if ((status >= 200 && status < 300) || status === 404) return body
   throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''}`)
 }
 
-/** A time as API objects have it. */
+/** Formats a time as in API objects, which use RFC 3339 with whole seconds. */
 export const secondsText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')

@@ -7,10 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { hasOwnNetwork, listenOnHost } from '../io/network/index.js'
 
 export type Release = () => Promise<void>
-/** Listens there, alone. Rejects with the system's error: EADDRINUSE if somebody has it. */
+/** Listens exclusively on an address and port. Rejects with the system's error, which is EADDRINUSE if the port is taken. */
 export type Listen = (address: string, port: number) => Promise<Release>
 
-/** On the host, also from a cluster's own namespace. */
+/** Listens in the host's network, even if the cluster runs in its own network namespace. */
 export const listenAlone = async (address: string, port: number, isAdvertised = false): Promise<Release> =>
   hasOwnNetwork() ? (await listenOnHost({ transport: 'TCP', places: [{ address, port }], isAdvertised })).close : listenHere(address, port)
 
@@ -29,8 +29,8 @@ const patienceMs = 5_000
 const portFirst = 1024
 
 /**
- * Does it while no other process does it under that name. Who died in the midst of it holds nobody up. Whoever has waited for
- * 5 s goes on: then a stranger listens there, or somebody waits for a cluster that hangs.
+ * Runs `work` while holding the named lock. A process that dies releases the lock. After waiting for 5 s we proceed
+ * without it, because then either an unrelated program uses the socket, or the holder is waiting for a hung cluster.
  */
 export async function exclusively<V>(name: string, work: () => Promise<V>): Promise<V> {
   const digest = createHash('sha256').update(name).digest()

@@ -4,11 +4,11 @@ import type { ClusterPlan, ClusterShape } from '../topology/index.js'
 import type { ClusterRuntime } from './host.js'
 import type { Membership } from './members/membership.js'
 
-/** Enough to find and call the cluster's actors. */
+/** The state that is needed to find and call the cluster's actors. */
 export interface ClusterActors {
   readonly runtime: ClusterRuntime
   readonly shape: ClusterShape
-  /** Changes when nodes are added or removed. */
+  /** Which actors run where. This changes when nodes are added or removed. */
   readonly plan: ClusterPlan
   readonly isStopping: boolean
 }

@@ -1,4 +1,4 @@
-// The options of a cluster's start: its shape, data directory and ports.
+// The options for starting a cluster, such as its size, data directory and ports.
 
 import { type ClusterShape, defaultShape } from '../topology/index.js'
 import type { BroughtCredentials } from './pki/credentials.js'
@@ -6,11 +6,11 @@ import type { BroughtCredentials } from './pki/credentials.js'
 export interface ClusterOptions extends Partial<ClusterShape> {
   /** If undefined, a temporary directory is used and removed with the cluster. */
   readonly dataDir?: string
-  /** The first port to try for the API; the next free one is taken. */
+  /** The first port to try for the API. If it is taken, the next free port is used. */
   readonly port?: number
   /** Fail if `port` is taken. */
   readonly isPortFixed?: boolean
-  /** Where the API listens; default: 127.0.0.1. */
+  /** The address on which the API listens. The default is 127.0.0.1. */
   readonly apiHost?: string
   readonly credentials?: BroughtCredentials
   /** Join the cluster whose keys `kabuki member keys` wrote to this file. */

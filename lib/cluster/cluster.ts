@@ -1,4 +1,4 @@
-// A whole cluster in this process. It combines addresses, certificates, the clock, the plan and the supervisors.
+// A whole cluster in this process. It combines addresses, certificates, the clock, the topology and the supervisors.
 
 import * as path from 'node:path'
 import type { ControlRequest } from '../io/control/node/index.js'
@@ -55,15 +55,15 @@ export class Cluster implements ControlledCluster {
   readonly keptIn: string
   readonly membership: Membership | undefined
   readonly member: number
-  /** Why it has stopped by itself: it is a member no more. */
+  /** The error message if this process stopped by itself because it lost its membership in the cluster. */
   expelled: string | undefined
   readonly runtime: ClusterRuntime
   readonly shape: ClusterShape
   plan: ClusterPlan
   readonly actions = new ActionLog()
-  /** What `reset` goes back to. */
+  /** The saved state that `reset` restores. */
   remembered: Remembered | undefined
-  /** There once the page has started one. */
+  /** This is set once the dashboard has started a chaos experiment. */
   experiments: Experiments | undefined
   /** Set once a program has been offered the cluster's clock. */
   followers: Followers | undefined
@@ -110,15 +110,15 @@ export class Cluster implements ControlledCluster {
     stopping.signal.addEventListener('abort', () => void this.stop())
   }
 
-  /** Loads what breaks a cluster at its first use, so that no start pays for it. */
+  /** Loads the fault injection code on first use, so that it does not slow down startup. */
   async faults(): Promise<FaultDriver> {
     const [{ FaultDriver }, { Objects }] = await Promise.all([import('./faults/driver.js'), import('./objects/objects.js')])
     this.#faults ??= new FaultDriver(this)
-    this.#objects ??= new Objects(this, this.#faults) // The first fault leaves its Events, too.
+    this.#objects ??= new Objects(this, this.#faults) // This is created here so that even the first fault is recorded in Events.
     return this.#faults
   }
 
-  /** Its actors and faults, as the API shows them. */
+  /** Returns the handler that exposes the cluster's actors and faults as API objects. */
   async objects(): Promise<Objects> {
     await this.faults()
     return this.#objects as Objects
@@ -137,13 +137,16 @@ export class Cluster implements ControlledCluster {
     return this.#stopping.signal.aborted
   }
 
-  /** Where etcd's API is answered now: beside each member of the store; nowhere unless asked for. */
+  /** The current endpoints of the etcd API, one per store member. The list is empty unless that API is enabled. */
   get etcdUrls(): readonly string[] {
     const endpoints = storesOf(this).map(store => this.runtime.facts.of(`${machineOf(store)}/etcd`)?.endpoint)
     return endpoints.filter(endpoint => typeof endpoint === 'string')
   }
 
-  /** Starts it; `ready` tells when it serves. Throws an Error that says what to do, and then has left nothing behind. */
+  /**
+   * Starts the cluster. Use `ready` to wait until it serves. On failure, this cleans up and throws an error with advice
+   * for the user.
+   */
   static async start(options: ClusterOptions): Promise<Cluster> {
     const stopping = new AbortController()
     const stop = (): void => stopping.abort()
@@ -191,7 +194,8 @@ export class Cluster implements ControlledCluster {
   async #begin(): Promise<void> {
     const { late } = this.#entrance
     const children = this.plan.machines.map(machine => ({ ...supervisorSpec(machine), ...(late.has(machine.name) && { onDemand: true }) }))
-    this.keepFacts({ kubernetesVersion: this.shape.kubernetesVersion }) // First: a log must never be there without the name of its cluster.
+    // Save the metadata first, so that a store log never exists without its cluster's id.
+    this.keepFacts({ kubernetesVersion: this.shape.kubernetesVersion })
     void this.membership?.stay().then(why => {
       this.expelled = why && `this kabuki has stopped: ${why}`
       return this.stop()
@@ -200,7 +204,7 @@ export class Cluster implements ControlledCluster {
     this.#entrance.open()
   }
 
-  /** Rejects as soon as the cluster is told to stop. */
+  /** Rejects as soon as the cluster is asked to stop. */
   #unlessStopped<V>(work: Promise<V>): Promise<V> {
     const { signal } = this.#stopping
     return new Promise((resolve, reject) => {
@@ -212,8 +216,9 @@ export class Cluster implements ControlledCluster {
   }
 
   /**
-   * Resolves when the API serves, controllers and scheduler have leaders, and every node is Ready; tells progress on the way.
-   * Rejects at once if a component knows that it cannot start. Gives up after `timeoutMs` without progress: many clusters that start at once are slow, not stuck.
+   * Resolves when the API serves, the controllers and the scheduler have leaders, and every node is Ready. Rejects
+   * immediately if a component reports that it cannot start. The timeout only counts time without progress, because
+   * clusters are merely slow when many start at once.
    */
   async ready(onProgress: (step: string) => void = () => undefined, timeoutMs = readyTimeoutMs): Promise<void> {
     const machines = this.plan.machines.filter(({ name }) => this.#faults?.host.isGone(name) !== true)
@@ -227,15 +232,19 @@ export class Cluster implements ControlledCluster {
     throw new Error(`${failure.text}; the logs are in ${this.#ground.keepLogs()}`)
   }
 
-  /** From now on a founder without files has lost them. */
+  /**
+   * Records that the store has served. From then on, an initial member without files is treated as having lost its
+   * data, not as new.
+   */
   #served(): void {
     const { isNew, ...facts } = this.#stored.facts
     if (isNew !== true || facts.stores === 0) return
     this.#stored = { ...this.#stored, facts }
-    setImmediate(() => void (this.isStopping || this.#tryToKeepFacts())) // Nobody has to wait for that sync.
+    // Defer the write, so that the caller does not wait for its fsync.
+    setImmediate(() => void (this.isStopping || this.#tryToKeepFacts()))
   }
 
-  /** For a server of its user's, such as a webhook, or for a client. */
+  /** Issues a client certificate or, without `client`, a serving certificate for a user's server, such as a webhook. */
   async certify(client?: ClientName): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }> {
     if (this.#pki === undefined) throw new Error('this cluster has no CA of its own')
     const { certPem: cert, keyPem: key } = client ? certifyClient(this.#pki, client, Date.now()) : certifyServer(this.#pki, Date.now())
@@ -250,7 +259,7 @@ export class Cluster implements ControlledCluster {
     return this.#stored.facts.nodes ?? noNodeChanges
   }
 
-  /** Notes these nodes for the next start, and returns the plan that has them. This starts and stops nothing. */
+  /** Saves the node changes for the next start, and returns the resulting topology. This does not start or stop any actor. */
   replan(nodes: NodeChanges): ClusterPlan {
     const made = this.#planOf(nodes)
     makeDriverFolders(made, this.shape.kubeletRoot)
@@ -259,21 +268,24 @@ export class Cluster implements ControlledCluster {
     return made
   }
 
-  /** Changes of its nodes take turns. */
+  /** Runs changes to the cluster, such as adding a node, one at a time. */
   inTurn<V>(change: () => Promise<V>): Promise<V> {
     const changed = this.#changing.then(change)
     this.#changing = changed.catch(() => undefined)
     return changed
   }
 
-  /** Throws an Error if other kabukis go by the same time. */
+  /** Throws if other kabuki processes share this cluster, because they rely on the same time. */
   async beforeClockMoves(): Promise<void> {
     if (this.membership === undefined) return
     await this.membership.moveClock()
     this.keepFacts({ isClockMoved: true })
   }
 
-  /** Cluster time's distance to the machine's clock survives restarts. */
+  /**
+   * Writes the cluster's metadata, including the offset between the cluster's clock and the machine's, so that the
+   * offset survives restarts.
+   */
   keepFacts(news: Partial<ClusterFacts> = {}): void {
     const facts = { ...this.#stored.facts, ...news }
     const clusterMs = this.runtime.clock.nowMs()
@@ -285,11 +297,11 @@ export class Cluster implements ControlledCluster {
     try {
       this.keepFacts()
     } catch {
-      // The directory was removed, or its disk is full. What was written at the start is still true.
+      // The directory was removed, or its disk is full. The metadata written at startup is still valid.
     }
   }
 
-  /** Ends it cleanly; a temporary data directory goes too. Once begun, further calls wait for the same end. */
+  /** Stops the cluster cleanly, and removes the data directory if it is temporary. Repeated calls wait for the same shutdown. */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop()
     this.#stopping.abort()
@@ -310,7 +322,7 @@ export class Cluster implements ControlledCluster {
   }
 }
 
-/** Before there is a cluster, it can be told to stop; all else waits for it. */
+/** While the cluster is being created, only `ping` and `down` are handled. All other requests wait until it exists. */
 async function answerEarly(request: ControlRequest, made: Promise<Cluster>, stop: () => void): Promise<unknown> {
   const early = await Promise.race([made, undefined])
   if (early === undefined && request.method === 'down') setImmediate(stop)

@@ -2,14 +2,17 @@
 
 export const dataDirDefault = './.kabuki'
 
-/** As a POSIX shell reads it: one word, whatever is in it. */
+/** Quotes text, if needed, so that a POSIX shell reads it as a single argument. */
 export const shellWord = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
 
-/** `status` -> `kabuki status --data-dir '/my data'`; the directory is left out where it goes without saying. */
+/** Turns `status` into `kabuki status --data-dir '/my data'`. The option is omitted for the default directory. */
 export const kabukiCommand = (command: string, dataDir: string): string =>
   dataDir === dataDirDefault ? `kabuki ${command}` : `kabuki ${command} --data-dir ${shellWord(dataDir)}`
 
-/** Commands in `backticks` that a cluster names, with the directory by which it was reached: else they would look for another. */
+/**
+ * Adds `--data-dir` to each backticked kabuki command in a message. Without it, the suggested command would address a
+ * different cluster.
+ */
 export const located = (text: string, dataDir: string): string =>
   text.replace(/`kabuki ([^`]+)`/g, (whole, command: string) =>
     command.includes('--data-dir') ? whole : `\`${kabukiCommand(command, dataDir)}\``

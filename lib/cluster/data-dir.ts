@@ -1,7 +1,8 @@
-// Manages a cluster's data directory: disks, logs, certificates and the facts that are kept between starts.
+// Manages a cluster's data directory, which holds its disks, logs, certificates and the metadata that persists between
+// starts.
 //
-// At most one process uses a directory. The lock is the control socket, which is bound before anything is written. A socket that nobody
-// listens on was left by a killed process, and only one process at a time may replace it.
+// At most one process uses a directory. The lock is the control socket, which is bound before anything is written. A
+// socket without a listener was left by a killed process, and only one process at a time may replace it.
 
 import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -20,29 +21,33 @@ import type { NodeChanges } from '../topology/index.js'
 import { exclusively } from './claim.js'
 import { kabukiCommand } from './command-line.js'
 
-const removal = { maxRetries: 3, retryDelay: 20 } // Threads and containers that are ending may still write.
+/** Removal is retried because threads and containers that are shutting down may still write files. */
+const removal = { maxRetries: 3, retryDelay: 20 }
 
 export interface ClusterFacts {
   readonly id: string
-  /** Absent: 1.34. */
+  /** If this is absent, the version is 1.34. */
   readonly kubernetesVersion?: string
-  /** What to add to the machine's clock to get the cluster's, when it last ran at scale 1. */
+  /** The cluster's time minus the machine's time, as of the last run at normal speed. */
   readonly clockOffsetMs: number
-  /** Cluster time never runs backwards, whatever the machine's clock does. */
+  /** The last saved cluster time. It keeps the cluster's clock from running backwards if the machine's clock does. */
   readonly clusterMs: number
-  /** How many members founded its store; 0: a real etcd keeps it. Earlier releases did not write this. */
+  /** The number of initial store members, or 0 if the cluster uses an external etcd. Earlier releases did not write this. */
   readonly stores?: number
-  /** Its store has not served yet, so a founder without files may be new. */
+  /** Set until the store has served for the first time. Until then, an initial member without files may simply be new. */
   readonly isNew?: true
-  /** It began with real containers or an advertised address, so by default its Services have no loopback addresses. */
+  /**
+   * Set if the cluster was created with real containers or an advertised address. By default, its Services then do not
+   * use loopback addresses.
+   */
   readonly hasRoutedServices?: boolean | undefined
-  /** Its volumes, if it has any, are those of real containers. */
+  /** Set if the cluster's volumes, if any, belong to real containers. */
   readonly hasRealVolumes?: true | undefined
-  /** Absent: no node was ever added or removed. */
+  /** This is absent if no node was ever added or removed. */
   readonly nodes?: NodeChanges
-  /** The id in the record of the real etcd that it last ran on. */
+  /** The id in the cluster record of the external etcd that this directory was last used with. */
   readonly memberOf?: string
-  /** Its clock was advanced or scaled, on a real etcd. */
+  /** Set if the clock was advanced or scaled while the cluster used an external etcd. */
   readonly isClockMoved?: true
 }
 
@@ -50,11 +55,11 @@ const factsFile = 'cluster.json'
 const writableByAll = 0o002
 const sticky = 0o1000
 const probeTimeoutMs = 2_000
-const freeBytesMin = 16 * 2 ** 20 // What a new cluster writes in its first minutes.
+const freeBytesMin = 16 * 2 ** 20 // This is about what a new cluster writes in its first minutes.
 
 /**
- * Makes the directory and claims it: from then on, until the function it resolves to is called, `answer` serves the control
- * socket, and nobody else gets the directory. Throws an Error that says what to do.
+ * Creates and locks the directory, and resolves to a function that releases it. Until then, `answer` serves the control
+ * socket and no other process can use the directory. Errors include advice for the user.
  */
 export async function holdDataDir(dataDir: string, answer: (request: ControlRequest) => Promise<unknown>): Promise<() => Promise<void>> {
   return withDirectory(dataDir, async () => {
@@ -70,7 +75,7 @@ export async function holdDataDir(dataDir: string, answer: (request: ControlRequ
   })
 }
 
-/** Makes the directory, and sees that nobody uses it now. Throws an Error that says what to do. */
+/** Creates the directory and checks that no cluster currently uses it. Errors include advice for the user. */
 export const claimDataDir = (dataDir: string): Promise<void> => withDirectory(dataDir, async () => undefined)
 
 async function withDirectory<V>(dataDir: string, then: () => Promise<V>): Promise<V> {
@@ -82,7 +87,10 @@ async function withDirectory<V>(dataDir: string, then: () => Promise<V>): Promis
   })
 }
 
-/** What the system knows it by, whatever path leads to it. */
+/**
+ * Creates the directory and checks that it is writable. Returns a lock name based on its device and inode, which is the
+ * same for every path to it.
+ */
 function usableDirectory(dataDir: string): string {
   if (dataDir === '') throw new Error('the data directory is an empty string: set it with --data-dir, or use --ephemeral')
   try {
@@ -100,7 +108,10 @@ function usableDirectory(dataDir: string): string {
   }
 }
 
-/** Whoever may write in it could swap its certificates. A directory that holds other things, as /tmp does, is not ours to change. */
+/**
+ * Restricts a world-writable directory to its owner, because anyone with write access could replace the certificates. A
+ * directory that holds unrelated files, such as /tmp, is left unchanged.
+ */
 function closeToOthers(dataDir: string): void {
   const { mode, uid } = fs.statSync(dataDir)
   if ((mode & writableByAll) === 0 || (mode & sticky) !== 0 || uid !== process.getuid?.()) return
@@ -108,11 +119,11 @@ function closeToOthers(dataDir: string): void {
   if (names.length === 0 || names.includes(factsFile)) fs.chmodSync(dataDir, 0o700)
 }
 
-/** Stores that cannot write would begin again and again, and nobody would be told. */
+/** Fails early on a full disk. Otherwise the store members would restart endlessly without the user seeing an error. */
 function refuseFull(dataDir: string): void {
   const { blocks, bavail, bsize } = fs.statfsSync(dataDir)
   const freeBytes = bavail * bsize
-  if (blocks === 0 || freeBytes >= freeBytesMin) return // Some file systems do not say how large they are.
+  if (blocks === 0 || freeBytes >= freeBytesMin) return // Some file systems report a size of 0.
   const [free, least] = [freeBytes, freeBytesMin].map(bytes => `${Math.floor(bytes / 2 ** 20)} MiB`)
   throw new Error(
     `the disk of ${dataDir} has ${free} left, and a cluster needs ${least}: free some space, or choose another with --data-dir`
@@ -131,14 +142,15 @@ async function refuseRunning(dataDir: string): Promise<void> {
   )
 }
 
-// Not `mkdir` with `recursive`: in /proc, where a file system answers ENOENT for ever, Node's never returns.
+// We avoid `mkdir` with `recursive`, because Node's implementation never returns on a file system that always fails
+// with ENOENT, such as /proc.
 function makeDirectory(directory: string): void {
   if (fs.existsSync(directory)) return
   makeDirectory(path.dirname(directory))
   try {
     fs.mkdirSync(directory, { mode: 0o700 })
   } catch (error) {
-    if (!fs.existsSync(directory)) throw error // Else somebody else has just made it.
+    if (!fs.existsSync(directory)) throw error // If the directory exists, another process has just created it.
   }
 }
 
@@ -151,22 +163,28 @@ export function readFacts(dataDir: string): ClusterFacts | undefined {
   }
 }
 
-/** Synced before it replaces the last, so that a loss of power leaves one of them whole. */
+/** The new file is synced before it replaces the old one, so that a power loss leaves one of them intact. */
 export function writeFacts(dataDir: string, facts: ClusterFacts): void {
   const file = path.join(dataDir, factsFile)
   fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(facts)}\n`, { mode: 0o600, flush: true })
   fs.renameSync(`${file}.tmp`, file)
 }
 
-/** Where cluster time goes on: as far from the machine's clock as it was, and never before where it had come to. */
+/**
+ * Returns the cluster time at which to resume. It keeps the previous offset from the machine's clock, but is never
+ * earlier than the last saved time.
+ */
 export function resumeClusterMs(facts: ClusterFacts | undefined, realMs: number): number {
   return facts === undefined ? realMs : Math.max(realMs + facts.clockOffsetMs, facts.clusterMs)
 }
 
-/** The disk of a machine that nothing runs on is gone with all that was on it. */
+/** Deletes the disk of a machine. No actor may be running on that machine. */
 export const wipeDisk = (dataDir: string, machine: string): void => removeTree(path.join(dataDir, 'disks', machine))
 
-/** Real containers die a moment after their node. Node's `rm` goes by paths, and would follow a link that one puts in a directory's place. */
+/**
+ * With real containers we use the system's `rm`. Containers outlive their node by a moment, and Node's path-based `rm`
+ * would follow a symlink that one of them puts in place of a directory.
+ */
 export function removeTree(top: string): void {
   if (!hasOwnNetwork()) return removeByPath(top)
   for (let tries = 0; ; tries++) {

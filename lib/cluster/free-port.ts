@@ -9,16 +9,16 @@ import { type Listen, listenAlone, type Release } from './claim.js'
 export type { ClaimedPort }
 
 const triesMax = 100
-// Above the addresses that clusters take (addresses.ts).
+// This address is above the ranges that clusters claim (see `addresses.ts`).
 const claimAddress = '127.251.255.254'
 
-/** Throws an Error that says what to do if none of the next hundred is free. */
+/** Returns the first free port, starting at `first`. Throws if the next hundred ports are all taken. */
 export async function freePort(address: string, first: number): Promise<number> {
   for (let port = first; port < Math.min(first + triesMax, 65_536); port++) if (await canListen(address, port)) return port
   throw noneFree(address, first)
 }
 
-/** Claims the first port from one on that is free on 127.0.0.1. Throws an Error that says what to do if there is none. */
+/** Reserves the first port that is free on 127.0.0.1, starting at `first`. Throws if it finds none. */
 export async function claimFreePort(first: number): Promise<ClaimedPort> {
   for (let port = first; port < Math.min(first + triesMax, 65_536); port++) {
     const release = await claimPort(port)
@@ -27,7 +27,7 @@ export async function claimFreePort(first: number): Promise<ClaimedPort> {
   throw noneFree('127.0.0.1', first)
 }
 
-/** Undefined if somebody has claimed it, or listens there on 127.0.0.1. Throws an Error if this user may not have it. */
+/** Returns undefined if the port is already reserved, or in use on 127.0.0.1. Throws if this user is not allowed to bind it. */
 export async function claimPort(port: number, listen: Listen = listenAlone): Promise<Release | undefined> {
   let release: Release
   try {

@@ -14,15 +14,18 @@ import { janitorUrl } from './modules.js'
 import { type Janitor, startJanitor } from './namespaces/index.js'
 
 export interface GroundOptions {
-  /** Undefined: a temporary one. */
+  /** If this is undefined, a temporary directory is used. */
   readonly dataDir: string | undefined
-  readonly port: number // The first to try for the API.
-  readonly isPortFixed: boolean // The only one to try.
-  readonly pagePort: number | undefined // The first to try for the page, if there is to be one.
-  readonly etcdPorts: readonly number[] // Clients of etcd are told where to look for it: no other ports will do.
-  /** What the control socket answers, from the moment the directory is claimed. */
+  readonly port: number // The first port to try for the API.
+  readonly isPortFixed: boolean // If set, no other port is tried.
+  readonly pagePort: number | undefined // The first port to try for the dashboard, or undefined for no dashboard.
+  readonly etcdPorts: readonly number[] // Exactly these ports must be free, because etcd clients are configured with them.
+  /** Handles requests on the control socket, from the moment the directory is locked. */
   answer(request: ControlRequest): Promise<unknown>
-  /** Called once the directory is claimed, and before anything is written in it. If it throws, a directory that was made for it goes again. */
+  /**
+   * Called after the directory is locked and before anything is written to it. If it throws, a newly created directory
+   * is removed again.
+   */
   beforeWriting(): Promise<void>
 }
 
@@ -33,13 +36,13 @@ export interface Ground {
   readonly port: number
   readonly pagePort: number | undefined
   readonly addresses: ClaimedAddresses
-  /** Keeps the logs even of a temporary directory, and returns their folder: the user is told to look there. */
+  /** Returns the log folder and preserves it even in a temporary directory, so that an error message can point the user to it. */
   keepLogs(): string
-  /** Releases in the reverse order of the claims: once nobody answers for the directory, the rest is free. */
+  /** Releases the resources in reverse order, so that the addresses and ports are free by the time the control socket closes. */
   release(): Promise<void>
 }
 
-/** Throws an Error that says what to do, and then holds nothing. */
+/** On failure, this releases everything and throws an error with advice for the user. */
 export async function claimGround(options: GroundOptions): Promise<Ground> {
   const { port: first, isPortFixed, etcdPorts } = options
   const held: Release[] = []
@@ -52,7 +55,8 @@ export async function claimGround(options: GroundOptions): Promise<Ground> {
     held.push(() => janitor?.dismiss())
     if (temporary !== undefined) held.push(() => temporary.remove())
     const dataDir = temporary?.path ?? (options.dataDir as string)
-    if (!fs.existsSync(dataDir)) held.push(() => fs.promises.rmdir(dataDir).catch(() => undefined)) // Only if it is empty.
+    // `rmdir` removes the directory only if it is empty.
+    if (!fs.existsSync(dataDir)) held.push(() => fs.promises.rmdir(dataDir).catch(() => undefined))
     held.push(await holdDataDir(dataDir, options.answer))
     await options.beforeWriting()
     if (hasOwnNetwork()) janitor = await janitorOf(path.resolve(dataDir), temporary !== undefined)

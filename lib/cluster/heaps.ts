@@ -7,7 +7,7 @@ import type { ClusterShape } from '../topology/index.js'
 
 const mib = 2 ** 20
 
-/** These may hold every object, or every object of a kind. */
+/** The actors that may hold every object, or every object of a kind, in memory. */
 const keepers = [
   'store',
   'apiserver',
@@ -20,28 +20,32 @@ const keepers = [
   'prober',
   'dashboard'
 ]
-/** The most pods that a cluster may have fit into this. */
+/** This is enough for the maximum number of pods in a cluster. */
 const keeperBudgetBytesMin = 4096 * mib
-/** What a thread needs beside the objects. */
+/** The memory that a thread needs in addition to the objects. */
 const threadBaseBytes = 256 * mib
 /**
- * A thread's budget for each byte of the quota. A thread is ended at seven tenths of its budget, and holds the objects twice while it
- * replaces its state, with their history. A shared thread holds them for the store, the API server and the controllers.
+ * The bytes of thread budget needed per byte of store quota. A thread is terminated at 70% of its budget, and holds two
+ * copies of the objects and their history while it replaces its state. A shared thread holds the objects for the store,
+ * the API server and the controllers.
  */
 const budgetPerQuota = { each: 3.5, one: 7 } as const
 
-/** What the process needs beside the objects. */
+/** The memory that the process needs in addition to the objects. */
 const processBaseBytes = 1024 * mib
-/** What each store member and each API server takes of the process's memory for each byte of the quota. */
+/** The bytes of process memory that each store member and each API server uses per byte of store quota. */
 const memoryPerQuota = 1.25
 const quotaBytesMin = 64 * mib
 
-/** They have so much in their hands at once that they would copy a good part of it at each collection: a write costs a seventh less. */
+/**
+ * These actors get a larger young generation. They have so much data in flight that each minor garbage collection would
+ * otherwise copy much of it. The larger size makes a write a seventh cheaper.
+ */
 const busy = ['apiserver', 'scheduler', 'dashboard']
-/** With twice as much, an idle API server keeps 10 MB more. */
+/** Doubling the young generation makes an idle API server use 10 MB more. */
 const youngBytes = { small: 12 << 20, large: 24 << 20 }
 
-/** So have these, where a hundred kubelets and more share a thread. */
+/** These actors also get a larger young generation in large clusters, where a hundred or more kubelets share a thread. */
 const busyIfLarge = ['store', 'controller-manager', 'kubelet']
 const smallNodesMax = 100
 

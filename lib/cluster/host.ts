@@ -40,11 +40,11 @@ import { ports } from './ports.js'
 
 export class ClusterRuntime extends Runtime {
   readonly addresses = new AddressTable(this.portMemory)
-  /** Present if pods are real: what threads are told of the network, the kernel is told too. */
+  /** This is set if pods are real containers. Every network rule that is sent to the threads is then also applied in the kernel. */
   kernel: KernelRules | undefined
   /** The pods that have an address of their own, as their kubelets report them. */
   readonly pods = new Map<string, NonNullable<AddressAssignment['pod']>>()
-  /** By a pod's address, its traffic that link faults cannot reach. */
+  /** Maps a pod's address to the kinds of its traffic that link faults cannot affect. */
   readonly bypasses = new Map<string, Set<string>>()
   /** Applies the active link faults to an address whose pod has changed. The fault host sets it. */
   onAssigned: ((address: string) => Promise<void>) | undefined
@@ -80,7 +80,7 @@ export class ClusterRuntime extends Runtime {
     await Promise.all([super.setFaults(faults), this.kernel?.set({ links: linksOf(faults) })])
   }
 
-  /** Threads receive their faults again after the rules, which makes them look at their open connections. */
+  /** After publishing the traffic rules we resend the network faults, which makes the threads re-evaluate their open connections. */
   async setTraffic(traffic: PodTraffic): Promise<void> {
     await Promise.all([super.publish(trafficName, traffic), super.setFaults(this.faults), this.kernel?.set({ traffic })])
   }
@@ -122,7 +122,7 @@ export class ClusterRuntime extends Runtime {
 }
 
 export interface RosterModule extends Roster {
-  /** Ports of its own, by kind: besides a cluster's, or instead of them. */
+  /** Custom ports by kind. They add to or replace the cluster's ports. */
   readonly ports?: Readonly<Record<string, PortLoader<ReleasedServices>>>
 }
 
@@ -131,10 +131,10 @@ const portsOf = ({ ports: own = {} }: RosterModule): PortTable => ({
   ...Object.fromEntries(Object.entries(own).map(([kind, load]) => [kind, asReleased(load)]))
 })
 
-/** To be called once, by the module the worker thread was started with. */
+/** Call this once, from the entry module of the worker thread. */
 export const runClusterWorker = (roster: RosterModule | Promise<RosterModule>): void => runWorker(roster, portsOf)
 
-/** A roster's own ports were released with the network among their services. */
+/** For compatibility with earlier releases, the custom ports of an actor catalog also receive the network as part of their services. */
 type ReleasedServices = PortServices & {
   readonly addresses: AddressTable
   readonly fences: Firewall
@@ -146,7 +146,7 @@ function asReleased(load: PortLoader<ReleasedServices>): PortLoader {
     const make = await load()
     return (services: PortServices) => make(releasedServices(services))
   }
-  return Object.assign(loader, load) // With `isImmediate`.
+  return Object.assign(loader, load) // This copies the `isImmediate` marker.
 }
 
 function releasedServices(services: PortServices): ReleasedServices {

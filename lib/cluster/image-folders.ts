@@ -1,13 +1,13 @@
-// Reads the images that are directories of the user's, when the cluster starts.
+// Reads the files of the images that the user provides as directories, when the cluster starts.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { ClusterShape } from '../topology/index.js'
 
-const bytesMax = 16 << 20 // Each node has a copy.
+const bytesMax = 16 << 20 // The size is limited because each node holds a copy.
 
-/** Throws an Error that says what is wrong. Modules stay as they are. */
+/** Images that are JS modules are returned unchanged. Throws if a directory is too large. */
 export const withFolders = (images: ClusterShape['images']): ClusterShape['images'] =>
   images.map(image => {
     const root = image.url.startsWith('file:') ? fileURLToPath(image.url) : ''

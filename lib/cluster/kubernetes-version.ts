@@ -14,13 +14,13 @@ export function versionInEnvironment(): KubernetesVersion | undefined {
   }
 }
 
-/** Only reads. Throws an Error that says what to do. */
+/** This writes nothing. It throws if the data directory cannot be used with the requested version. */
 export function versionToStart({ kubernetesVersion, dataDir, etcd }: ClusterOptions): KubernetesVersion {
   const wanted = kubernetesVersion ?? versionInEnvironment()
   const facts = dataDir === undefined ? undefined : readFacts(dataDir)
   if (facts === undefined) return wanted ?? defaultVersion
   const stored = String(facts.kubernetesVersion ?? defaultVersion)
-  // The data of a real etcd is not in this directory. Its record decides (members/record.ts).
+  // With an external etcd, the data is not in this directory, so the cluster record in etcd decides instead (see `members/record.ts`).
   const refusal = etcd === undefined ? upgradeRefusal(stored, wanted ?? stored) : undefined
   if (refusal !== undefined) throw new Error(`${dataDir} ${refusal}. For a new cluster, choose another --data-dir`)
   return wanted ?? parseVersion(stored)

@@ -4,16 +4,16 @@ import type { ClusterShape } from '../topology/index.js'
 
 const bundle = import.meta.url.includes('/bundle/') ? './' : '../../bundle/'
 
-/** What `startCluster` runs. */
+/** The script that `startCluster` runs as a child process. */
 export const processUrl = new URL(`${bundle}cluster-process.js`, import.meta.url)
-/** What it runs first for real containers. */
+/** The script that `startCluster` runs first if the cluster has real containers. */
 export const outerUrl = new URL(`${bundle}outer-process.js`, import.meta.url)
 export const janitorUrl = new URL(`${bundle}janitor-process.js`, import.meta.url)
-/** What a Node program preloads to follow the cluster's clock. */
+/** The module that a Node program preloads to follow the cluster's clock. */
 export const clockPreloadUrl = new URL(`${bundle}clock-preload.js`, import.meta.url)
 export const rosterUrl = new URL(`${bundle}roster.js`, import.meta.url).href
 
-/** The bundles that hold the code of several actors. Each other actor has a bundle of its own name, and so has the kube-proxy. */
+/** The bundles that hold the code of several actors. Every other actor has a bundle named after it. kube-proxy has both kinds. */
 export const sharedBundles = {
   'controller-manager': ['controller-manager', 'controller'],
   containers: ['containers', 'container'],
@@ -32,6 +32,6 @@ export function bundleOf(actor: string, { threads, nodeThreads }: Layout): strin
   return actor === 'controller' ? 'controller-manager' : actor
 }
 
-/** An actor `name:URL` comes from a user's module, which only the roster can load. */
+/** An actor named `name:URL` comes from a user's module, which only the full actor catalog can load. */
 export const workerUrl = (actor: string, layout: Layout = {}): string =>
   new URL(actor.includes(':') ? `${bundle}worker-main.js` : `${bundle}thread-${bundleOf(actor, layout)}.cjs`, import.meta.url).href

@@ -22,7 +22,7 @@ interface Mount extends Omit<HostMount, 'hidden'> {
 const mountsMax = 64
 const claimsPath = '/var/local-path-provisioner'
 
-/** Changes nothing, and throws an Error that says what to do. `dataDir` is undefined if it will be a temporary directory. */
+/** Validates the mounts without changing anything. `dataDir` is undefined if it will be a temporary directory. */
 export function checkMounts({ mounts: texts, runtime }: Options, dataDir: string | undefined): readonly Mount[] {
   if (texts.length === 0) return []
   if (texts.length > mountsMax) throw new Error(`--mount can be given at most ${mountsMax} times: mount a common parent directory`)
@@ -39,12 +39,12 @@ export function checkMounts({ mounts: texts, runtime }: Options, dataDir: string
   return mounts
 }
 
-/** To be called once the data directory exists. A mount comes after those that it is inside of on the node. */
+/** Call this once the data directory exists. In the result, a nested mount comes after the mounts that contain it on the node. */
 export function grantMounts(options: Options, dataDir: string): readonly HostMount[] {
   const mounts = checkMounts(options, dataDir)
-  fs.mkdirSync(cacheFolder(), { recursive: true, mode: 0o700 }) // It can only be covered if it exists.
+  fs.mkdirSync(cacheFolder(), { recursive: true, mode: 0o700 }) // The cache folder must exist before it can be hidden by a mount.
   const socketFolder = path.dirname(controlSocketPath(dataDir))
-  // A project often has the data directory of another cluster, while its tests use temporary ones.
+  // Also hide the default data directories. A project often contains one from another cluster, while its tests use temporary ones.
   const usual = ['.', ...mounts.map(({ host }) => host)].map(folder => path.resolve(folder, dataDirDefault))
   const own = [dataDir, cacheFolder(), ...(isControlFolder(socketFolder) ? [socketFolder] : []), ...usual]
   const real = [...new Set(own.filter(folder => fs.existsSync(`${folder}/`)).map(folder => fs.realpathSync(folder)))]
@@ -81,7 +81,10 @@ function checkNesting({ text, node }: Mount, earlier: readonly Mount[]): void {
   if (outer.isReadOnly && !fs.existsSync(point)) refuse(text, `${node} is inside the read-only mount ${outer.node}: create ${point} first`)
 }
 
-/** A pod can replace a link in a writable mount, and so decide where `file` leads from then on, or at the next start. */
+/**
+ * Rejects a path that goes through a symlink inside a writable mount. A pod could replace that link, and so redirect
+ * `file`, immediately or at the next start.
+ */
 function checkLinks(mount: Mount, file: string): void {
   for (let at = file; at !== '/'; at = path.dirname(at)) {
     if (!fs.existsSync(at) || !fs.lstatSync(at).isSymbolicLink()) continue

@@ -21,7 +21,10 @@ import type { StoredCluster } from './stored-cluster.js'
 
 const hasRealPods = ({ runtime }: ClusterShape): boolean => runtime === 'runc'
 
-/** Services keep their addresses for life, so the first start decides which they get. Throws an Error that says what to do. */
+/**
+ * A Service never changes its address, so the first start of a cluster decides which range is used. Throws if the
+ * current options conflict with that choice.
+ */
 export function withServiceRange(stored: StoredCluster, shape: ClusterShape): StoredCluster {
   const { facts } = stored
   const isAdvertised = shape.advertiseAddress !== undefined
@@ -36,7 +39,7 @@ const isOpenToAll = ({ allowsAll, settings }: ClusterShape): boolean =>
   (allowsAll || settings.authorizers?.some(({ type }) => type === 'AlwaysAllow') === true) &&
   settings.authentication?.anonymity?.isAllowed !== false
 
-/** Throws an Error that says what to do, if the API cannot be served to other machines as asked. */
+/** Throws an error with advice for the user if the API cannot be served on the advertised address. */
 export async function checkAdvertised(shape: ClusterShape, port: number): Promise<void> {
   const { advertiseAddress: address, serviceCidr } = shape
   if (address === undefined) return
@@ -61,11 +64,12 @@ export async function relayAdvertised({ advertiseAddress: address }: ClusterShap
 
 export function routedOf({ hasRoutedServices }: ClusterFacts, shape: ClusterShape): AddressGround['routed'] {
   const services = hasRoutedServices === true ? { services: routedRanges.services } : undefined
-  const pods = shape.advertiseAddress === undefined ? routedRanges.pods : standInRange(0) // Real nodes have the usual range.
+  // With an advertised address, the usual pod range is left to the external nodes.
+  const pods = shape.advertiseAddress === undefined ? routedRanges.pods : standInRange(0)
   return hasRealPods(shape) ? { ...services, pods } : services
 }
 
-/** At which pods find the API. */
+/** Returns the addresses at which pods reach the API. */
 export function apiAddressesOf(ground: AddressGround, shape: ClusterShape): readonly string[] {
   const endpoints = Array.from({ length: hasRealPods(shape) ? shape.apiservers : 0 }, (_, index) => apiserverAddress(ground, index))
   return [
@@ -75,12 +79,12 @@ export function apiAddressesOf(ground: AddressGround, shape: ClusterShape): read
   ]
 }
 
-/** Undefined: loopback is all that it needs. Throws an Error that says what to do. */
+/** Sets up routing for real containers. Returns undefined if the cluster only needs loopback addresses. */
 export async function openNetwork(ground: AddressGround, shape: ClusterShape): Promise<KernelRules | undefined> {
   if (!hasRealPods(shape)) return undefined
   const fault = routedFault(shape.serviceCidr)
   if (fault !== undefined) throw new Error(fault)
-  // The routes and rules of the host are not ours to change.
+  // We must not change the host's routes and firewall rules, so this needs a separate network namespace.
   if (!hasOwnNetwork()) throw new Error('real containers need a process of their own: use `kabuki up --runtime runc`, or startCluster')
   return (await import('./routed-network.js')).openRoutedNetwork(ground, shape)
 }

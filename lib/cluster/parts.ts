@@ -1,4 +1,4 @@
-// Assembles a cluster before any actor runs: its shape, certificates, membership, plan and runtime.
+// Assembles a cluster before any actor runs: its configuration, certificates, membership, topology and runtime.
 
 import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'
@@ -44,7 +44,7 @@ export interface Parts {
 export const portDefault = 6443
 export const historyAddress = 'root/history'
 
-/** Throws an Error that says what to do. */
+/** Applies defaults to the options and validates them. Errors include advice for the user. */
 export function shapeOf(options: ClusterOptions): ClusterShape {
   const given: ClusterShape = {
     ...defaultShape,
@@ -70,7 +70,7 @@ export function shapeOf(options: ClusterOptions): ClusterShape {
 /** Returns the machine's memory, or the limit of this process's cgroup if that is lower. */
 const memoryBytes = (): number => Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
 
-/** Throws an Error that says what to do. */
+/** Prepares everything that the cluster's actors need. Errors include advice for the user. */
 export async function partsOf(
   ground: Ground,
   shape: ClusterShape,
@@ -119,7 +119,7 @@ export async function partsOf(
   if (addresses.loopback === 'one') runtime.addresses.confine()
   if (kernel !== undefined) runtime.useKernel(kernel)
   for (const place of made.places) runtime.addresses.place(place)
-  // No pod takes it, and pods may reach it.
+  // Register the API's port, so that no pod binds it and pods are allowed to reach it.
   for (const host of [options.apiHost === undefined ? '127.0.0.1' : undefined, shape.advertiseAddress])
     if (host !== undefined) runtime.addresses.note('TCP', host, port, port)
   await relayAdvertised(shape, port, runtime.addresses)
@@ -161,7 +161,7 @@ function startRuntime(
     heapLimitsOf: actor => heapLimitsOf(shape, actor),
     clusterMs: resumeClusterMs(facts, Date.now()),
     scale: options.timeScale ?? 1,
-    isTraced: pagePort !== undefined, // Who else would read it?
+    isTraced: pagePort !== undefined, // Only the dashboard reads the trace.
     ...(options.seed === undefined ? {} : { seed: options.seed })
   })
 }

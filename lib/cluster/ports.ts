@@ -1,4 +1,4 @@
-// The real ports that a cluster's threads can use, by kind. Each is loaded when the first actor needs it.
+// The real I/O ports that a cluster's threads can use, by kind. Each is loaded when the first actor needs it.
 
 import { immediate, type PortTable } from '../runtime/threads/index.js'
 
@@ -22,7 +22,9 @@ export const ports: PortTable = {
   resources: immediate(async () => (await import('../io/resources/node/port.js')).resources),
   router: async () => (await import('../kubernetes/network/ingress-router/node/port.js')).router,
   runc: async () => (await import('../containers/runc/node/port.js')).loadRunc(),
-  secrets: immediate(async () => (await import('../io/crypto/node/port.js')).secrets), // Nobody minds if a hash is seen a moment late.
+  // This port is marked immediate, which lets its thread busy-wait, because it is harmless if the result of a hash
+  // arrives a moment late.
+  secrets: immediate(async () => (await import('../io/crypto/node/port.js')).secrets),
   shell: async () => (await import('../containers/shell/node/port.js')).loadShell(),
   sockets: async () => (await import('../io/sockets/node/port.js')).loadSockets(),
   trace: async () => (await import('../io/trace/node/port.js')).trace

@@ -13,12 +13,13 @@ import {
 import { type ClusterShape, nodesMax, worker } from '../topology/index.js'
 import { allowedPortRules } from './allowed-ports.js'
 
-/** Throws an Error that says what to do. */
+/** Throws an error with advice for the user if this host cannot set up the network. */
 export async function openRoutedNetwork(ground: AddressGround, shape: ClusterShape): Promise<KernelRules> {
   const { serviceCidr: given, apiservers, allowHostPorts } = shape
   const ranges = [ground.routed?.pods ?? routedRanges.pods, balancerRange(ground), ...serviceRanges(ground, given)]
   if (allowHostPorts.length > 0) ranges.push(`${hostAlias.address}/32`)
-  if (shape.advertiseAddress !== undefined) ranges.push(`${shape.advertiseAddress}/32`) // The API listens there in this namespace, too.
+  // The API also listens on the advertised address inside this namespace.
+  if (shape.advertiseAddress !== undefined) ranges.push(`${shape.advertiseAddress}/32`)
   const isLoopback = (range: string): boolean => range.startsWith('127.')
   const rules = new KernelRules(serviceRanges(ground, given))
   const routes = setUpNetwork({

@@ -1,7 +1,7 @@
 // Reads what a data directory records about its cluster, before the cluster starts.
 //
-// A directory whose store has served is never treated as new while cluster.json or a member's marker remains, and an existing store is
-// never renamed.
+// A directory whose store has served is never treated as new while cluster.json or a member's marker file remains, and
+// an existing store never gets a new cluster id.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -13,18 +13,19 @@ import { kabukiCommand } from './command-line.js'
 import { type ClusterFacts, readFacts } from './data-dir.js'
 
 export interface StoredCluster {
-  /** To be written back. */
+  /** The metadata to write back to cluster.json. */
   readonly facts: ClusterFacts
   readonly founders: readonly string[]
-  /** The members of the store that have saved something, whether or not their files are still there. */
+  /** The store members that have ever saved data, whether or not their files still exist. */
   readonly knownMembers: readonly string[]
 }
 
 export const foundersOf = (stores: number): string[] => Array.from({ length: stores }, (_, at) => `control-${at}/store`)
 
 /**
- * `asked`: how many members a new store is to have; 0: a real etcd keeps the cluster; absent: nobody says. A store that is there keeps
- * its founders, since members that disagree about them would count other majorities. Throws an Error that says what to do.
+ * `asked` is the number of members for a new store. It is 0 for an external etcd, and undefined if the caller does not
+ * specify one. An existing store keeps its initial members, because members that disagree about them would compute
+ * different quorums. Throws if the directory has store files but no metadata.
  */
 export function readStoredCluster(dataDir: string, asked?: number): StoredCluster {
   const found = readFacts(dataDir)
@@ -40,13 +41,17 @@ export function readStoredCluster(dataDir: string, asked?: number): StoredCluste
   const founders = foundersOf(found.stores ?? asked ?? foundersGuessed(dataDir))
   if (found.stores !== undefined)
     return { facts: found, founders, knownMembers: [...new Set([...(found.isNew === true ? [] : founders), ...marked])] }
-  // Earlier releases wrote neither marks nor the number of founders. The number is noted once the files agree with it.
+  // Earlier releases wrote neither marker files nor the number of initial members. We record that number once the files
+  // on disk confirm it.
   const knownMembers = [...new Set([...founders, ...marked, ...withFiles])]
   const isCertain = withFiles.length === founders.length && knownMembers.length === founders.length
   return { facts: isCertain ? { ...found, stores: founders.length } : found, founders, knownMembers }
 }
 
-/** Every member has a thread's log file too, which outlives its folder. If members were added, this errs towards a larger majority. */
+/**
+ * Infers the number of initial members from their folders and from their threads' log files, which outlive the folders.
+ * If members were added later, this errs towards a larger quorum.
+ */
 function foundersGuessed(dataDir: string): number {
   const traces = (machine: string): string[] => [
     path.join(dataDir, 'disks', machine, 'store'),
@@ -59,7 +64,7 @@ function foundersGuessed(dataDir: string): number {
   return Math.max(-1, ...numbers) + 1
 }
 
-/** What to do about a store whose members cannot form a majority. */
+/** Returns advice for the user when the store's members cannot form a quorum. */
 export function storeAdvice(dataDir: string, { facts }: StoredCluster): string {
   const founded = facts.stores === undefined ? 'If this cluster was made with another --stores, give that. Otherwise put' : 'Put'
   return (
@@ -68,7 +73,7 @@ export function storeAdvice(dataDir: string, { facts }: StoredCluster): string {
   )
 }
 
-/** Why a cluster that starts has other nodes than `--nodes` counts. */
+/** Returns startup messages that explain why the cluster's nodes differ from the `--nodes` count. */
 export function nodeChangeLines({ nodes }: ClusterShape, { added, removed } = noNodeChanges): string[] {
   const more = added.map(({ name }) => name).filter(name => workerIndex(name) >= nodes)
   const fewer = removed.filter(name => workerIndex(name) < nodes)
@@ -78,7 +83,7 @@ export function nodeChangeLines({ nodes }: ClusterShape, { added, removed } = no
   ]
 }
 
-/** The addresses that the machines in that folder would give their stores. */
+/** Returns the store address for each machine that has an entry in the folder. */
 const membersIn = (folder: string): string[] => namesIn(folder).map(machine => `${machine}/store`)
 
 const filesOf = (dataDir: string, member: string): string[] =>
@@ -88,7 +93,7 @@ function namesIn(folder: string): string[] {
   try {
     return fs.readdirSync(folder).sort()
   } catch {
-    return [] // If a member cannot read its folder, it says so itself.
+    return [] // A member that cannot read its folder reports that error itself.
   }
 }
 
@@ -116,8 +121,8 @@ function headOf(file: string): Uint8Array {
 }
 
 /**
- * Volumes of real containers have true owners, those of stand-ins an index: neither can use the other's. So a directory changes between the
- * two only while it has no volume. Throws an Error that says what to do.
+ * The volumes of real containers use real file ownership, while those of stand-ins keep it in an index, so the two are
+ * incompatible. This throws if the runtime changes between the two while the directory has any volume.
  */
 export function withRuntime(stored: StoredCluster, { runtime }: ClusterShape, dataDir: string): StoredCluster {
   const isReal = runtime === 'runc'

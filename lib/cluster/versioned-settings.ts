@@ -5,7 +5,7 @@ import type { ClusterShape } from '../topology/index.js'
 
 const certificatesOf = (pem = ''): string[] => pem.replace(/\s/g, '').match(/(?<=BEGINCERTIFICATE-----)[^-]+/g) ?? []
 
-/** Throws an Error that says what is wrong. */
+/** Throws if a setting is invalid for the cluster's Kubernetes version. */
 export function checkSettings(shape: ClusterShape, clientCaPem: string | undefined): void {
   const { audit, proxies } = shape.settings
   if (

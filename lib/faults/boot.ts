@@ -1,4 +1,5 @@
-// Tells a node's restart from its kubelet's. Simulated containers live in their kubelet, so they survive the second but not the first.
+// Distinguishes a restart of a node from a restart of only its kubelet. Simulated containers survive a kubelet restart,
+// but not a node restart.
 
 import type { Act } from './host.js'
 
@@ -7,7 +8,7 @@ interface Machine {
   readonly children: readonly { readonly address: string; readonly actor: string }[]
 }
 
-/** The body of the supervisor's `setBoot`, if the act takes a whole node down. */
+/** Returns the body of the supervisor's `setBoot` message, if the action takes a whole node down. */
 export function bootAfter(act: Act, machines: readonly Machine[]): { address: string; boot: 'restarted' | 'replaced' } | undefined {
   const target = act.act === 'kill' ? act.target : act.act === 'terminate' ? act.machine : undefined
   const kubelet = machines.find(({ name }) => name === target)?.children.find(({ actor }) => actor === 'kubelet')

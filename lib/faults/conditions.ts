@@ -1,5 +1,6 @@
-// Conditions are the combined effects of all active faults, computed as a pure function of them. A host always gets the full set, so an
-// effect lasts until the last fault that causes it ends, and the host never needs to know which fault that is.
+// Conditions are the combined effects of all active faults, and are computed from them by a pure function. A host
+// always receives the full set. An effect therefore lasts until the last fault that causes it ends, and the host does
+// not need to know which fault that is.
 
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
 import type { PodFault, ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
@@ -11,21 +12,24 @@ export interface Conditions {
   readonly unpowered: string[]
   /** The nodes whose instances are terminated. */
   readonly gone: string[]
-  /** By machine: the nodes that are terminating their pods before they power off. */
+  /** The grace periods of each node that is terminating its pods before it powers off. */
   readonly shuttingDown: Record<string, readonly ShutdownGrace[]>
-  /** By machine. */
+  /** The exhausted resources of each machine. */
   readonly exhausted: Record<string, readonly StarvedResource[]>
-  /** By `from>to`. */
+  /** The condition of each one-way link between machines, keyed by `from>to`. */
   readonly links: Record<string, LinkCondition>
-  /** The link faults of pods, and those between machines and the outside. `routeBetween` combines them with `links`. */
+  /**
+   * The rules for link faults on pods, and for traffic between machines and the outside of the cluster. `routeBetween`
+   * combines them with `links`.
+   */
   readonly traffic: TrafficRule[]
-  /** By machine. */
+  /** The clock condition of each machine. */
   readonly clocks: Record<string, ClockCondition>
-  /** By machine. */
+  /** The disk condition of each machine. */
   readonly disks: Record<string, DiskCondition>
-  /** Every kubelet receives the whole list. */
+  /** The faults on pods. Every kubelet receives the whole list. */
   readonly pods: PodFault[]
-  /** Oldest first. */
+  /** The active API rules, oldest first. */
   readonly api: ApiRule[]
 }
 
@@ -43,7 +47,7 @@ export const noConditions = (): Conditions => ({
   api: []
 })
 
-/** The probability that at least one of two independent faults hits. */
+/** Returns the probability that at least one of two independent events occurs. */
 export const eitherShare = (one: number | undefined, other: number): number => (one ?? 0) + other * (1 - (one ?? 0))
 
 export const clamped = (value: number, min: number, max: number): number => Math.min(max, Math.max(min, value))

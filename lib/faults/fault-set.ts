@@ -7,11 +7,11 @@ import type { Aimed, Hit } from './kind.js'
 
 export interface InForce extends Aimed {
   readonly fault: Fault
-  /** Shrinks when some of its targets are healed or resumed. */
+  /** The affected targets. This shrinks when some of them are healed or resumed. */
   hit: Hit
-  /** It keeps parts down or paused, so `resume` ends it and a plain `heal` does not. */
+  /** True if the fault keeps components down or paused. `resume` ends such a fault, and a plain `heal` does not. */
   readonly holds: boolean
-  /** Grows when traffic that the fault misses is found later. */
+  /** More warnings are added if traffic that bypasses the fault is discovered later. */
   warnings?: readonly string[]
   readonly sinceMs: number
   untilMs?: number
@@ -20,7 +20,7 @@ export interface InForce extends Aimed {
 export class FaultSet {
   readonly #faults = new Map<string, InForce>()
 
-  /** The oldest first. */
+  /** All active faults, oldest first. */
   get all(): readonly InForce[] {
     return [...this.#faults.values()]
   }
@@ -47,7 +47,10 @@ export class FaultSet {
     return this.has(one) && this.#faults.delete(one.id)
   }
 
-  /** The earlier faults that hold one of the same actors, or are of the same kind and hit one of the same units. */
+  /**
+   * Returns the other faults that overlap with this one. They keep one of the same actors down or paused, or are of the
+   * same kind and share a link, machine or pod selection.
+   */
   beneath(later: InForce): InForce[] {
     const placesOf = ({ hit, holds, fault }: InForce): string[] =>
       holds && hit.selections.length === 0 ? hit.held.map(({ address }) => address) : unitsOf(hit).map(unit => `${fault.action} ${unit}`)
@@ -55,7 +58,10 @@ export class FaultSet {
     return this.all.filter(one => one !== later && placesOf(one).some(place => places.has(place)))
   }
 
-  /** Narrows each fault to what `restOf` returns. Returns the faults that would be empty, unchanged: the caller must end them. */
+  /**
+   * Reduces each fault's targets to the result of `restOf`. Faults that would have no targets left are returned
+   * unchanged, and the caller must end them.
+   */
   narrow(restOf: (one: InForce) => Hit): InForce[] {
     return this.all.filter(one => {
       const rest = restOf(one)

@@ -2,15 +2,15 @@
 
 export interface FaultBase {
   readonly action: string
-  /** What to hit, such as `worker-1`, `store:leader` or `pod/app=web`. */
+  /** The targets, such as `worker-1`, `store:leader` or `pod/app=web`. */
   readonly targets: readonly string[]
   /** Duration in real time. By default the fault lasts until it is healed. */
   readonly forMs?: number
-  /** Hit only this number or percentage of the first target's matches. */
+  /** Affects only this number or percentage of the first target's matches. */
   readonly pick?: number | `${number}%`
   /** Seeds the random choice of `pick`. */
   readonly seed?: number
-  /** The name of the fault while it is active. Default: its action and a number. */
+  /** The ID of the fault while it is active. It defaults to the action followed by a number. */
   readonly id?: string
 }
 

@@ -32,7 +32,7 @@ const pick: FaultOption = {
   }
 }
 
-/** By the names of their fields. */
+/** Returns all options of a kind of fault, keyed by field name. */
 export function optionsOf(kind: FaultKind): Readonly<Record<string, FaultOption>> {
   const own = kind.options as Readonly<Record<string, FaultOption>>
   const all = allOptions.get(kind) ?? (kind.mends === true ? own : { ...own, forMs, pick, seed: own.seed ?? seed })
@@ -58,7 +58,7 @@ const slots: Readonly<Record<Takes, readonly (readonly [name: string, help: stri
   'part or nothing': [['component', 'a cluster component, such as scheduler or deployment-controller']]
 }
 
-/** The elements of `targets`, which are the arguments of its command. */
+/** Describes the elements of a fault's `targets`, which are the positional arguments of its command. */
 export function slotsOf({ takes, word, mends }: FaultKind): readonly Slot[] {
   const own = slots[takes].map(
     ([name, help], at): Slot => ({ name, help, isRequired: at === 0 && mends !== true && takes !== 'part or nothing' })

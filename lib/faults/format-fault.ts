@@ -6,7 +6,7 @@ import { formatOption } from './options.js'
 
 const word = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
 
-/** What follows `kabuki chaos`: `cut worker-1 --one-way --for 10s`. */
+/** Formats a fault as the arguments of `kabuki chaos`, such as `cut worker-1 --one-way --for 10s`. */
 export function formatFault(fault: Fault): string {
   const flags = Object.entries(optionsOf(kindOf(fault))).flatMap(([field, option]) => {
     const value = (fault as Readonly<Record<string, unknown>>)[field]

@@ -1,11 +1,12 @@
-// Computes which targets a fault still hits after some are healed or resumed. Each function returns the same hit if nothing changes.
+// Computes which targets a fault still affects after some have been healed or resumed. The functions return their input
+// unchanged if nothing is removed.
 
 import { machineOf } from '../runtime/actor/index.js'
 import type { Hit, NamedPart } from './kind.js'
 import { isWithin, type Placed } from './part-conditions.js'
 import { keyOf } from './targets/pods.js'
 
-/** Ways, machines and the keys of selections: what `heal` can end one by one. */
+/** Returns the units that `heal` can remove individually: one-way links, machines and the keys of pod selections. */
 export const unitsOf = ({ ways, machines, selections }: Hit): string[] => [...ways, ...machines, ...selections.map(keyOf)]
 
 export const isEmpty = (hit: Hit): boolean => unitsOf(hit).length === 0 && hit.held.length === 0
@@ -22,7 +23,10 @@ export function withoutUnits(hit: Hit, units: ReadonlySet<string>): Hit {
   }
 }
 
-/** Frees the held actors in those machines, threads and actors. A part that is only partly freed is replaced by its other actors. */
+/**
+ * Removes the held actors that belong to the named machines, threads or actors. If only some actors of a target are
+ * released, it is replaced by its remaining actors.
+ */
 export function withoutParts(hit: Hit, names: ReadonlySet<string>, mayGo = (_actor: Placed): boolean => true): Hit {
   const isFreed = (actor: Placed): boolean => isWithin(actor, names) && mayGo(actor)
   const freed = hit.held.filter(isFreed)

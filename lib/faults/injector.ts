@@ -1,7 +1,9 @@
-// The injector runs a fault's life cycle, the same way on every host: parse, resolve targets, validate, apply, and end. It alone tracks the
-// active faults, and gives the host their conditions after each change.
+// The injector runs the life cycle of a fault in the same way on every host. It parses the fault, resolves its targets,
+// validates it, applies it and ends it. Only the injector tracks the active faults, and it passes their conditions to
+// the host after each change.
 //
-// Guarantee: a rejected fault has no effect. `heal --all` ends every fault, even one that is starting, without querying the cluster.
+// A rejected fault has no effect. `heal --all` ends every fault, even one that is still starting, without querying the
+// cluster.
 
 import { type Fault, kindNamed, kindOf } from './catalogue.js'
 import type { Conditions } from './conditions.js'
@@ -25,9 +27,9 @@ export interface Injected {
   /** A description of what was done, followed by a line for each warning. */
   readonly done: string
   readonly id: string
-  /** The names of the targets that were hit. */
+  /** The names of the affected targets. */
   readonly targets: readonly string[]
-  /** The parts of its target that the fault does not reach. Absent if it reaches all of it. */
+  /** Describes any aspects of the target that the fault cannot affect. Absent if there are none. */
   readonly warnings?: readonly string[]
 }
 
@@ -37,7 +39,7 @@ export interface FaultEvent {
   readonly record: FaultRecord
 }
 
-/** What a fault will do, once it is known that it can. */
+/** The plan for a fault that has passed validation. */
 interface Planned extends Pick<InForce, 'hit' | 'holds' | 'warnings'> {
   readonly acts: readonly Act[]
   readonly lasts: boolean
@@ -50,7 +52,7 @@ const warningsMax = 20
 export class Injector {
   readonly #host: FaultHost
   readonly #set = new FaultSet()
-  readonly #beginning = new Set<InForce>() // Their acts are not done yet.
+  readonly #beginning = new Set<InForce>() // The faults whose initial actions have not completed yet.
   readonly #timers = new Map<InForce, () => void>()
   readonly #ended: FaultRecord[] = []
   readonly #listeners = new Set<(event: FaultEvent) => void>()
@@ -100,7 +102,10 @@ export class Injector {
     return { id: fault.id ?? '', fault, hit }
   }
 
-  /** The host calls this when a node that is shutting down has ended its pods. The time of each `shutdown` counts from now. */
+  /**
+   * The host calls this when a node that is shutting down has terminated its pods. The duration of each `shutdown`
+   * fault counts from this moment.
+   */
   *turnOff(machine: string): Steps<void> {
     const { parts } = yield* answerOf(this.#host.topology({ pods: false }))
     const faults = this.#set.all.filter(({ fault, hit }) => fault.action === 'shutdown' && hit.machines.includes(machine))
@@ -116,7 +121,7 @@ export class Injector {
     yield* this.#perform([{ act: 'kill', target: machine, power: false, stayDown: true }])
   }
 
-  /** Adds warnings to the active link faults that miss this traffic. `actions` limits the kinds of fault. */
+  /** Adds warnings to the active link faults that this traffic bypasses. `actions` limits this to certain kinds of fault. */
   warnOfBypasses(found: Pick<Topology, 'bypasses'>, actions?: readonly string[]): void {
     for (const one of this.#set.all) {
       if (kindOf(one.fault).takes !== 'link' || actions?.includes(one.fault.action) === false) continue
@@ -124,7 +129,7 @@ export class Injector {
     }
   }
 
-  // Beginning ------------------------------------------------------------------------------------------
+  // Starting
 
   /** A fault with an id is idempotent, so a caller can safely retry it. */
   #sameAs(fault: Fault): Injected | undefined {
@@ -177,7 +182,7 @@ export class Injector {
       this.#beginning.delete(one)
     }
     const endsAfterMs = kind.endsAfterMs === undefined ? fault.forMs : kind.endsAfterMs(fault)
-    // Its acts may have cut a power that no condition keeps off any more.
+    // If the fault was healed while starting, its actions may still have cut the power. Reapplying the conditions restores it.
     if (isHealed()) yield* this.#impose()
     else if (lasts && endsAfterMs !== undefined) this.#time(one, endsAfterMs)
     const record = recordOf({ ...one, hit })
@@ -188,7 +193,7 @@ export class Injector {
     return injectedOf(record, (kind.done?.({ id, fault, hit }, said) ?? linesOf(said)) + stacked)
   }
 
-  /** A paused container that is killed never comes back under its address, so its pause ends. */
+  /** Performs the actions. Killing a paused container also ends its pause, because a container never restarts at the same address. */
   *#perform(acts: readonly Act[]): Steps<readonly string[]> {
     const said = yield* answersOf(acts.map(act => this.#host.perform(act)))
     const killed = new Set(acts.flatMap(act => (act.act === 'kill' ? [act.target] : act.act === 'terminate' ? [act.machine] : [])))
@@ -224,7 +229,7 @@ export class Injector {
       ...(named && { sentence: `You end \`${named.text}\`` })
     }
     this.#tell('began', record)
-    // `done` already names the links that were healed and the parts that were resumed.
+    // `done` already names the links that were healed and the components that were resumed.
     const isInDone = (one: FaultRecord): boolean => fault.action === 'resume' || kindOf(one.fault).takes === 'link'
     const told = ended.filter(one => done === undefined || fault.all === true || !isInDone(one))
     const lines = told.map(one => `ended ${one.id}: ${one.text}${firedOf(one)}`)
@@ -255,7 +260,7 @@ export class Injector {
     }
   }
 
-  /** Ends those faults, and narrows the others. */
+  /** Ends the given faults, and reduces the targets of the others with `restOf`. */
   *#end(whole: readonly InForce[], restOf?: Mending['restOf']): Steps<FaultRecord[]> {
     const faults = [...new Set([...whole, ...(restOf === undefined ? [] : this.#set.narrow(restOf))])]
     const hits = yield* this.#hitsOf(faults)

@@ -7,63 +7,69 @@ import type { FaultOption } from './options.js'
 import type { Placed } from './part-conditions.js'
 import type { PodInfo, Topology } from './targets/topology.js'
 
-/** What the targets of a fault are, and so which lists of its `Hit` are filled. */
+/** The type of targets that a fault accepts. It determines which lists of its `Hit` are filled. */
 export type Takes =
   | 'part' // Machines, threads and actors.
   | 'part or pod'
   | 'part or nothing'
-  | 'rule' // The id of a rule of the API.
+  | 'rule' // The ID of an API rule.
   | 'machine' // If a component is named, the fault hits its machine.
   | 'node' // Machines with a kubelet.
-  | 'link' // One or two groups of machines or pods. The option `oneWay` leaves out the ways back.
+  | 'link' // One or two groups of machines or pods. The `oneWay` option excludes the reverse direction.
   | 'pod'
-  | 'future pod' // No pod needs to match yet.
+  | 'future pod' // Like `'pod'`, but no matching pod has to exist yet.
 
 export interface FaultKind<Name extends string = string, Options = object> {
-  /** The fault's `action`, and its command. */
+  /** The fault's `action`, which is also the name of its command. */
   readonly name: Name
   readonly summary: string
   readonly takes: Takes
-  /** One more element of `targets`, which is one of these words. */
+  /** An additional element of `targets` that must be one of the given choices. */
   readonly word?: { readonly name: string; readonly choices: readonly string[] }
   readonly options: { readonly [Field in keyof Options]-?: FaultOption }
-  /** It ends other faults instead of being one. It needs no target and has no duration. */
+  /** True for entries such as `heal`, which end other faults. They need no target and have no duration. */
   readonly mends?: true
-  /** It can hit a node whose kubelet runs outside this process, through that node's link to the API. */
+  /** True if the fault can affect an external node, whose kubelet runs outside this process, through that node's link to the API. */
   readonly reachesForeign?: true
-  /** The host counts how often it fires. */
+  /** True if the host counts how often the fault fires. */
   readonly counts?: true
-  /** Its validation depends on other faults of this kind, so a host injects one at a time. */
+  /** True if validation depends on other faults of this kind, so that a host must inject them one at a time. */
   readonly isExclusive?: true
   /** Throws a FaultError if the options conflict. */
   check?(fault: FaultBase & Options): void
-  /** Why it cannot have its effect in this cluster. */
+  /** Returns the reason why the fault cannot take effect in this cluster, if any. */
   refusal?(aimed: Aimed<Options>, topology: Topology): string | undefined
-  /** The parts of its target that it does not reach in this cluster, one sentence for each. */
+  /** Returns one sentence for each aspect of the target that the fault cannot affect in this cluster. */
   warnings?(aimed: Aimed<Options>, topology: Topology): readonly string[]
-  /** Adds its effect to the conditions. Active faults are applied oldest first. */
+  /** Adds the fault's effect to the conditions. Active faults are applied oldest first. */
   impose?(conditions: Conditions, aimed: Aimed<Options>): void
-  /** False: it is over as soon as its acts are done. Default: true. */
+  /** Returns false if the fault ends as soon as its actions are done. The default is true. */
   lasts?(aimed: Aimed<Options>): boolean
-  /** It keeps parts down or paused. Returns the names of those that it holds from the start, which become `hit.held`. */
+  /**
+   * Defined for faults that keep components down or paused. Returns the names of the components that are held from the
+   * start, which become `hit.held`.
+   */
   holds?(aimed: Aimed<Options>): readonly string[] | undefined
   /** The time after which it ends. Default: `forMs`. */
   endsAfterMs?(fault: FaultBase & Options): number | undefined
   acts?(aimed: Aimed<Options>): readonly Act[]
-  /** The message that the command prints. Default: `said`, the host's descriptions of the acts. */
+  /** Returns the message that the command prints. The default is `said`, the host's descriptions of the actions. */
   done?(aimed: Aimed<Options>, said: readonly string[]): string
-  /** The text for the dashboard: `You cut worker-1 off from all others`. */
+  /** Returns the text for the dashboard, such as `You cut worker-1 off from all others`. */
   sentence(fault: FaultBase & Options): string
   readonly draws?: Draws
 }
 
-/** How `kabuki chaos run` draws a fault. Without it, the fault is drawn with its defaults, on any target that it takes. */
+/**
+ * Controls how `kabuki chaos run` generates this fault at random. Without it, the fault gets its default options and
+ * any valid target.
+ */
 interface Draws {
-  /** One of these sets of options is drawn. */
+  /** One of these sets of options is chosen at random. */
   readonly options?: readonly object[]
-  /** It is drawn, and offered by the dashboard, only for machines that run this component. */
+  /** The fault is generated, and offered by the dashboard, only for machines that run this component. */
   readonly role?: 'store'
-  /** It loses data permanently, so it is drawn only if it is requested by name. */
+  /** The fault destroys data permanently, so it is generated only if it is requested by name. */
   readonly destroys?: true
 }
 
@@ -73,18 +79,21 @@ export interface Aimed<Options = object> {
   readonly hit: Hit
 }
 
-/** What the targets resolved to when the fault began. */
+/** The components, machines, links and pods that a fault's targets resolved to when it started. */
 export interface Hit {
   readonly parts: readonly NamedPart[]
   readonly machines: readonly string[]
-  /** The actors that it keeps down or paused. */
+  /** The actors that the fault keeps down or paused. */
   readonly held: readonly Placed[]
-  /** `from>to` */
+  /** The affected one-way links, each in the form `from>to`. */
   readonly ways: readonly string[]
-  /** The machines, or the keys of the pod selections, at the two ends of a link. The second list is empty for all others. */
+  /** The machines or pod selection keys at the two ends of a link. An empty second list means "all others". */
   readonly sides: readonly [readonly string[], readonly string[]]
   readonly pods: readonly PodInfo[]
-  /** The pods for conditions, which also hit those that come later: a selector stays one, while globs and picks become names. */
+  /**
+   * The pods to which conditions apply, including pods that are created later. A label selector is kept as it is, while
+   * globs and `pick` are resolved to names.
+   */
   readonly selections: readonly PodSelection[]
 }
 

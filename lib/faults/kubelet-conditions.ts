@@ -1,5 +1,6 @@
-// Notifies kubelets, on either host, that their node is short of a resource or is shutting down. Each message is repeated while it applies,
-// so a kubelet that is paused or restarts still learns when a condition starts and ends.
+// Notifies kubelets that their node is short of a resource or is shutting down. It is used both on threads and in the
+// simulator. Each message is repeated while it applies, so a kubelet that is paused or restarts still learns when a
+// condition starts and ends.
 
 import type { ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../runtime/actor/index.js'
@@ -11,14 +12,14 @@ import { type Answer, answerOf, type Steps } from './steps.js'
 /** The part of a kubelet's protocol that is used here. */
 interface Kubelet {
   exhaust(what: { readonly resources: readonly StarvedResource[] }): unknown
-  /** Answers whether all pods have ended. */
+  /** Replies with whether all pods have terminated. */
   shutDown(how: { readonly graces: readonly ShutdownGrace[] | undefined }): boolean
 }
 
 export interface KubeletSurroundings extends Pick<FaultHost, 'after'> {
   perform<T>(work: () => Flow<T>): Answer<T>
   clusterMs(): number
-  /** Is called when a node that is shutting down can be turned off. */
+  /** Called when a node that is shutting down can be powered off. */
   turnOff(machine: string): Steps<void>
 }
 
@@ -34,11 +35,11 @@ interface Notice {
 
 const tellMs = 1_000
 const lookMs = 100
-/** A node turns off this long after the time of its pods, whatever its kubelet says. */
+/** A node powers off this long after its pods' grace periods have expired, even if its kubelet has not finished. */
 const marginMs = 5_000
 
 const kubeletOf = (machine: string): Ref<Kubelet> => `${machine}/kubelet` as string as Ref<Kubelet>
-/** A kubelet that does not run starts without any condition. */
+/** An unreachable kubelet need not be told that a condition has ended, because it restarts without conditions. */
 const isHeard = (outcome: Outcome<unknown>): boolean => outcome.ok || outcome.error.code === 'unreachable'
 
 export const secondsOf = (graces: readonly ShutdownGrace[]): number => graces.reduce((sum, { seconds }) => sum + seconds, 0)
@@ -52,7 +53,7 @@ export class KubeletConditions {
     this.#around = around
   }
 
-  /** Returns the steps that send the first message about each change. The host runs them side by side. */
+  /** Returns the steps that send the first message about each change. The host runs them concurrently. */
   impose(conditions: Conditions): Steps<void>[] {
     const before = this.#conditions
     this.#conditions = conditions
@@ -84,7 +85,7 @@ export class KubeletConditions {
     const isDown = (): boolean => this.#conditions.parts[kubeletOf(machine)]?.isDown === true
     const untilMs = clusterMs() + secondsOf(graces ?? []) * 1000 + marginMs
     function* send(): Flow<Outcome<boolean>> {
-      // A kubelet that is about to be killed must not hear that its node stays on.
+      // A kubelet that is about to be killed must not be told that the shutdown was cancelled.
       return isDown() ? { ok: true, value: true } : yield* ask(kubeletOf(machine), tellMs, 'shutDown', { graces })
     }
     const notice = { key: `shutdown ${machine}`, everyMs: lookMs, send }

@@ -17,19 +17,22 @@ import { isPodLink } from './traffic.js'
 import { linesOf, namesOf, sidesOf } from './words.js'
 
 export interface Mending {
-  /** The faults that end whole. */
+  /** The faults that end completely. */
   readonly ends: readonly InForce[]
-  /** What is left of each other fault. */
+  /** Returns the targets that remain of each other fault. */
   readonly restOf?: (one: InForce) => Hit
   readonly acts: readonly Act[]
   readonly hit: Hit
-  /** What was done, if neither the acts nor the faults that end tell it. */
+  /** The message for the user, if neither the actions nor the ended faults describe what was done. */
   readonly done?: string
 }
 
 const nothing: Mending = { ends: [], acts: [], hit: noHit }
 
-/** What needs no look at the cluster, and so works whatever is broken. Undefined: the targets have to be resolved. */
+/**
+ * Plans the cases that need no topology, and therefore work however broken the cluster is. Returns undefined if the
+ * targets must be resolved first.
+ */
 export function plainMending(
   { action, targets, all }: Fault,
   inForce: readonly InForce[],
@@ -47,10 +50,10 @@ export function plainMending(
   return target.of === 'pods' && second === undefined ? podsMending(action, first, target.pods, inForce, current) : undefined
 }
 
-/** Throws a FaultError. */
+/** Resolves the targets against the topology and plans the healing. Throws a `FaultError` if they are invalid. */
 export function aimedMending(fault: Fault, inForce: readonly InForce[], topology: Topology): Mending {
   const { action, targets } = fault
-  // `store:leader` is the one that led when it was broken by that name.
+  // A role such as `store:leader` refers to the faults that were injected with that name, even if the leader has changed since.
   const isSaidSo = (one: InForce): boolean =>
     one.holds === (action === 'resume') && targets.every((text, at) => one.fault.targets[at] === text)
   const saidSo = targets.some(text => /^(leader|follower)$|:/.test(text) && !isOwnName(text, topology)) ? inForce.filter(isSaidSo) : []
@@ -100,7 +103,7 @@ function resuming(hit: Hit, inForce: readonly InForce[], { machines, parts }: To
   }
 }
 
-/** Only the name of its machine resumes it. */
+/** A terminated machine is only resumed if it is named explicitly. */
 const isTermination = ({ fault }: InForce): boolean => fault.action === 'terminate'
 
 function healing(units: readonly string[]): (one: InForce) => Hit {
@@ -123,7 +126,10 @@ function releasing(rule: string | undefined, inForce: readonly InForce[]): Mendi
 
 const selectionKeys = ({ selections, sides }: Hit): string[] => [...selections.map(keyOf), ...sides.flat()]
 
-/** Whether it names pods that an active fault may have hit by their labels since it began. */
+/**
+ * Returns whether the current pods must be listed. That is the case if the command names a pod and an active fault
+ * selects pods by label, because the pod may be newer than the fault.
+ */
 export function needsCurrentPods({ targets, all }: Fault, inForce: readonly InForce[]): boolean {
   const termsOf = (text: string): readonly PodTerm[] => {
     const target = text.includes('/') ? parseTarget(text) : undefined
@@ -137,7 +143,7 @@ export function needsCurrentPods({ targets, all }: Fault, inForce: readonly InFo
   )
 }
 
-/** The pods that a fault hit when it began, and those of `current` that it matches. */
+/** Returns the pods that a fault affected when it started, plus the current pods that it matches. */
 function podsHit(hit: Hit, current: readonly PodInfo[]): PodInfo[] {
   const matches = selectionMatcher(selectionKeys(hit))
   return [...hit.pods, ...current.filter(pod => pod.isForeign !== true && matches(pod).length > 0)]
@@ -146,7 +152,7 @@ function podsHit(hit: Hit, current: readonly PodInfo[]): PodInfo[] {
 export const pausedPods = (inForce: readonly InForce[]): PodInfo[] =>
   inForce.flatMap(({ fault, hit }) => (fault.action === 'pause' ? hit.pods : []))
 
-/** Only its kubelet can resume a pod. */
+/** Warns about resumed pods that stay frozen because their kubelet is down or paused. */
 export function resumeWarnings(pausedBefore: readonly PodInfo[], inForce: readonly InForce[], parts: PartConditions): string[] {
   const paused = new Set(pausedPods(inForce).map(keyOf))
   const frozen = pausedBefore.filter(pod => !paused.has(keyOf(pod)) && parts[`${pod.node}/kubelet`] !== undefined)
@@ -156,7 +162,10 @@ export function resumeWarnings(pausedBefore: readonly PodInfo[], inForce: readon
   })
 }
 
-/** The keys under which these pods can be an end of a link: their own, and those of the selections that matched them. */
+/**
+ * Returns the keys under which these pods can appear as an end of a link. These are their own keys and those of the
+ * selections that match them.
+ */
 function podEnds(terms: readonly PodTerm[], inForce: readonly InForce[], current: readonly PodInfo[]): string[] {
   const matched = inForce.flatMap(({ hit }) =>
     podsHit(hit, current)
@@ -166,7 +175,7 @@ function podEnds(terms: readonly PodTerm[], inForce: readonly InForce[], current
   return [...new Set([...terms.map(term => keyOf(selectionOf(term))), ...matched])]
 }
 
-/** A fault on a label cannot spare one of its pods: it ends whole. */
+/** Plans the healing of pods. A fault with a label selector cannot exclude a single pod, so it ends completely. */
 function podsMending(
   action: string,
   text: string,

@@ -1,16 +1,18 @@
-// Interprets the names in `--faults` for every command that injects random faults. Faults use their catalogue names, and power loss is
-// `kill --power`. Each command also has released names for narrower forms of a fault. Every command accepts all of these names, and uses
-// those of its own forms that the name covers.
+// Interprets the names in `--faults` for all commands that inject random faults.
+//
+// Faults use their catalogue names, and power loss is `kill --power`. Each command has also released its own names for
+// narrower variants, such as `kill-thread`. Every command accepts all of these names, and maps each to the variants
+// that it supports.
 
 import { type FaultName, kindNamed } from './catalogue.js'
 import { FaultError } from './fault.js'
 
-/** A fault of the catalogue, perhaps narrowed to one kind of target or one flag. */
+/** A fault from the catalogue, optionally restricted to one kind of target or one flag. */
 interface Meaning {
   readonly action: FaultName
   readonly on?: 'actor' | 'thread' | 'machine' | 'pod' | 'group'
   readonly flag?: 'power' | 'one-way'
-  /** It hits only this component, or only this kind of machine. */
+  /** Restricts the fault to this component or this kind of machine. */
   readonly of?: string
 }
 
@@ -36,7 +38,8 @@ const forms: readonly (readonly [Meaning, ...names: string[]])[] = [
   [{ action: 'pause', on: 'thread' }, 'pause-thread', 'pauseThread'],
   [{ action: 'pause', on: 'machine' }, 'pause-machine', 'pauseMachine'],
   [{ action: 'cut', on: 'machine' }, 'isolate'],
-  [{ action: 'cut', on: 'group' }, 'partition'], // In the simulator, released seeds of `--faults cut` include partitions.
+  // In the simulator, `--faults cut` must include partitions, because released seeds depend on that.
+  [{ action: 'cut', on: 'group' }, 'partition'], 
   [{ action: 'cut', flag: 'one-way' }, 'cut --one-way', 'cut-one-way', 'oneWay'],
   [{ action: 'slow-disk' }, 'slowDisk'],
   [{ action: 'fill-disk' }, 'fullDisk'],
@@ -53,7 +56,7 @@ function meaningOf(name: string): Meaning | undefined {
 const covers = (wide: Meaning, narrow: Meaning | undefined): boolean =>
   narrow !== undefined && (Object.keys(wide) as (keyof Meaning)[]).every(field => wide[field] === narrow[field])
 
-/** The names to tell a user: those of the catalogue, and the command's own where the catalogue has none. */
+/** Converts a command's fault names to the names shown to users. These are catalogue names wherever one exists. */
 export function catalogueNamesOf(own: readonly string[]): string[] {
   const names = own.flatMap(name => {
     const meaning = kindNamed(name) === undefined ? meaningOf(name) : undefined
@@ -63,13 +66,16 @@ export function catalogueNamesOf(own: readonly string[]): string[] {
 }
 
 export interface Drawer {
-  /** The names of the forms that it draws. Each of them keeps its meaning. */
+  /** The names of the variants that the command can generate. These names are never reinterpreted. */
   readonly own: readonly string[]
-  /** Says why it cannot draw a fault that exists. */
+  /** Explains why the command cannot generate a fault that exists in the catalogue. */
   whyNot(name: string): string
 }
 
-/** Parses a comma-separated list into the drawer's own names. Throws a FaultError that lists the accepted names. */
+/**
+ * Parses a comma-separated list into the names that the command supports. For any other name, it throws a `FaultError`
+ * that lists the choices.
+ */
 export function readFaultNames(text: string, { own, whyNot }: Drawer): string[] {
   return text.split(',').flatMap(given => {
     const name = given.trim().replace(/\s+/g, ' ')

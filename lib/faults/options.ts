@@ -4,23 +4,23 @@ import { parseDuration } from '../runtime/std/index.js'
 import { FaultError } from './fault.js'
 
 export type FaultOption = {
-  /** Without its dashes: `one-way`. Files and objects write it in camel case. */
+  /** The command-line flag without its leading dashes, such as `one-way`. Files and objects use it in camel case. */
   readonly flag: string
   readonly help: string
   readonly isRequired?: true
 } & (
   | { readonly type: 'flag' }
   | { readonly type: 'duration' | 'integer' | 'number'; readonly min: number; readonly max: number; readonly default?: number }
-  /** Above 0 and up to 1, written `0.1` or `10%`. */
+  /** A fraction greater than 0 and at most 1, written as `0.1` or `10%`. */
   | { readonly type: 'share'; readonly default?: number }
   | { readonly type: 'choice'; readonly choices: readonly string[]; readonly default?: string }
   | { readonly type: 'text' }
-  /** `read` takes text or JSON, and throws a FaultError that says what it expected. */
+  /** An option with a custom parser. `read` accepts text or JSON, and throws a `FaultError` that describes the expected value. */
   | { readonly type: 'other'; readonly placeholder: string; read(value: unknown): unknown; format?(value: never): string }
 )
 
 const dayMs = 86_400_000
-/** A timer for longer fires at once. */
+/** A longer delay would overflow `setTimeout`, which would then fire immediately. */
 export const durationMsMax = 24 * dayMs
 export const textLengthMax = 256
 
@@ -28,7 +28,7 @@ export const camelCase = (flag: string): string => flag.replace(/-(\w)/g, (_, le
 
 export const defaultOf = (option: FaultOption): unknown => ('default' in option ? option.default : undefined)
 
-/** The value as a fault holds it. Throws a FaultError whose message completes "expected …". */
+/** Parses and validates an option's value. Throws a `FaultError` whose message completes the phrase "expected …". */
 export function readOption(option: FaultOption, value: unknown): unknown {
   switch (option.type) {
     case 'flag':
@@ -56,7 +56,7 @@ export function readOption(option: FaultOption, value: unknown): unknown {
   }
 }
 
-/** As a command line has it. */
+/** Formats an option's value for a command line. */
 export function formatOption(option: FaultOption, value: unknown): string {
   if (option.type === 'duration') return exactDuration(value as number)
   if (option.type === 'share') return percent(value as number)
@@ -65,7 +65,7 @@ export function formatOption(option: FaultOption, value: unknown): string {
 
 export const percent = (share: number): string => `${Number((share * 100).toPrecision(12))}%`
 
-/** In the largest unit that loses nothing. */
+/** Formats a duration in the largest unit that represents it exactly. */
 export function exactDuration(ms: number): string {
   const units = [['d', dayMs] as const, ['h', 3_600_000] as const, ['m', 60_000] as const, ['s', 1_000] as const]
   const [unit, size] = units.find(([, size]) => ms !== 0 && ms % size === 0) ?? ['ms', 1]

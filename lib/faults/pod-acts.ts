@@ -1,4 +1,4 @@
-// Implements the acts on pods, which send the kubelet the same messages on every host.
+// Kills a pod or confirms that it is paused, by sending the same messages to its kubelet on every host.
 
 import { ask, type Flow, type Ref, sleep } from '../runtime/actor/index.js'
 import { FaultError } from './fault.js'
@@ -14,7 +14,7 @@ interface Kubelet {
 const answerTimeoutMs = 5_000
 const pollMs = 20
 
-/** Answers what was done, in words, or why it may not have been. */
+/** Returns a description of what was done, or an error if the kubelet did not confirm it. */
 export const performOnPod = (act: PodAct): Flow<string | FaultError> => (act.act === 'killPod' ? killPod(act) : confirmPause(act))
 
 function* confirmPause({ node, pod }: PodAct): Flow<string | FaultError> {

@@ -15,8 +15,9 @@ export const idLengthMax = 300
 const quotedLengthMax = 64
 
 /**
- * Throws a FaultError. An option may be given as its field (`forMs: 10000`) or as its flag (`for: '10s'`). The result uses field names,
- * includes defaults, omits flags that are off, and can be parsed again unchanged.
+ * Parses a fault, and throws a `FaultError` if it is invalid. An option may be given as its field (`forMs: 10000`) or
+ * as its flag (`for: '10s'`). The result uses field names, includes defaults, omits flags that are off, and can be
+ * parsed again unchanged.
  */
 export function readFault(value: unknown): Fault {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new FaultError('a fault must be an object with an action')
@@ -64,7 +65,10 @@ function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
   return [...targets]
 }
 
-/** Callers pass the flags of one fault to another, switched off. */
+/**
+ * A flag that belongs to another kind of fault is tolerated if it is false, because callers pass the same flags to
+ * different faults.
+ */
 const isFlagOfAny = (field: string): boolean => catalogue.some(kind => getOwn(optionsOf(kind), field)?.type === 'flag')
 
 function readOptions(kind: FaultKind, given: Fields): Fields {
@@ -92,7 +96,7 @@ function readOptions(kind: FaultKind, given: Fields): Fields {
 
 function readField(key: string, isField: boolean, option: FaultOption, value: unknown): unknown {
   try {
-    // A bare number says no unit, unless the name of its field does.
+    // A plain number is only accepted under the field name, such as `forMs`, because that name gives the unit.
     if (option.type === 'duration' && isField && typeof value !== 'number') throw new FaultError('a number of milliseconds')
     return readOption(option, option.type === 'duration' && !isField && typeof value !== 'string' ? undefined : value)
   } catch (error) {

@@ -1,4 +1,4 @@
-// The record of a fault that is listed and reported, both while it is active and after it ends.
+// The record in which a fault is listed and reported, both while it is active and after it has ended.
 
 import { type Fault, kindOf } from './catalogue.js'
 import type { InForce } from './fault-set.js'
@@ -9,23 +9,23 @@ import { namesHit, namesOf } from './words.js'
 export interface FaultRecord {
   readonly id: string
   readonly fault: Fault
-  /** The names of what was hit: addresses, machines, or pods such as `pod/default/web-0`. */
+  /** The affected addresses, machines or pods, such as `pod/default/web-0`. */
   readonly targets: readonly string[]
   /** The fault as command-line arguments. */
   readonly text: string
   /** A description with the resolved targets: `You kill control-1/store`. */
   readonly sentence: string
-  /** The parts of its target that the fault does not reach. Absent if it reaches all of it. */
+  /** Describes any aspects of the target that the fault cannot affect. Absent if there are none. */
   readonly warnings?: readonly string[]
   /** All times are on the host's real clock. */
   readonly sinceMs: number
   readonly untilMs?: number
   readonly endedMs?: number
-  /** How often it has fired. Present for API rules. */
+  /** How often the fault has fired. Present for API rules. */
   readonly hits?: number
-  /** How many requests and watches it is holding now. */
+  /** How many requests and watches the rule is currently holding. */
   readonly held?: number
-  /** How many watches missed an event because of it. Absent if none did. */
+  /** How many watches missed an event because of the rule. Absent if none did. */
   readonly missed?: number
 }
 
@@ -52,5 +52,5 @@ export function recordOf({ id, fault, hit, warnings = [], sinceMs, untilMs }: In
   }
 }
 
-/** `never fired`, `fired 3 times` */
+/** Returns text such as `never fired` or `fired 3 times`. */
 export const hitsInWords = (hits: number): string => (hits === 0 ? 'never fired' : `fired ${hits === 1 ? 'once' : `${hits} times`}`)

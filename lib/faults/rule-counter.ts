@@ -1,7 +1,8 @@
-// Decides when API rules fire, for all apiservers of a cluster, and releases the requests that they hold. Its actor runs on the machine
-// `root`, which faults never hit, and only matching requests consult it. A host creates it for the first rule.
+// Decides when API rules fire, for all apiservers of a cluster, and releases the requests that they hold. Its actor
+// runs on the machine `root`, which faults never affect, and is consulted only for matching requests. A host creates it
+// when the first rule is added.
 //
-// Guarantee: a rule's count is exact, whichever server gets a request and however often that server restarts.
+// A rule's count is exact, regardless of which apiserver receives a request and how often that apiserver restarts.
 
 import type { ApiFaults, ApiRule, RuleCounterProtocol, ServerProtocol } from '../kubernetes/apiserver/index.js'
 import { type Actor, ask, type Context, type Flow, machineOf, type Ref, refuse, type Sink } from '../runtime/actor/index.js'
@@ -9,9 +10,12 @@ import { type Random, seededRandom } from '../runtime/std/index.js'
 import type { Hits } from './host.js'
 
 export interface RulesProtocol extends RuleCounterProtocol {
-  /** From now on these rules are in force. It is answered when the apiservers that run have them; the others get them from their supervisors. */
+  /**
+   * Replaces the active rules. Replies once the running apiservers have them. The others get them from their
+   * supervisors when they start.
+   */
   enforce(now: { readonly rules: readonly ApiRule[]; readonly apiservers: readonly string[] }): void
-  /** Lets go of what that rule holds now, or what all rules do. The rules stay in force. */
+  /** Releases the requests that one rule holds, or that all rules hold. The rules stay active. */
   release(rule: { readonly id?: string | undefined }): void
 }
 
@@ -34,7 +38,7 @@ interface Supervisor {
   setFaults(child: { readonly address: string; readonly faults: ApiFaults | undefined }): void
 }
 
-/** A paused apiserver is waited for no longer. */
+/** This limits the wait for an apiserver that is paused. */
 const tellTimeoutMs = 3_000
 
 export class RuleCounter {
@@ -42,7 +46,10 @@ export class RuleCounter {
   #apiservers: readonly string[] = []
   readonly #wishes: Pick<ApiFaults, 'countsMissed'>
 
-  /** The simulator counts no missed events: nobody reads that there, and one more message would change what a seed does. */
+  /**
+   * The simulator does not count missed events. The count is unused there, and the extra message would change the run
+   * that a seed produces.
+   */
   constructor(wishes: Pick<ApiFaults, 'countsMissed'> = {}) {
     this.#wishes = wishes
   }
@@ -79,14 +86,14 @@ export class RuleCounter {
     }
   }
 
-  /** By the ids of the rules in force. */
+  /** The counts of the active rules, keyed by rule ID. */
   get counts(): Hits {
     return Object.fromEntries(
       [...this.#counted].map(([id, { hits, holds, missed }]) => [id, { hits, held: holds.size, ...(missed > 0 && { missed }) }])
     )
   }
 
-  /** What a release would come to now. */
+  /** Describes what a release would do at this moment. */
   releaseInWords(id: string | undefined): string {
     const held = [...this.#counted].reduce((sum, [its, { holds }]) => sum + (id === undefined || its === id ? holds.size : 0), 0)
     if (held === 0) return id === undefined ? 'no rule holds anything' : `${id} holds nothing`
@@ -101,7 +108,7 @@ export class RuleCounter {
     return this.#tell(ctx)
   }
 
-  /** A rule that is spent is taken from the apiservers, so that requests cost nothing more again. */
+  /** Sends the rules to the apiservers. Exhausted rules are omitted, so that they add no further cost to requests. */
   *#tell(ctx: Context<RulesProtocol>): Flow<void> {
     const now = (): ApiFaults | undefined => {
       const rules = [...this.#counted.values()].filter(counted => !isSpent(counted)).map(({ rule }) => rule)
@@ -122,10 +129,10 @@ const newCounted = (rule: ApiRule): Counted => ({
   missed: 0
 })
 
-/** `nth` alone means that one request. */
+/** Returns whether a rule has fired as often as allowed. A rule with `nth` but no `times` fires only once. */
 const isSpent = ({ rule: { nth, times = nth === undefined ? Number.POSITIVE_INFINITY : 1 }, hits }: Counted): boolean => hits >= times
 
-/** Counts one more matching request, and a hit if the rule fires on it. */
+/** Counts a matching request and returns whether the rule fires on it. */
 function fires(counted: Counted): boolean {
   const { nth = 1, share = 1 } = counted.rule
   if (isSpent(counted) || ++counted.matched < nth || counted.random() >= share) return false

@@ -1,4 +1,5 @@
-// Steps are generators that wait for a host without knowing how it responds: by promise on threads, or in virtual time.
+// The injector is written as generators, so that it can wait for either host. On threads, results arrive as promises.
+// In the simulator, they arrive through callbacks in virtual time.
 
 export type Answer<T> = T | PromiseLike<T> | Later<T>
 
@@ -6,7 +7,7 @@ export interface Later<T> {
   later(answer: (value: T) => void): void
 }
 
-/** Yields lists of answers, and is handed their values once all are there. */
+/** A generator that yields a list of pending results, and is resumed with their values once all are available. */
 export type Steps<T> = Generator<readonly unknown[], T, readonly unknown[]>
 
 export function* answersOf<T>(answers: readonly Answer<T>[]): Steps<readonly T[]> {

@@ -1,6 +1,7 @@
 // Turns link faults into conditions, and finds the conditions that apply between two pods or machines.
 //
-// A pod selection is an end of a link under its key, such as `pod/default/app=web`. So the fault also hits pods that start later.
+// Pods appear as an end of a link under the key of their selection, such as `pod/default/app=web`. The fault therefore
+// also affects pods that start later.
 
 import { addConditions, conditionBetween, type LinkCondition, type LinkEnd, outside, type TrafficRule } from '../runtime/actor/index.js'
 import type { Conditions } from './conditions.js'
@@ -15,7 +16,10 @@ export function imposeOnLinks({ links, traffic }: Conditions, hit: Hit, conditio
   if (ways.length > 0) traffic.push({ ways: Object.fromEntries(ways.map(way => [way, true])), targets: hit.sides[0], condition })
 }
 
-/** "All others" includes the outside, for each machine that has not been healed. */
+/**
+ * A fault against "all others" also affects traffic to and from outside the cluster. Returns those links for each
+ * machine that has not been healed.
+ */
 function outsideWays({ ways, sides: [ones, others] }: Hit): string[] {
   const targets = new Set(ones)
   return others.length > 0 ? [] : ways.map(way => way.replace(/[^>]+/g, end => (targets.has(end) ? end : outside)))
@@ -27,10 +31,10 @@ export function podMatcher(rules: readonly TrafficRule[]): (pod: LabelledPod) =>
   return selectionMatcher([...keys])
 }
 
-/** A machine or `outside` by its name, or a pod with its own address. */
+/** The name of a machine, `outside`, or a pod that has its own address. */
 export type Peer = string | (LabelledPod & { readonly node: string })
 
-/** The conditions of both directions between two peers. Simulated calls use this, because they send nothing. */
+/** Returns the conditions in both directions between two peers. Simulated calls use this, because they send no real traffic. */
 export function routeBetween(
   { links, traffic }: Pick<Conditions, 'links' | 'traffic'>,
   from: Peer,

@@ -1,5 +1,6 @@
-// A warning names the part of its target that a fault does not reach. Each kind of fault declares its own, and this file adds those that
-// follow from the target alone. They are computed when the fault begins, and every report of the fault repeats them.
+// A warning describes an aspect of its target that a fault cannot affect. Each kind of fault declares its own warnings,
+// and this file adds those that follow from the target alone. They are computed when the fault starts, and are included
+// in every report of it.
 
 import type { Aimed, FaultKind, Hit } from './kind.js'
 import { isMeant, keyOf } from './targets/pods.js'
@@ -25,7 +26,7 @@ const runtimeNouns: Readonly<Record<RuntimeName, string>> = {
   simulated: 'simulated containers'
 }
 
-/** For example, `real containers and JS modules`. */
+/** Describes the containers of the given runtimes, such as `real containers and JS modules`. */
 export const containersOf = (runtimes: readonly RuntimeName[], nouns: Partial<typeof runtimeNouns> = {}): string =>
   runtimes
     .map(runtime => nouns[runtime] ?? runtimeNouns[runtime])
@@ -33,8 +34,8 @@ export const containersOf = (runtimes: readonly RuntimeName[], nouns: Partial<ty
     .replace(/, ([^,]+)$/, ' and $1')
 
 /**
- * Returns a warning about those of the `missed` runtimes that the cluster has, if the fault hits a node or a pod. It does not depend on the
- * pods that run now: more may start while the fault lasts, and a fault must also work while the API is down.
+ * Returns a warning if the fault targets a node or a pod and the cluster uses any of the `missed` runtimes. It does not
+ * depend on which pods are running, because more may start later and a fault must also work while the API is down.
  */
 export function runtimeWarnings(
   hit: Hit,

@@ -16,17 +16,17 @@ export const sidesOf = ({ sides: [one, other] }: Hit): readonly [string, string]
   other.length === 0 ? 'all others' : namesOf(other)
 ]
 
-/** `for 10s`, or how it is ended. */
+/** Describes how long a fault lasts, either as `for 10s` or by naming the command that ends it. */
 export const untilOf = ({ id, fault: { forMs } }: Aimed): string =>
   forMs === undefined ? `until \`kabuki chaos heal ${id}\`` : `for ${formatDuration(forMs)}`
 
-/** ` for 10s`, or nothing. */
+/** Returns a suffix such as ` for 10s`, or an empty string if the fault has no duration. */
 export const forOf = ({ forMs }: FaultBase): string => (forMs === undefined ? '' : ` for ${formatDuration(forMs)}`)
 
-/** The ends of a link, for a sentence. */
+/** Formats the two ends of a link as `a and b`. */
 export const between = ({ targets: [one, other = 'all others'] }: FaultBase): string => `${one} and ${other}`
 
-/** The names of what was hit, in target syntax. For a link, these are the names at its first end. */
+/** Returns the names of the affected targets, in target syntax. For a link, these are the names at its first end. */
 export function namesHit({ parts, machines, sides, pods, selections }: Hit): string[] {
   if (sides[0].length > 0) return [...sides[0]]
   const podsMeant = pods.length > 0 ? pods : selections.map(({ namespace, name, selector }) => ({ namespace, name: name ?? selector }))

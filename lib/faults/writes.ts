@@ -10,7 +10,10 @@ const administrator = { user: 'kubernetes-admin', groups: ['system:masters', 'sy
 const writeVerbs = ['create', 'update', 'patch']
 const writeActors = ['apiserver', 'store', 'etcd-storage']
 
-/** How long these rules hold up every write of the administrator. Infinity: none succeeds. A rule that spares some writes does not count. */
+/**
+ * Returns how long these rules delay every write by the administrator, or Infinity if no write can succeed. Rules that
+ * match only some writes are ignored.
+ */
 export function writeDelayMs(rules: readonly ApiRule[]): number {
   return rules.filter(hitsEveryWrite).reduce((sum, { effect }) => {
     if (effect.is === 'watch' || effect.is === 'stale') return sum
@@ -26,7 +29,7 @@ const hitsEveryWrite = ({ from, user, group, verbs, resource, namespace, name, n
   (verbs === undefined || writeVerbs.every(verb => verbs.includes(verb))) &&
   (resource === undefined || resource.split(',').every(text => text.startsWith('-')))
 
-/** Whether a fault, or a healing, hits something that every write passes. */
+/** Returns whether a fault, or the healing of one, affects a component through which every write passes. */
 export function concernsWrites(
   { id, fault, targets }: Pick<FaultRecord, 'id' | 'fault' | 'targets'>,
   parts: readonly (Placed & { readonly actor: string })[],
@@ -38,6 +41,6 @@ export function concernsWrites(
     .filter(({ actor }) => writeActors.includes(actor))
     .flatMap(({ address, thread }) => [address, thread, machineOf(address)])
   const hit = new Set(targets.filter(name => passed.includes(name)))
-  // No write crosses the link between a node and the control plane.
+  // A link fault counts only if every end that it names is on the write path. A user's writes do not cross the link to a node.
   return hit.size >= (kindOf(fault).takes === 'link' ? fault.targets.length : 1)
 }

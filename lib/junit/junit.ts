@@ -3,10 +3,10 @@
 import { printable } from '../runtime/std/index.js'
 
 export interface TestCase {
-  /** `classname` and `name` at least. CI systems take cases of one name for one case. */
+  /** The XML attributes, which must include `classname` and `name`. CI systems merge test cases that have the same name. */
   readonly attributes: Attributes
   readonly result: 'passed' | 'failure' | 'error' | 'skipped'
-  /** One line. A case that passed has none. */
+  /** A one-line summary. It is not used for a test case that passed. */
   readonly message?: string
   readonly text?: string
 }

@@ -5,7 +5,7 @@ import * as path from 'node:path'
 import { type Case, commandOf, type SeedAnswer } from '../workloads/index.js'
 import { historyFiles } from './history-files.js'
 
-/** Writes them, and gives their names. */
+/** Writes the result and history files, and returns their paths. */
 export function writeFailure(directory: string, failing: Case, answer: SeedAnswer): string[] {
   mkdirSync(directory, { recursive: true })
   const title = commandOf(failing)

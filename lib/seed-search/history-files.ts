@@ -20,7 +20,7 @@ import type { SeedAnswer } from '../workloads/index.js'
 
 type Seen = Pick<SeedAnswer, 'violations' | 'unknown' | 'history' | 'api' | 'leases' | 'auth' | 'isQuiet' | 'compactsByItself'>
 
-/** Endings of file names, with what goes into the files. */
+/** Returns the extension and the contents of each file. */
 export function historyFiles(seen: Seen & { readonly title: string }): [ending: string, text: string][] {
   const { title, violations, unknown, history, api, leases, auth, isQuiet = false, compactsByItself = false } = seen
   const files = (lines: Iterable<string>, shown: AnyHistory): [string, string][] => [

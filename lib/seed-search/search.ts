@@ -1,18 +1,18 @@
-// Runs many seeds of the workloads in parallel, and reports what they violated, what they exercised and what they cost.
+// Runs many seeds of the workloads in parallel. It reports the violations, the event coverage and the time spent.
 
 import type { SeedFailure, SeedTask } from '../runtime/threads/seed-pool.js'
 import { isFailing, type Judged, type RunOptions, type SeedAnswer, type WorkloadName, workloads } from '../workloads/index.js'
 
-/** A pool of threads, or this one. */
+/** Runs seeds, either in a thread pool or in the current thread. */
 export interface SeedRunner {
   runAll<R>(tasks: Iterable<SeedTask>, onResult: (result: R, task: SeedTask) => void): Promise<readonly SeedFailure[]>
 }
 
-/** Seeds of one workload. */
+/** The seeds to run for one workload. */
 export interface Lot<Name extends string = WorkloadName> {
   readonly workload: Name
   readonly seeds: readonly number[]
-  /** So many of the first seeds run a second time, in whatever thread: both runs must be the same. */
+  /** This many of the first seeds run a second time, possibly in another thread, to check that runs are deterministic. */
   readonly twice: number
   readonly options: RunOptions
 }
@@ -24,17 +24,17 @@ export interface Crash {
 
 export interface LotFound<Name extends string = WorkloadName, Answer extends Judged = SeedAnswer> {
   readonly lot: Lot<Name>
-  /** In the order of their seeds. */
+  /** The results, sorted by seed. */
   readonly results: readonly Answer[]
   readonly crashed: readonly Crash[]
-  /** What it should have exercised and hardly did. */
+  /** The required events and faults that occurred in too few seeds. */
   readonly rare: readonly string[]
 }
 
 export interface Found<Name extends string = WorkloadName, Answer extends Judged = SeedAnswer> {
   readonly lots: readonly LotFound<Name, Answer>[]
   readonly virtualMs: number
-  /** Summed over all threads. */
+  /** The CPU time, summed over all threads. */
   readonly processorMs: number
   readonly tookMs: number
 }
@@ -48,7 +48,7 @@ export interface Done {
 
 const shareMin = 0.1
 const eventSeedsMin = 20 // With fewer seeds, a 10% threshold means nothing.
-const faultSeedsMin = 100 // Each is off in half of the runs anyway.
+const faultSeedsMin = 100 // Faults need more seeds, because each kind is disabled in half of the runs.
 const sameGuarantee = 'the same seed gives the same run'
 
 /** Searches the built-in workloads, and also reports the events that they exercised too rarely. */
@@ -57,7 +57,10 @@ export async function search(...asked: Parameters<typeof searchAny<WorkloadName,
   return { ...found, lots: found.lots.map(one => ({ ...one, results: undecidedIfIdle(one.results), rare: rareOf(one.lot, one.results) })) }
 }
 
-/** Faults may keep one seed of many from writing. If no seed wrote, the checkers had nothing to examine. */
+/**
+ * Marks all results as undecided if no seed had a successful write, because the checkers then had nothing to examine.
+ * It is acceptable if faults prevent all writes in only some seeds.
+ */
 function undecidedIfIdle(results: readonly SeedAnswer[]): readonly SeedAnswer[] {
   if (results.some(result => result.acknowledged > 0 || isFailing(result))) return results
   return results.map(result => ({ ...result, unknown: nothingChecked }))
@@ -65,7 +68,7 @@ function undecidedIfIdle(results: readonly SeedAnswer[]): readonly SeedAnswer[] 
 
 export const nothingChecked = 'nothing was checked, because no write succeeded'
 
-/** Once it is stopped it takes no more seeds, and tells of those it has. */
+/** Runs the seeds of all batches. Once `isStopped` returns true, it starts no more seeds and returns the results so far. */
 export async function searchAny<Name extends string, Answer extends Judged>(
   runner: SeedRunner,
   moduleOf: (workload: Name) => string,
@@ -104,7 +107,7 @@ export async function searchAny<Name extends string, Answer extends Judged>(
 
 type LotTask = SeedTask & { readonly lot: number }
 
-/** Each workload by turns, by its share: so what is left takes about as long as what is done. */
+/** Interleaves the workloads in proportion to their seed counts, so that the finished seeds predict how long the rest will take. */
 function interleaved<Name extends string>(lots: readonly Lot<Name>[], moduleOf: (workload: Name) => string): LotTask[] {
   const all = lots.flatMap(({ workload, seeds, twice, options }, lot) => {
     const own = [...seeds, ...seeds.slice(0, twice)]
@@ -138,13 +141,16 @@ export const isSound = ({ lots }: Found<string, Judged>): boolean =>
   lots.some(({ results }) => results.length > 0) &&
   lots.every(({ results, crashed, rare }) => crashed.length === 0 && rare.length === 0 && !results.some(isFailing))
 
-// What was exercised ---------------------------------------------------------------------------------
+// Coverage ------------------------------------------------------------------------------------------
 
 /** The fraction of seeds for which `times` is above 0. */
 export const shareOf = (results: readonly SeedAnswer[], times: (result: SeedAnswer) => number | undefined): number =>
   results.length === 0 ? 0 : results.filter(result => (times(result) ?? 0) > 0).length / results.length
 
-/** Only of runs in which the seed chose: who takes faults away wants fewer events. */
+/**
+ * Returns the required events and faults that occurred too rarely. The check is skipped if the caller restricted the
+ * faults, because fewer events are then expected.
+ */
 function rareOf({ workload, options }: Lot, results: readonly SeedAnswer[]): string[] {
   if (options.faults !== undefined || options.strikes !== undefined) return []
   const { wanted, faults } = workloads[workload]

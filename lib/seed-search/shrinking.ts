@@ -15,29 +15,29 @@ import {
   workloads
 } from '../workloads/index.js'
 
-/** A pool of threads, or this one. */
+/** Runs seeds, either in a thread pool or in the current thread. */
 type Runner = Pick<SeedPool, 'threads' | 'run'>
 
 export interface Shrunk<Name extends string = WorkloadName, Answer = SeedAnswer> extends Shrinkage<Name> {
-  /** The smallest case once more, with what clients saw. */
+  /** The result of rerunning the smallest case, including the clients' history. */
   readonly answer: Answer
   readonly runs: number
-  /** Whether it ended because nothing smaller fails, not because its runs were used up. */
+  /** True if shrinking ended because no smaller case fails, and false if it reached the limit on runs. */
   readonly isDone: boolean
 }
 
-/** A failing case, and the promise that was broken. */
+/** A failing case, and the result that shows its violation. */
 export interface Failing<Name extends string = WorkloadName, Answer = RunResult> {
   readonly case: Case<Name>
   readonly result: Answer
 }
 
-/** How long a run of a workload is, and what of it can be taken away. */
+/** The duration limits of a workload, and a function that counts the faults, clients and operations that shrinking can remove. */
 export interface Sizes<Answer> extends ShrinkLimits {
   readonly sizeOf: (answer: Answer) => Omit<Trial, 'fails'>
 }
 
-/** What was not decided is told apart from what was broken. */
+/** The failure reason of a run that the checkers could not decide, as opposed to one that violated a guarantee. */
 export const undecided = 'undecided'
 export const brokenOf = ({ violations, unknown }: Judged): readonly string[] => [
   ...violations.map(({ guarantee }) => guarantee),
@@ -72,7 +72,7 @@ export async function shrunkAny<Name extends string, Answer extends Judged>(
 ): Promise<Shrunk<Name, Answer>> {
   const broken = brokenOf(failing.result)[0] as string
   const trialOf = (result: Answer): Trial => ({ fails: isFailing(result) && brokenOf(result).includes(broken), ...sizes.sizeOf(result) })
-  // A run that throws has no verdict: it breaks something else.
+  // A run that throws has hit a different problem, so it does not count as reproducing this failure.
   const attempt = ({ workload, seed, options }: Case<Name>): Promise<Trial> =>
     pool.run<Answer>({ module, seed, order: { workload, options } }).then(trialOf, () => none)
   const trying = shrink(failing.case, trialOf(failing.result), sizes)
@@ -81,7 +81,7 @@ export async function shrunkAny<Name extends string, Answer extends Judged>(
   let next = trying.next()
   while (next.done !== true && runs < runsMax) {
     const trials: Trial[] = next.value.map(() => none)
-    // As many at once as there are threads; the first of them that fails is the smallest, and those after it need no run.
+    // Run one case per thread at a time. The cases are sorted smallest first, so the rest can be skipped once one fails.
     for (let from = 0; from < next.value.length && runs < runsMax; from += pool.threads) {
       const cases = next.value.slice(from, from + pool.threads)
       const got = await Promise.all(cases.map(attempt))

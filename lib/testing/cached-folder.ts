@@ -18,7 +18,7 @@ export function cachedFolder(name: string, key: unknown, filesIn: (folder: strin
     fs.renameSync(making, folder)
   } catch (error) {
     fs.rmSync(making, { recursive: true, force: true })
-    if (!fs.existsSync(folder)) throw error // Otherwise another process has just created it.
+    if (!fs.existsSync(folder)) throw error // If the folder exists, another process has just created it.
   }
   return folder
 }

@@ -27,7 +27,7 @@ export type ChaosMethods = FaultMethods & {
   slow(delayMs: number, ...targets: Targets): Promise<string>
   /** Adds a rule that fails, delays or holds a client's requests or watches. `targets` may name a component. */
   api(rule: Options<'api'> & { readonly targets?: readonly string[] }): Promise<RuleHandle>
-  /** Injects a fault given as an object. The result includes the fault's id and what it hit. */
+  /** Injects a fault given as an object. The result includes the fault's id and the affected targets. */
   inject(fault: Fault): Promise<Injected>
   /** Lists the active faults and the ones that ended most recently. */
   list(): Promise<FaultList>
@@ -40,7 +40,7 @@ export function chaosMethods(ask: (method: string, params: unknown) => Promise<u
     async (...said: readonly unknown[]): Promise<string> => {
       const given = said.slice(0, said.findLastIndex(one => one !== undefined) + 1)
       const options = typeof given.at(-1) === 'object' ? (given.pop() as object) : {}
-      // `slow` was released with its delay first.
+      // For backward compatibility, `slow` also accepts the delay as its first argument.
       const delay = action === 'slow' && typeof given[0] === 'number' ? { delayMs: given.shift() } : {}
       while (given.length > 0 && given.at(-1) === undefined) given.pop()
       return (await inject({ ...delay, ...options, action, targets: given })).done

@@ -48,7 +48,7 @@ export interface WatchEvent<T = KubernetesObject> {
 export class ApiError extends Error {
   override readonly name = 'ApiError'
   readonly status: number
-  /** Such as `NotFound`, `AlreadyExists`, `Conflict`, `Invalid`. */
+  /** The reason from the Status, such as `NotFound`, `AlreadyExists`, `Conflict` or `Invalid`. */
   readonly reason: string
   /** The Kubernetes Status object, as the server sent it. */
   readonly body: unknown
@@ -299,7 +299,7 @@ function nameIn({ kind, metadata }: ObjectReference): string {
   return metadata.name
 }
 
-/** URLSearchParams would send the word `undefined`, which is a valid selector. */
+/** Omits undefined parameters. `URLSearchParams` would send them as the word "undefined", which is a valid selector. */
 const queryOf = (parameters: Readonly<Record<string, string | undefined>>): URLSearchParams =>
   new URLSearchParams(Object.entries(parameters).filter((entry): entry is [string, string] => entry[1] !== undefined))
 

@@ -18,7 +18,7 @@ export interface ManifestFile {
 export type Customize = (files: readonly ManifestFile[], kustomization: KubernetesObject, path: string) => readonly ManifestFile[]
 
 const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
-const depthMax = 8 // A kustomization may list itself.
+const depthMax = 8 // The depth is limited because a kustomization may list itself.
 
 /** Throws an Error that names the option and the file. Without `customize`, resources are taken as they are. */
 export function manifestFilesIn(option: string, paths: string | readonly string[], customize?: Customize): readonly ManifestFile[] {

@@ -13,7 +13,7 @@ export interface SettledOptions {
   readonly signal?: AbortSignal
 }
 
-/** Calls are kept short because the cluster cannot learn of an abort or of a program's new pid during one. */
+/** Each call to the cluster is kept short, because a call in progress cannot learn of an abort or of a program's new pid. */
 const questionMs = 1_000
 const quietMsMax = 30_000
 const shownMax = 5

@@ -64,7 +64,7 @@ export type Told =
   | { readonly api: string; readonly page?: string; readonly kubeconfig: string; readonly dataDir: string; readonly error?: never }
   | { readonly error: string }
 
-const historyDefaultMs = 3_600_000 // `check` reads it.
+const historyDefaultMs = 3_600_000 // The store keeps its history this long, because `check` reads it.
 const stopTimeoutMs = 20_000
 const errorBytesMax = 4_096 // How much stderr to show if the process reports no error.
 
@@ -158,7 +158,7 @@ export class RunningCluster {
    * faults from `chaos` and waits for the cluster to converge. Use it as `assert.ok(verdict.ok, verdict.text)`.
    */
   async check(options: CheckOptions = {}): Promise<Verdict> {
-    await this.chaos.heal() // Not `all`: a node that was terminated stays gone.
+    await this.chaos.heal() // We do not pass `all`, so that a terminated node is not brought back.
     await this.chaos.resume()
     await this.#ask('ready', {})
     return judge(params => this.#ask('past', params) as Promise<PastReply>, options, this.client.sightings.all)
@@ -223,7 +223,7 @@ export class RunningCluster {
 }
 
 const answerTimeoutMs = 60_000
-/** Programs that follow the clock do their work on the way. */
+/** Advancing the clock can take long, because it waits for the work of the programs that follow the clock. */
 const advanceTimeoutMs = 540_000
 
 /** Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects. */

@@ -6,11 +6,14 @@ import type { ClusterGround } from './ground.js'
 import { hasNodes } from './nodes.js'
 import type { ClusterShape } from './shape.js'
 
-/** It has one if any pod can look up a name, on a built-in node or on one that may join. */
+/** A cluster has a DNS server if any pod can look up a name, whether on a built-in node or on a node that may join later. */
 export const hasDns = (shape: ClusterShape, ground: ClusterGround): boolean =>
   ground.isAdvertised === true || (shape.runtime !== 'simulated' && hasNodes(shape, ground))
 
-/** Real pods reach it without the fabric, so their lookups could not start it. */
+/**
+ * The DNS server starts on demand unless there can be real pods. Their lookups bypass the fabric, and so could not
+ * trigger its start.
+ */
 export const dnsDemand = ({ runtime }: ClusterShape, { isAdvertised }: ClusterGround): { readonly onDemand?: true } =>
   runtime === 'runc' || isAdvertised === true ? {} : { onDemand: true }
 
@@ -20,7 +23,7 @@ export const dnsArgs = ({ serviceCidr, allowHostPorts }: ClusterShape, ground: C
   listen: { address: dnsAddress(ground, serviceCidr), port: 53 }
 })
 
-/** What API servers publish as the endpoint of `kube-dns`. */
+/** Returns the address that API servers publish as the endpoint of `kube-dns`. */
 export const nameServerOf = ({ serviceCidr, advertiseAddress }: ClusterShape, ground: ClusterGround) => ({
   address: dnsAddress(ground, serviceCidr),
   member: ground.member ?? 0,

@@ -1,4 +1,4 @@
-// Describes what the process that runs a cluster provides to the plan.
+// Describes the environment that the host process provides to a cluster, such as addresses, certificates and saved state.
 
 import type { HostMount } from '../kubernetes/kubelet/index.js'
 import type { AddressGround } from '../kubernetes/network/index.js'
@@ -12,10 +12,13 @@ export interface ClusterGround extends AddressGround {
   readonly nodeChanges?: NodeChanges
   readonly controllers?: readonly AddedController[]
   readonly mounts?: readonly HostMount[]
-  /** Under the runtime runc: its version, and the machine's architecture (as Go names it) and kernel. */
+  /**
+   * The version of runc, and the machine's architecture (as Go names it) and kernel version. It is present only with
+   * the `runc` runtime.
+   */
   readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
   readonly manyLoopbacks: boolean
-  /** All machines share one clock, as in one process, so a leader can rely on timing. */
+  /** Whether all machines share one clock, as they do in one process. The store's leader can then serve reads from its lease. */
   readonly hasOneClock?: boolean
   /** Distinguishes this process from any other that could run at the same time, even from a copy of its data. */
   readonly startId?: string | undefined
@@ -33,7 +36,7 @@ export interface ClusterGround extends AddressGround {
   readonly kubelets?: { readonly server: KeyPair; readonly client: KeyPair }
   /** The API servers' client certificate for aggregated API servers, and its CA. */
   readonly frontProxy?: KeyPair & { readonly caPem: string }
-  /** Threads cost memory and time, so all but the first few nodes share them. */
+  /** Whether actors run on real threads. These cost memory and startup time, so all but the first few nodes share them. */
   readonly hasThreads?: true
   /** The main thread's control socket. The simulator has none. */
   readonly controlSocket?: string
@@ -45,7 +48,7 @@ export interface ClusterGround extends AddressGround {
     | undefined
 }
 
-/** A simulated cluster cannot be reached from outside. */
+/** The environment of a simulated cluster. It needs no real certificates, because it cannot be reached from outside. */
 export const simulatedGround: ClusterGround = {
   clusterId: 'simulated',
   podOctet: 10,

@@ -1,4 +1,4 @@
-// Describes a cluster's shape, and turns it into actors, threads and machines. Pure.
+// Defines a cluster's configuration, and turns it into a topology of actors, threads and machines. This module has no side effects.
 
 export { type AddedController, controllerMachine } from './controllers.js'
 export { simulatedGround } from './ground.js'

@@ -1,5 +1,5 @@
-// Computes a cluster's nodes: the ones that its shape counts, minus removed nodes, plus added nodes. Pure.
-// The number in a node's name decides its addresses, so they stay the same when other nodes are added or removed.
+// Computes a cluster's nodes: the configured ones, minus removed nodes, plus added nodes. All functions are pure.
+// The number in a node's name determines its addresses, so they stay the same when other nodes are added or removed.
 
 import { memberName, memberOf } from '../kubernetes/names/index.js'
 import type { ClusterShape } from './shape.js'
@@ -12,7 +12,7 @@ export interface AddedNode {
   readonly capacity: Readonly<Record<string, string>>
 }
 
-/** What `kabuki node` has done to a cluster. No name is in both lists. */
+/** The nodes that `kabuki node` has added to or removed from a cluster. No name is in both lists. */
 export interface NodeChanges {
   readonly added: readonly AddedNode[]
   readonly removed: readonly string[]
@@ -23,15 +23,18 @@ type Changed = { readonly nodeChanges?: NodeChanges }
 
 export const noNodeChanges: NodeChanges = { added: [], removed: [] }
 export const zoneLabel = 'topology.kubernetes.io/zone'
-/** With stand-ins, node N is 127.P.N.1; below and above are the addresses of API servers and load balancers. */
+/**
+ * The node limit for each runtime. With stand-ins, node N has the address 127.P.N.1, and the ranges below and above the
+ * nodes belong to API servers and load balancers.
+ */
 export const nodesMax: Readonly<Record<ClusterShape['runtime'], number>> = { 'stand-in': 254, runc: 254, simulated: 5_000 }
 
 export const control = (index: number, member?: number): string => memberName(`control-${index}`, member)
 export const worker = (index: number, member?: number): string => memberName(`worker-${index + 1}`, member)
-/** Counts from 0 within a member. Returns NaN for an invalid node name. */
+/** Returns the zero-based index of a node among those of its kabuki process, or NaN for an invalid node name. */
 export const workerIndex = (name: string): number => Number(/^(?:m[1-9]-)?worker-([1-9]\d{0,5})$/.exec(name)?.[1]) - 1
 
-/** In rising order. A node that has no addresses under this runtime is left out. */
+/** Returns the indexes of all nodes in ascending order. Added nodes beyond the runtime's limit have no addresses and are omitted. */
 export function nodeIndexes({ nodes, runtime }: Counted, { added, removed }: NodeChanges = noNodeChanges): number[] {
   const indexes = new Set(Array.from({ length: nodes }, (_, index) => index))
   for (const name of removed) indexes.delete(workerIndex(name))
@@ -39,14 +42,20 @@ export function nodeIndexes({ nodes, runtime }: Counted, { added, removed }: Nod
   return [...indexes].sort((a, b) => a - b)
 }
 
-/** A cluster whose nodes were all removed keeps its network. */
+/** Removed nodes still count here, so that a cluster keeps its network even if all its configured nodes were removed. */
 export const hasNodes = (shape: Counted, { nodeChanges }: Changed): boolean => shape.nodes + (nodeChanges?.added.length ?? 0) > 0
-/** Simulated containers have no addresses. */
+/**
+ * Returns the indexes of the nodes that are connected to the fabric. The simulated runtime has none, because its
+ * containers have no real addresses.
+ */
 export const wiredNodes = (shape: Counted, ground: Changed): number[] =>
   shape.runtime === 'simulated' ? [] : nodeIndexes(shape, ground.nodeChanges)
 export const addedNode = ({ nodeChanges }: Changed, index: number) => nodeChanges?.added.find(({ name }) => workerIndex(name) === index)
 
-/** The name after the highest that is taken, or else the lowest that is free. Undefined: all are taken. */
+/**
+ * Returns the name after the highest one in use or, if that exceeds the limit, the lowest free name. Returns undefined
+ * if all names are taken.
+ */
 export function nextNodeName({ runtime }: Counted, taken: readonly string[], member = 0): string | undefined {
   const own = taken.filter(name => memberOf(name) === member)
   const indexes = new Set(own.map(workerIndex).filter(index => index < nodesMax[runtime]))
@@ -61,7 +70,7 @@ export const withNode = ({ added, removed }: NodeChanges, node: AddedNode): Node
   removed: removed.filter(name => name !== node.name)
 })
 
-/** Only a node that the shape counts has to be remembered as removed. */
+/** Removes a node. Only nodes within the configured count need an entry in `removed`. */
 export const withoutNode = ({ nodes }: Counted, { added, removed }: NodeChanges, name: string): NodeChanges => ({
   added: added.filter(node => node.name !== name),
   removed: workerIndex(name) < nodes ? [...removed, name] : removed

@@ -1,5 +1,7 @@
-// Turns a cluster's shape into a plan: which actor runs in which thread on which machine, with which arguments and in which order.
-// It names actors and imports none. The roster checks at compile time that each actor takes the arguments that it is given here.
+// Turns a cluster's configuration into a topology: which actor runs in which thread on which machine, with which
+// arguments and in which order.
+// This file refers to actors by name and imports none. The actor catalog checks at compile time that each actor accepts
+// the arguments built here.
 
 import type { RangePlace } from '../io/sockets/index.js'
 import type { ControllerOptions } from '../kubernetes/controllers/index.js'
@@ -34,18 +36,18 @@ export type { ChildSpec }
 
 export interface MachinePlan {
   readonly name: string
-  /** Present if a cloud runs it. */
+  /** The machine's zone, if it runs in a simulated cloud. */
   readonly zone?: string
   readonly children: readonly ChildSpec[]
 }
 
 export interface ClusterPlan {
-  readonly machines: readonly MachinePlan[] // In start order.
+  readonly machines: readonly MachinePlan[] // The machines are listed in the order in which they start.
   /** The cluster's address ranges, which must be known before anything listens or dials. */
   readonly places: readonly RangePlace[]
 }
 
-/** What the plan starts each actor with, by its name in the roster. */
+/** The type of each actor's start arguments, by its name in the actor catalog. */
 export interface PlannedArgs {
   apiserver: ReturnType<typeof apiserverArgs>
   containers: ReturnType<typeof containersArgs>
@@ -61,11 +63,15 @@ export interface PlannedArgs {
 }
 
 const leaseRenewMsMax = 10_000
-const leasesTogetherMax = 100 // With a thousand renewals at once, many of their objects outlive the young generation.
+/**
+ * Limits how many nodes renew their leases at once. With a thousand, many temporary objects would survive the garbage
+ * collector's young generation.
+ */
+const leasesTogetherMax = 100
 const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const etcdStorage = (index: number, { member }: ClusterGround): string => `${control(index, member)}/etcd-storage`
-/** The plan knows an actor's address but not its protocol, so this reference fits any protocol. */
+/** The topology knows an actor's address but not its protocol, so this reference fits any protocol. */
 const refTo = (address: string) => address as Ref<never>
 const own = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
 
@@ -134,7 +140,7 @@ function controlPlane(shape: ClusterShape, ground: ClusterGround, index: number)
   const placed = shape.threads === 'one' ? children.map(child => ({ ...child, thread: `${machine}/main` })) : children
   const plugins = index < shape.schedulers ? shape.schedulerPlugins : []
   const apiservers = apiserversOf(shape, ground)
-  // A user's code may hang, so it has its own thread in any case.
+  // A scheduler plugin is user code that may hang, so it always gets its own thread.
   return [...placed, ...plugins.map(({ url }, at) => own(`${machine}/scheduler-plugin-${at}`, `judge:${url}`, { apiservers }))]
 }
 
@@ -149,7 +155,7 @@ const storeArgs = (shape: ClusterShape, ground: ClusterGround) => ({
   ...(shape.historyMs > 0 && { compactEveryMs: shape.historyMs })
 })
 
-/** The same for all members: each derives its store member and port from its machine's name. */
+/** All etcd API actors get the same arguments. Each derives its store member and port from its machine's name. */
 const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: ClusterGround) => ({
   cluster: clusterId,
   listen: { address: '127.0.0.1', firstPort: etcdPort, ...(etcdInsecure ? {} : { tls }) }
@@ -158,18 +164,18 @@ const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: 
 /** Whether other kabuki processes may join this cluster. They cannot share Services on this process's loopback addresses. */
 export const isShared = ({ etcd, advertiseAddress, serviceCidr }: ClusterShape): boolean =>
   etcd !== undefined && (advertiseAddress !== undefined || serviceCidr !== '')
-/** Another machine may be running a process with this member's names. */
+/** Adds this process's unique start ID if a process on another machine could be using the same member names. */
 const startIdOf = ({ etcd }: ClusterShape, { isAdvertised, startId }: ClusterGround) =>
   etcd !== undefined && isAdvertised === true && startId !== undefined ? { startId } : {}
 
 function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
   const hasFabric = shape.runtime !== 'simulated' && hasNodes(shape, ground)
-  // The leader also manages the nodes on other machines.
+  // The cluster can have pods without local nodes, because the leading controller manager also manages the nodes on other machines.
   const hasPods = hasNodes(shape, ground) || ground.isAdvertised === true || isShared(shape)
   const options: Partial<ControllerOptions> = {
     ...nodeTiming(shape),
     gates: choiceOf(shape),
-    nodeRangeFamilies: hasPods ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network.
+    nodeRangeFamilies: hasPods ? shape.serviceCidr.split(',').map(familyOf) : [], // A cluster without nodes has no pod network.
     ...(hasFabric && { fabric: refTo('root/fabric') }),
     ...((hasFabric || isShared(shape)) && { balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }),
     ...(isShared(shape) && { isShared: true }),
@@ -193,7 +199,10 @@ const schedulerArgs = (shape: ClusterShape, ground: ClusterGround) => ({
 
 const apiHost = ({ apiHost = '127.0.0.1' }: ClusterGround): string => apiHost
 
-/** One apiserver listens where clients look for it; several have an address each, and the fabric passes connections on. */
+/**
+ * A single apiserver listens directly on the address that clients use. If there are several, each has its own address
+ * and the fabric forwards connections to them.
+ */
 function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
   const address = shape.apiservers === 1 ? apiHost(ground) : apiserverAddress(ground, index)
   const isRouted = ground.routed?.pods !== undefined
@@ -261,7 +270,8 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
   const machine = worker(index, ground.member)
   const [podPrefix = '', twinPrefix] = prefixesOf(shape, ground, index)
   const mates = matesOf(shape, ground, index)
-  const leaseRenewMs = Math.min(leaseRenewMsMax, shape.nodeGraceMs / 4) // Several renewals per grace period, as in upstream.
+  // A kubelet renews its lease several times per grace period, as it does upstream.
+  const leaseRenewMs = Math.min(leaseRenewMsMax, shape.nodeGraceMs / 4)
   const added = addedNode(ground, index)
   return {
     node: machine,
@@ -314,7 +324,7 @@ function controllerPlan({ name, url, watched }: AddedController, apiservers: rea
   return { name: machine, children: [own(`${machine}/reconciler`, `reconciler:${url}`, { apiservers, watched })] }
 }
 
-/** The actors on no machine that can fail: the network fabric, the DNS server and the dashboard. */
+/** Returns the actors of the root machine, which cannot fail: the network fabric, the DNS server and the dashboard. */
 function root(shape: ClusterShape, ground: ClusterGround): ChildSpec[] {
   const { page } = ground
   const hasWire = hasDns(shape, ground) || (shape.runtime !== 'simulated' && shape.apiservers > 1)

@@ -10,7 +10,7 @@ import type { EtcdStorageArgs } from '../store/etcd-storage/index.js'
 export interface ClusterShape {
   readonly kubernetesVersion: KubernetesVersion
   readonly nodes: number
-  /** The zones of a simulated cloud; nodes are spread over them in order. Empty: there is no cloud. */
+  /** The zones of a simulated cloud, over which the nodes are spread in order. If the list is empty, there is no cloud. */
   readonly zones: readonly string[]
   readonly stores: number
   /** A real etcd that replaces the built-in store. */

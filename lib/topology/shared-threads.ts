@@ -5,12 +5,15 @@
 
 import type { ClusterShape } from './shape.js'
 
-/** People look at the first nodes and break them, so the other nodes never share a thread with these. */
+/** Users mostly inspect the first nodes and inject faults into them, so the other nodes never share a thread with these. */
 const firstNodes = 8
-/** After those, kubelets share threads, and so do kube-proxies. A thousand simulated kubelets have less to do than the API server. */
+/**
+ * The number of later nodes whose kubelets share a thread, and likewise their kube-proxies. Even a thousand simulated
+ * kubelets do less work than the API server.
+ */
 const nodesPerThread = { simulated: 1000, others: 100 } as const
 
-/** A range of nodes, counted from 0. */
+/** An inclusive range of zero-based node indexes that share threads. */
 interface Mates {
   readonly first: number
   readonly last: number

@@ -1,7 +1,9 @@
-// Wraps a user's actor as an internal actor, so that both hosts run it with the same cell and dispatcher.
+// Wraps a user's actor as an internal actor, so that worker threads and the simulator both run it with the usual cell
+// and dispatcher.
 //
-// Guarantee: `init` gets the saved state, and messages wait until it has run. Everything sent, returned or saved is copied, so an actor may
-// modify it afterwards. Breaking a rule stops the actor, with the full message as the reason.
+// Guarantee: `init` gets the saved state, and messages wait until it has run. Everything sent, returned or saved is
+// copied, so an actor may modify it afterwards. Breaking a rule of `rules.ts` stops the actor, with the full error
+// message as the reason.
 
 import { disk } from '../io/disk/index.js'
 import { type AnyActor, type Flow, isFlow, type Later, Refusal, refuse, type Step, type Turn } from '../runtime/actor/index.js'
@@ -19,13 +21,16 @@ import { Saves } from './saves.js'
 type OurContext = Turn<any, string, any>
 
 export interface AdapterOptions {
-  /** Is called within the turn, so what it tells keeps its place after a save. Default: operations are logged. */
+  /**
+   * Receives the actor's facts and recorded operations. It is called within the turn, so messages that it sends stay
+   * ordered after an earlier save. By default, operations are logged.
+   */
   readonly report?: (ctx: OurContext, report: Report) => void
-  /** Is asked at each turn. What it answers is a deed of the actor, which fails it. */
+  /** Called at each turn. If the system takes too many turns, it returns a description of the violation, which fails the actor. */
   readonly restlessness?: () => string | undefined
 }
 
-/** Who the turns of a flow are ascribed to. */
+/** Identifies the message, timer or `init` call that started a turn. All later turns of a flow keep the same origin. */
 interface Occasion {
   readonly who: string
   readonly from: string
@@ -38,7 +43,7 @@ interface Message {
   readonly isAsked: boolean
 }
 
-/** The step that `until` yields. The runtime does not know it. */
+/** The step that `until` yields. The adapter handles this step itself, because the runtime does not support it. */
 interface Until {
   readonly step: 'until'
   readonly condition: () => unknown
@@ -47,7 +52,7 @@ interface Until {
 
 type Ended = (value: unknown) => void
 
-const waitingMax = 4096 // As a mailbox.
+const waitingMax = 4096 // This equals the capacity of a mailbox.
 const flowsMax = 10_000
 
 export function actorOf(system: LoadedSystem, address: string, options: AdapterOptions = {}): AnyActor {
@@ -87,7 +92,7 @@ class Life implements ContextHost {
   readonly #ctx: UserContext
   readonly #conditions: Conditions
   #state: unknown
-  /** Until `init` has run. */
+  /** The messages that arrive before `init` has run. This is undefined afterwards. */
   #waiting: (readonly [Message, Later<unknown>])[] | undefined = []
   #flows = 0
 
@@ -131,7 +136,11 @@ class Life implements ContextHost {
     return later
   }
 
-  /** Answers its answer, or what `defer` gave. A flow is not tied to its request: ours would be ended when the caller gives up. */
+  /**
+   * Runs the user's handler and returns its reply, or the deferred reply from `defer` if the handler has to wait. A
+   * waiting flow runs independently of its request, because the runtime would otherwise cancel it when the caller times
+   * out.
+   */
   #handle({ type, body, from, isAsked }: Message, defer: () => Later<unknown>): unknown {
     const occasion = { who: `${this.ours.self}, handling ${type} from ${from},`, from }
     const answerOf = (value: unknown): unknown => (!isAsked ? undefined : value instanceof Refusal ? value : this.#copy(value, 'answered'))
@@ -178,7 +187,7 @@ class Life implements ContextHost {
         return deed === undefined ? call() : this.instance.breach(deed, rules.rests)
       })
     } catch (error) {
-      // A turn that fails has no effects, and whoever looks for the cause wants its logs most.
+      // The effects of a failed turn are discarded, including its logs. They help to find the cause, so we add them to the error.
       const message = [(error as Error).message, ...this.#ctx.logged.map(text => `It logged: ${text}`)].join('\n')
       throw Object.assign(new Error(message), { stack: message })
     }
@@ -214,7 +223,10 @@ class Life implements ContextHost {
     return this.#breachAt(flow, `waited for a condition that returned ${textOf(holds)}`, 'A condition must return true or false')
   }
 
-  /** `until` calls a function that it is resumed with. The flow is then on the stack, so the error names its line. */
+  /**
+   * Reports a rule violation from inside the flow, so that the error names the user's line. This works because `until`,
+   * when it is resumed with a function, calls that function.
+   */
   #breachAt(flow: Flow<unknown>, deed: string, rule: string): never {
     const breach = (): never => this.instance.breach(deed, rule)
     flow.next(breach)
@@ -238,7 +250,7 @@ class Life implements ContextHost {
     }
   }
 
-  /** Up to its next step that waits. */
+  /** Runs the flow until it ends or yields a step that has to wait. */
   #advance(flow: Flow<unknown>, input: unknown): IteratorResult<Step | Until, unknown> {
     for (let next = flow.next(input); ; ) {
       if (next.done === true) return next

@@ -1,42 +1,45 @@
 // The format of a compiled user file: one ES module, written by node/compile.ts, that includes the file's relative imports. It imports
 // nothing, so the same text runs in the simulator, on threads and in a browser.
 
-/** What stack frames call that module: its `sourceURL`, and the name under which a page has to serve it. */
+/**
+ * The name of the compiled module in stack frames. It is the module's `sourceURL`, and the file name under which it
+ * must be served to a browser.
+ */
 export const compiledName = 'kabuki-system.js'
 
 export const doorName = 'kabuki/actors'
 
-/** What the compiler has the code call. */
+/** The hooks that the compiler inserts into the user's code. */
 export interface Probes {
-  /** At each call of a function and each round of a loop. */
+  /** Called at every function call and every loop iteration. */
   step(): undefined
-  /** In place of the body of an async function. */
+  /** Called instead of the body of an async function. */
   promise(): true
 }
 
-/** Runs a file, as CommonJS does. It answers how to read the variables at its top. */
+/** Evaluates a file, like a CommonJS module wrapper. Returns a function that reads the file's top-level variables. */
 export type FileBody = (module: { exports: unknown }, exports: unknown, require: (name: string) => unknown) => () => readonly unknown[]
 
 export interface CompiledFile {
-  /** As messages name it. */
+  /** The file name that error messages use. */
   readonly name: string
-  /** The line of the module at which its first line stands. */
+  /** The line of the compiled module at which this file starts. */
   readonly line: number
-  /** Which of the files each relative import means. */
+  /** Maps each relative import to an index into `files`. */
   readonly imports: Readonly<Record<string, number>>
-  /** The names of the variables at its top. */
+  /** The names of the file's top-level variables. */
   readonly variables: readonly string[]
   readonly bind: (globals: object, probes: Probes) => FileBody
 }
 
 export interface Compiled {
-  /** The first is the file that the user named. */
+  /** The first file is the entry file that the user specified. */
   readonly files: readonly [CompiledFile, ...CompiledFile[]]
 }
 
 const frame = new RegExp(`${compiledName.replace('.', '\\.')}[^\\s:)]*:(\\d+):\\d+`, 'g')
 
-/** The places in the user's files that a stack names, as `file:line`, the innermost first. */
+/** Returns the locations in the user's files that appear in a stack trace, as `file:line`, innermost first. */
 export function placesIn({ files }: Compiled, stack: string): string[] {
   return [...stack.matchAll(frame)].flatMap(([, text]) => {
     const file = files.findLast(({ line }) => line <= Number(text))

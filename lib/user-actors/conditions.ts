@@ -14,12 +14,15 @@ export interface Waiter {
   fail(): never
 }
 
-/** Without a pause. It is above the number of flows that can wait, so that one change can wake them all. */
+/**
+ * The maximum number of consecutive resumptions. It exceeds the number of flows that can wait, so that one state change
+ * can wake them all.
+ */
 export const resumesMax = 20_000
 
 export class Conditions {
   readonly #ctx: Context<unknown>
-  /** Each waiter with its timeout, oldest first. */
+  /** Maps each waiter to the flow that times it out, oldest waiter first. */
   readonly #waiters = new Map<Waiter, Running | undefined>()
   #isDue = false
   #isResuming = false
@@ -32,7 +35,10 @@ export class Conditions {
     this.#waiters.set(waiter, this.#ctx.run(this.#timeOut(waiter, timeoutMs)))
   }
 
-  /** Call this after each turn. It resumes nothing yet, because the runtime has not recorded the turn's response. */
+  /**
+   * Call this after each turn. If a condition is met, it only schedules the resumption, because the runtime has not yet
+   * recorded the turn's reply.
+   */
   check(): void {
     if (this.#waiters.size === 0 || this.#isResuming) return
     for (const waiter of this.#waiters.keys()) {
@@ -42,7 +48,10 @@ export class Conditions {
     }
   }
 
-  /** Call this before each turn. A resumed flow may meet the conditions of others, so it repeats until none is met. */
+  /**
+   * Resumes the flows whose conditions are met. Call this before each turn. A resumed flow may make other conditions
+   * true, so the method loops until none is met.
+   */
   resumeDue(): void {
     if (!this.#isDue) return
     this.#isDue = false

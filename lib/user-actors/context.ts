@@ -12,7 +12,7 @@ import type { Report } from './run.js'
 import type { Saves } from './saves.js'
 import { isUnchanged, type Shown, scalarsOf } from './shown.js'
 
-/** One life of an actor. */
+/** The members of an actor's incarnation that its context needs. */
 export interface ContextHost {
   readonly system: LoadedSystem
   readonly ours: Turn<any, string, any>
@@ -24,19 +24,19 @@ export interface ContextHost {
   report(report: Report): void
 }
 
-/** An operation that is under way. */
+/** A recorded operation that has not returned yet. */
 interface Invoked {
   readonly id: string
   readonly isRead: boolean
 }
 
-const effectsPerTurnMax = 2_000 // Below a mailbox.
+const effectsPerTurnMax = 2_000 // This is less than the capacity of a mailbox.
 const logLengthMax = 1_000
 const loggedMax = 5
 
-/** Its functions are properties, so that `{ tell }` works as well as `ctx.tell`. */
+/** The methods are arrow functions, so that a destructured `{ tell }` works as well as `ctx.tell`. */
 export class UserContext implements Context {
-  /** The last lines of this turn. */
+  /** The most recent log lines of the current turn. */
   logged: readonly string[] = []
   readonly #life: ContextHost
   #shown: Shown | undefined
@@ -89,14 +89,17 @@ export class UserContext implements Context {
     this.#life.ours.log('log', { text })
   }
 
-  // For the adapter ------------------------------------------------------------------------------------
+  // The following methods are called by the adapter, not by the user's code.
 
   turnBegins(): void {
     this.#effects = 0
     this.logged = []
   }
 
-  /** The judge knows by its first facts that an actor runs. */
+  /**
+   * Publishes empty facts if `init` published none, because the checker considers an actor running only once it has
+   * published facts.
+   */
   started(): void {
     if (this.#shown === undefined) this.show({})
   }
@@ -141,7 +144,7 @@ export class UserContext implements Context {
 
   // Checks ---------------------------------------------------------------------------------------------
 
-  /** Equal values have equal texts, in whatever order their keys are. */
+  /** Serializes a value with sorted keys, so that equal values produce equal JSON. */
   #json(value: unknown): string {
     const sorted = (_: string, part: unknown): unknown =>
       typeof part !== 'object' || part === null || Array.isArray(part)
@@ -171,7 +174,7 @@ export class UserContext implements Context {
     )
   }
 
-  /** A time that has passed is now: `deadlineMs - ctx.nowMs` may be negative. */
+  /** A negative duration counts as zero, because `deadlineMs - ctx.nowMs` is negative once the deadline has passed. */
   #duration(ms: number, deed: string): number {
     return Number.isFinite(ms)
       ? Math.max(0, ms)

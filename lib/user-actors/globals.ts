@@ -1,5 +1,6 @@
-// Replaces the host's clock, randomness, timers and I/O in a user's code. Using one of these globals breaks a rule, but naming it does not.
-// This keeps ordinary code deterministic. It is not a sandbox: code that looks for the real globals can find them.
+// Replaces the host's clock, randomness, timers and I/O in a user's code. Calling one of these globals or reading its
+// properties breaks a rule, but merely referring to it does not. This keeps ordinary code deterministic. It is not a
+// sandbox: code that looks for the real globals can find them.
 
 import { type Breach, rules } from './rules.js'
 
@@ -21,7 +22,7 @@ const forbidden = [
 ]
 const globalObjects = ['globalThis', 'global', 'window', 'self']
 
-/** All that the compiler hides from a user's code. */
+/** The names of all globals that the compiler shadows in a user's code. */
 export const globalNames: readonly string[] = [...forbidden.map(([name]) => name), ...globalObjects, 'Date', 'Math', 'console']
 
 /** Returns the replacements that hold no state. They are slow to create, so all instances can share them. */
@@ -55,12 +56,12 @@ export function globalsOf(shared: object, breach: Breach, log: (text: string) =>
   return globals
 }
 
-/** Any value in a line, for a log or a message. */
+/** Formats any value for a log line or an error message. */
 export function textOf(value: unknown): string {
   if (typeof value !== 'object' || value === null || value instanceof Error) return String(value)
   try {
     return JSON.stringify(value, (_, part) => (part instanceof Map || part instanceof Set ? [...part] : part))
   } catch {
-    return '[object]' // It holds itself, or a bigint.
+    return '[object]' // The value contains a cycle or a bigint.
   }
 }

@@ -1,4 +1,4 @@
-// Runs and checks a user's actors, written against `kabuki/actors` (door/), on either host. This folder does no I/O.
+// Runs and checks a user's actors, written against `kabuki/actors`, on worker threads or in the simulator. This folder does no I/O.
 
 export { actorOf } from './adapter.js'
 export { type Compiled, compiledName, doorName } from './compiled.js'

@@ -1,18 +1,23 @@
-// An instance is one evaluation of a user's file, with a guard around every call into it. Each life of an actor gets its own instance, like
-// a process, so the module cannot carry data between actors, lives or runs. Changing a module variable breaks a rule.
+// An instance is one evaluation of a user's file, with a guard around every call into it. Each incarnation of an actor
+// gets its own instance, like a process, so the module cannot carry data between actors, incarnations or runs. Changing
+// a module variable breaks a rule.
 //
-// Guarantee: a broken rule ends the call with one error that says who did what and where, and what to do instead, even if it is caught.
+// Guarantee: a rule violation fails the call, even if the user's code catches the error. The error names the actor, the
+// violation and its location, and says what to do instead.
 
 import { type Compiled, doorName, type Probes, placesIn } from './compiled.js'
 import * as door from './entry-point/index.js'
 import { forbiddenGlobals, globalsOf, textOf } from './globals.js'
 import { type Breach, rules } from './rules.js'
 
-/** Calls and rounds of loops in one turn: some tens of milliseconds. Counted, not timed, so that the same seed fails at the same place. */
+/**
+ * The limit on function calls and loop iterations in one turn, which amounts to some tens of milliseconds. We count
+ * steps instead of measuring time, so that the same seed always fails at the same point.
+ */
 const stepsMax = 5_000_000
 const placesMax = 3
 const deedLengthMax = 500
-/** How V8, SpiderMonkey and JavaScriptCore refuse to change what is frozen. */
+/** Matches the errors that V8, SpiderMonkey and JavaScriptCore throw when code modifies a frozen object. */
 const frozenText = /read.?only|not extensible|Cannot delete|non-configurable|Unable to delete/
 
 interface Variables {
@@ -21,10 +26,13 @@ interface Variables {
   readonly first: readonly unknown[]
 }
 
-/** Hears whose call is under way; undefined: nobody's. It is for a watchdog, since the probes do not see into the engine. */
+/**
+ * Receives the label of the running call into user code, or undefined when none is running. A watchdog needs this,
+ * because the step counter cannot detect a hang inside the JavaScript engine.
+ */
 export type CallListener = (who: string | undefined) => void
 
-/** The wording of the error if a call changes a frozen value. */
+/** The text of the error for a call that modifies a frozen value. */
 export interface Frozen {
   readonly what: string
   readonly rule: string
@@ -36,7 +44,7 @@ const moduleObject: Frozen = { what: 'a module-level object', rule: rules.shared
 let running: Instance | undefined
 const forbidden = forbiddenGlobals((deed, rule) => (running as Instance).breach(deed, rule))
 const doorExports = Object.freeze({ ...door, __esModule: true })
-/** These are shared, and need no freezing. */
+/** The replacements for forbidden globals are shared by all instances and do not need to be frozen. */
 const unfrozen = new WeakSet<object>(Object.values(forbidden))
 
 export class Instance {
@@ -45,11 +53,11 @@ export class Instance {
   readonly #compiled: Compiled
   readonly #onCall: CallListener | undefined
   #variables: readonly Variables[] = []
-  #who: string | undefined // Who is running the current call.
+  #who: string | undefined // Describes the current call in error messages.
   #broken: Error | undefined
   #stepsLeft = 0
 
-  /** Throws if the file breaks a rule as it is loaded. `log` gets what it writes to the console. */
+  /** Throws if the file breaks a rule while it loads. `log` receives the file's console output. */
   constructor(compiled: Compiled, log: (text: string) => void, onCall?: CallListener) {
     this.#compiled = compiled
     this.#onCall = onCall
@@ -57,7 +65,7 @@ export class Instance {
     this.exported = this.guarded(`${name}, while loading,`, () => this.#evaluate(log), 'Fix that line')
   }
 
-  /** Makes a call into the user's code. `who` begins the message: `a/store, handling put,`. Calls may nest. */
+  /** Calls into the user's code. `who` is the prefix of any error message, such as `a/store, handling put,`. Calls may nest. */
   guarded<Result>(who: string, call: () => Result, throwRule: string = rules.throws, frozen = moduleObject): Result {
     const outer = this.#who
     if (outer === undefined) this.#stepsLeft = stepsMax
@@ -84,19 +92,19 @@ export class Instance {
     return result as Result
   }
 
-  /** Ends the guarded call that is under way. */
+  /** Fails the current guarded call with a rule violation. */
   readonly breach: Breach = (deed, rule) => {
     throw this.#note(deed, rule, new Error().stack)
   }
 
-  /** The first one counts. */
+  /** Records a rule violation and returns its error. Only the first violation of a call is kept. */
   #note(deed: string, rule: string, stack = ''): Error {
     if (this.#broken !== undefined) return this.#broken
     const places = [...new Set(placesIn(this.#compiled, stack))].slice(0, placesMax)
     this.#broken = new Error(
       `${this.#who} ${deed.slice(0, deedLengthMax)}${places.length === 0 ? '' : ` at ${places.join(', from ')}`}. ${rule}.`
     )
-    this.#broken.stack = this.#broken.message // Kabuki's own frames are of no use to its reader.
+    this.#broken.stack = this.#broken.message // Kabuki's own stack frames would not help the user.
     return this.#broken
   }
 
@@ -105,7 +113,7 @@ export class Instance {
     const globals = globalsOf(forbidden, this.breach, log)
     const probes: Probes = {
       step: () => (--this.#stepsLeft < 0 ? this.breach(`did not return within ${stepsMax / 1e6} million steps`, rules.returns) : undefined),
-      // A throw would become a rejection, which nobody handles.
+      // We only record the violation, because throwing inside an async function would cause an unhandled rejection.
       promise: () => Boolean(this.#note('called an async function', rules.promises, new Error().stack)) as true
     }
     const modules = new Map<number, { exports: unknown }>()
@@ -129,7 +137,10 @@ export class Instance {
     return exports?.[esModule] === true ? exports.default : exports
   }
 
-  /** The compiler makes each imported name a property, which would be undefined where an ES module says what is missing. */
+  /**
+   * Makes the use of a missing export an error, as in an ES module. The compiler turns imported names into property
+   * accesses, which would otherwise silently evaluate to undefined.
+   */
   #checkedExports(name: string, exports: unknown): unknown {
     if ((exports as Readonly<Record<string, unknown>> | undefined)?.[esModule] !== true) return exports
     return new Proxy(exports as object, {
@@ -145,7 +156,7 @@ export class Instance {
     if (unfrozen.has(value as object)) return
     const isClass = typeof value === 'function' && Function.prototype.toString.call(value).startsWith('class')
     if ((typeof value !== 'object' && !isClass) || value === null || seen.has(value)) return
-    if (value instanceof RegExp || ArrayBuffer.isView(value)) return // They do not work frozen.
+    if (value instanceof RegExp || ArrayBuffer.isView(value)) return // Regular expressions and typed arrays do not work when frozen.
     seen.add(value)
     if ((value instanceof Map || value instanceof Set) && !Object.isFrozen(value)) {
       const change = (): never => this.breach(`changed a module-level ${value instanceof Map ? 'Map' : 'Set'}`, rules.shared)

@@ -1,4 +1,5 @@
-// Computes the verdict on a run of a user's system, and the time of its first failure, for both hosts and the playground.
+// Computes the verdict on a run of a user's system, and the time of its first failure. It is used on worker threads, in
+// the simulator and in the playground.
 //
 // Guarantee: the verdict depends only on the events. A run in which nothing was checked does not pass.
 
@@ -12,23 +13,26 @@ import { deepFrozen, type Shown } from './shown.js'
 
 export interface Failure {
   readonly atUs: number
-  /** What was broken, in a few words. */
+  /** A short name for the guarantee that was violated. */
   readonly guarantee: string
   readonly excerpt: string
 }
 
 export interface Verdict {
   readonly failure?: Failure
-  /** Why it does not pass, though nothing failed. */
+  /** The reason why the run is inconclusive, if nothing failed but the run cannot count as passed. */
   readonly unknown?: string
-  /** How many were recorded. */
+  /** The number of recorded operations. */
   readonly operations: number
 }
 
-/** The guarantee of a failure that is a mistake in the code, whatever the seed. */
+/**
+ * The `guarantee` that is reported when the user's code breaks a rule for actors. This is a programming error
+ * regardless of the seed.
+ */
 export const rulesKept = 'the rules of actors'
 
-const brokenPrefix = 'failed: ' // Starts the reason that the dispatcher gives when an actor throws.
+const brokenPrefix = 'failed: ' // The prefix of the exit reason that the dispatcher reports when an actor throws.
 const none: Shown = Object.freeze({})
 const nothingChecked =
   'nothing was checked: give the system `always` or `eventually` over what its actors show, or have clients `record` requests that succeed'
@@ -39,7 +43,7 @@ const frozenFact: Frozen = {
   rule: 'An invariant must only read: copy an array before you sort it'
 }
 
-/** After the healing. */
+/** The period after all faults are healed in which the `eventually` conditions are checked. */
 interface Settling {
   readonly fromUs: number
   readonly untilUs: number
@@ -48,13 +52,13 @@ interface Settling {
 }
 
 export class Judge {
-  /** The first so far. Only `verdict` looks at the operations. */
+  /** The first failure so far. It excludes linearizability violations, which only `verdict` checks. */
   failure: Failure | undefined
   readonly #system: LoadedSystem
   readonly #instance: Instance
   readonly #always: NonNullable<System['always']>
   readonly #eventually: NonNullable<System['eventually']>
-  readonly #shown = new Map<string, Shown>() // Only for running actors.
+  readonly #shown = new Map<string, Shown>() // Only running actors have an entry.
   readonly #operations = new Operations()
   #settling: Settling | undefined
   #hasSettled = false
@@ -68,7 +72,7 @@ export class Judge {
     this.#eventually = eventually
   }
 
-  /** In the order of time. */
+  /** Events must be passed in chronological order. */
   hear(event: RunEvent): void {
     const { atUs } = event
     this.#settle(atUs)
@@ -119,7 +123,7 @@ export class Judge {
     }
   }
 
-  /** The facts have been as they are up to then. */
+  /** Checks the `eventually` conditions against the current facts, which must have stayed unchanged until `nowUs`. */
   #settle(nowUs: number): void {
     const settling = this.#settling
     if (settling === undefined || nowUs <= settling.fromUs || this.failure !== undefined) return
@@ -160,7 +164,10 @@ export class Judge {
     this.failure ??= { atUs, guarantee, excerpt: lines.join('\n') || 'no actor shows anything' }
   }
 
-  /** A misspelt address would make an invariant hold for ever. */
+  /**
+   * Returns the facts of all actors. Reading an unknown address is an error, because a misspelt address could make an
+   * invariant always hold.
+   */
   #facts(): Facts {
     const { addresses } = this.#system
     const all: Record<string, Shown> = {}

@@ -11,7 +11,7 @@ import { type CallListener, Instance } from './instance.js'
 import { plainCopy } from './plain.js'
 import { drawnName, faultNames, faultRefusal, forMsMin } from './schedule.js'
 
-/** An `Actor` of the door, without its types. */
+/** An `Actor` of `kabuki/actors`, without its type parameters. */
 export interface UserActor {
   readonly init: (ctx: unknown, args: unknown, saved: unknown) => unknown
   readonly on?: Readonly<Record<string, (ctx: unknown, state: unknown, body: unknown) => unknown>>
@@ -21,12 +21,15 @@ export interface UserActor {
 export interface SystemMachine {
   readonly name: string
   readonly hasDisk: true
-  /** For its supervisor. Each life takes its arguments from the file. */
+  /**
+   * The child specs for the machine's supervisor. `args` is undefined because each incarnation reads its arguments from
+   * the user's file.
+   */
   readonly children: readonly { readonly address: string; readonly actor: string; readonly args: undefined; readonly thread: string }[]
 }
 
 export interface LoadedSystem {
-  /** The name of its file. */
+  /** The name of the file that defines the system. */
   readonly name: string
   readonly compiled: Compiled
   readonly machines: readonly SystemMachine[]
@@ -41,17 +44,20 @@ export interface LoadedSystem {
   readonly ran?: Set<string>
 }
 
-/** It never gives up, and is soon done waiting: `eventually` is to judge the system, not its supervisor. */
+/**
+ * The supervisor restarts actors quickly and in practice never gives up, so that `eventually` tests the user's system
+ * and not the supervisor.
+ */
 export const restartPolicy: Partial<RestartPolicy> = { delayMsMax: 500, restartsMax: 10_000 }
 
 const ownPrefix = 'own:'
-/** What rosters and traces call the actor at that address: a user's `store` must not pass for ours. */
+/** Returns the name of a user's actor in actor catalogs and traces. The prefix keeps a user's `store` distinct from kabuki's own. */
 export const actorNameOf = (address: string): string => ownPrefix + address
 
 export const handlerKey = (address: string, table: 'on' | 'timers', name: string): string => `${address} ${table}.${name}`
 
 const lengthMsDefault = 5_000
-/** Twice this is within what a link can hold. */
+/** The limit for `forMs` and for `settleMs`. Their sum stays within the duration that a playground link can encode. */
 export const lengthMsMax = 600_000
 const machinesMax = 32
 const actorsMax = 256

@@ -5,7 +5,10 @@ import { addTo } from '../runtime/std/index.js'
 import type { Failure } from './judge.js'
 import type { RunEvent } from './run.js'
 
-/** Its `invokedUs` and `returnedUs` count events: one turn may end an operation and begin the next, at one time and yet in order. */
+/**
+ * Here `invokedUs` and `returnedUs` hold event sequence numbers, not times. One turn may end an operation and start the
+ * next at the same timestamp, and their order must be preserved.
+ */
 interface Operation extends RegisterOperation {
   readonly fromUs: number
   readonly untilUs: number
@@ -18,7 +21,7 @@ const neverWritten = 'null'
 export const secondsOf = (us: number): string => `${(us / 1e6).toFixed(3)}s`
 
 export class Operations {
-  /** Whether any succeeded. */
+  /** Whether at least one operation succeeded. */
   hasAnswer = false
   readonly #all = new Map<string, Operation>()
   #events = 0

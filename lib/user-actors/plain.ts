@@ -1,4 +1,5 @@
-// Copies the data that leaves an actor, so that it is the same on both hosts and after it crosses the network or a disk.
+// Copies the data that leaves an actor, so that it is the same on worker threads and in the simulator, and after it
+// crosses the network or a disk.
 
 import { type Breach, rules } from './rules.js'
 
@@ -13,7 +14,10 @@ class NotPlain {
   }
 }
 
-/** Properties that are undefined are left out, as in JSON. `deed` begins the complaint: `sent put to a/store`. */
+/**
+ * Returns a deep copy that omits undefined properties, as JSON does. If the value is not plain data, the error message
+ * starts with `deed`, such as `sent put to a/store`.
+ */
 export function plainCopy(value: unknown, deed: string, breach: Breach): unknown {
   try {
     return value === undefined ? undefined : copyOf(value, 0, { left: valuesMax })
@@ -27,7 +31,7 @@ export function plainCopy(value: unknown, deed: string, breach: Breach): unknown
 function copyOf(value: unknown, depth: number, budget: { left: number }): unknown {
   if (--budget.left < 0) throw new NotPlain(`more than ${valuesMax} values`)
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value
-  if (typeof value === 'number' && Number.isFinite(value)) return value + 0 // Without -0, which JSON loses.
+  if (typeof value === 'number' && Number.isFinite(value)) return value + 0 // Adding 0 turns -0 into 0, as JSON would.
   if (typeof value !== 'object') throw new NotPlain(typeof value === 'number' || value === undefined ? `${value}` : `a ${typeof value}`)
   if (depth > depthMax) throw new NotPlain(`an object that contains itself, or is over ${depthMax} levels deep`)
   let key: string | number = 0

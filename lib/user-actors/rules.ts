@@ -1,4 +1,5 @@
-// The rules that a user's code must follow, so that a seed always gives the same run and both hosts agree. Each says what to do instead.
+// The rules that a user's code must follow, so that a seed always gives the same run, and worker threads and the
+// simulator agree. Each message tells the user what to do instead.
 
 export const rules = {
   clock: 'An actor can only read its machine’s clock: use ctx.nowMs',
@@ -14,10 +15,10 @@ export const rules = {
   shared: 'Actors share nothing: keep mutable data in the state that init returns'
 } as const
 
-/** What was done, in the past tense, and the rule against it. */
+/** Reports a rule violation. It takes a description of what the code did, in the past tense, and the rule that forbids it. */
 export type Breach = (deed: string, rule: string) => never
 
-/** After so much real time a watchdog ends a turn. */
+/** A watchdog aborts a turn that runs for longer than this in real time. */
 export const hungAfterMs = 10_000
 
 export const hungText = (who: string): string =>

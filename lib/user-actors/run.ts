@@ -1,10 +1,11 @@
-// The events of a run of a user's system, as plain data. They are all that is needed to check the run, on either host.
+// The events of a run of a user's system, as plain data. They are all that is needed to check the run, on worker
+// threads or in the simulator.
 
 import type { Shown } from './shown.js'
 
-/** What an actor says of itself. A value is JSON; `id` is unique among the operations of that address. */
+/** An event that an actor reports about itself. `value` is JSON text, and `id` is unique among the operations of that address. */
 export type Report = { readonly address: string } & (
-  | { readonly what: 'shown'; readonly facts: Shown } // Each life shows something once it has started.
+  | { readonly what: 'shown'; readonly facts: Shown } // The actor published facts. Every incarnation does so once it has started.
   | { readonly what: 'invoked'; readonly id: string; readonly kind: 'read' | 'write'; readonly key: string; readonly value: string }
   | { readonly what: 'returned'; readonly id: string; readonly outcome: 'ok' | 'failed' | 'unknown'; readonly value: string }
 )
@@ -12,6 +13,6 @@ export type Report = { readonly address: string } & (
 export type RunEvent = { readonly atUs: number } & (
   | Report
   | { readonly what: 'down'; readonly address: string; readonly reason: string }
-  | { readonly what: 'struck' } // A fault began.
-  | { readonly what: 'healed' } // `heal --all`.
+  | { readonly what: 'struck' } // A fault was injected.
+  | { readonly what: 'healed' } // All faults were healed, as by `heal --all`.
 )

@@ -8,7 +8,7 @@ import { crc32c, utf8Text } from '../runtime/std/index.js'
 
 const headBytes = 8
 const segmentBytesMax = 256 << 10
-const diskTimeoutMs = 60_000 // Above what a slow disk takes.
+const diskTimeoutMs = 60_000 // This is longer than a slowed disk takes to respond.
 
 export class Saves {
   readonly #ctx: Context<unknown>
@@ -19,7 +19,7 @@ export class Saves {
     this.#ctx = ctx
   }
 
-  /** To be called first. Answers what was saved last, or why the disk cannot say. */
+  /** Returns the last saved state, or an error message if the disk cannot be read. Call this before `save`. */
   *recover(): Flow<{ readonly saved?: unknown } | string> {
     const port = this.#ctx.port(disk)
     const found = yield* ask(port, diskTimeoutMs, 'recover')
@@ -50,14 +50,15 @@ export class Saves {
     if (isNew) this.#sequence++
     this.#segmentBytes = record.length + (isNew ? 0 : this.#segmentBytes)
     this.#ctx.save(record, this.#sequence)
-    if (isNew) this.#ctx.tell(this.#ctx.port(disk), 'release', { before: this.#sequence }) // It leaves once the save is durable.
+    // The runtime sends this message only once the save is durable.
+    if (isNew) this.#ctx.tell(this.#ctx.port(disk), 'release', { before: this.#sequence })
   }
 }
 
-/** The value in a record that `save` wrote. */
+/** Returns the value in a record that `save` wrote. */
 export const savedIn = (record: Uint8Array): unknown => JSON.parse(utf8Text(record.subarray(headBytes))).saved
 
-/** The last whole record, and where it ends. What follows is torn, or zeros. */
+/** Returns the last complete record and the offset of its end. Any bytes after it are a torn write or zeros. */
 function recordsIn(bytes: Uint8Array): { readonly last: Uint8Array | undefined; readonly length: number } {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   let last: Uint8Array | undefined

@@ -1,7 +1,8 @@
-// Derives a timed schedule of faults for a user's system from a seed, the same on both hosts. Each seed uses only some kinds of fault
-// (swarm testing: Groce et al., 2012).
+// Derives a timed schedule of faults for a user's system from a seed. The schedule is the same on worker threads and in
+// the simulator. Each seed uses only some kinds of fault (swarm testing: Groce et al., 2012).
 //
-// Guarantee: shortening a run or removing faults leaves the remaining faults unchanged, so shrinking only removes things.
+// Guarantee: shortening a run or removing faults leaves the remaining faults unchanged, so shrinking only removes
+// things.
 
 import { type Fault, type FaultName, kindNamed, kindOf, powerLossName, readFaultNames } from '../faults/index.js'
 import { integerBelow, pick, type Random, seededRandom } from '../runtime/std/index.js'
@@ -9,23 +10,23 @@ import type { System } from './entry-point/index.js'
 import type { LoadedSystem, SystemMachine } from './loaded-system.js'
 
 export interface Strike {
-  /** From 1. The healing at the end has 0. */
+  /** Faults are numbered from 1. The final `heal` has the number 0. */
   readonly number: number
   readonly atUs: number
   readonly deed: Fault
 }
 
 export interface ScheduleOptions {
-  /** Default of both: the system's. */
+  /** `forMs` and `faults` default to the values in the system's definition. */
   readonly forMs?: number | undefined
   readonly faults?: readonly string[] | undefined
-  /** Only these, by number. */
+  /** If set, only the faults with these numbers are scheduled. */
   readonly strikes?: readonly number[] | undefined
 }
 
 const shares = [0.1, 0.3, 0.6].map(share => ({ share }))
 
-/** The faults that need no Kubernetes, each with the options that are drawn from if the catalogue names none. */
+/** The faults that work without Kubernetes. Each maps to the options to choose from at random if the fault catalogue specifies none. */
 const drawn: Readonly<Record<Exclude<NonNullable<System['faults']>[number], 'partition'>, readonly object[]>> = {
   kill: [{}, { power: true }],
   pause: [{}],
@@ -46,15 +47,15 @@ export const faultNames = Object.keys(drawn) as readonly FaultName[]
 /** Actors have no connections, so a partition and a cut are the same for them. */
 export const drawnName = <Name>(name: Name): Name | 'cut' => (name === 'partition' ? 'cut' : name)
 
-/** All actors have started by then: no fault comes before, and no healing. */
+/** All actors have started by this time. No fault is injected or healed earlier. */
 export const forMsMin = 100
-const gapsMs = [250, 600, 1_500] // A seed draws one as its mean.
+const gapsMs = [250, 600, 1_500] // Each seed picks one of these as the mean time between faults.
 const lastsMsMin = 50
 const lastsMsMax = 3_000
 const oneWayShare = 0.25
-const seedMask = 0x5bd1e995 // The world draws from the seed itself.
+const seedMask = 0x5bd1e995 // Gives the schedule its own random sequence, because the simulator uses the unmasked seed.
 
-/** Why that action of the catalogue cannot be done to a system; undefined if it can. */
+/** Returns the reason why a fault action cannot be applied to a user's system, or undefined if it can. */
 export function faultRefusal(action: string): string | undefined {
   if (Object.hasOwn(drawn, drawnName(action)) || action === 'heal' || action === 'resume') return undefined
   const why = kindNamed(action) === undefined ? `there is no fault ${JSON.stringify(action)}` : whyNot(action)
@@ -67,13 +68,13 @@ function whyNot(name: string): string {
   return kindNamed(name) === undefined ? `${name} is not supported for a system of actors` : `${name} needs Kubernetes`
 }
 
-/** Reads `--faults`. Undefined: those of the system. */
+/** Parses `--faults`. Returns undefined if the faults in the system's definition should be used. */
 export function faultsOf(text: string): readonly string[] | undefined {
   if (text === 'all') return undefined
   return text === 'none' ? [] : readFaultNames(text, { own: [...faultNames, powerLossName, 'partition'], whyNot }).map(drawnName)
 }
 
-/** In the order of time. The last heals everything; the run goes on for `settleMs` after it. */
+/** Returns the faults in chronological order. The last entry heals everything, and the run continues for `settleMs` after it. */
 export function scheduleOf(system: LoadedSystem, seed: number, options: ScheduleOptions = {}): Strike[] {
   const { forMs = system.forMs, faults = system.faults, strikes: wanted } = options
   const random = seededRandom(seed ^ seedMask)

@@ -1,17 +1,19 @@
-// Converts between the facts that a user's actor shows, which are JSON values, and the runtime's facts, which are scalars.
+// Converts between the facts that a user's actor publishes, which are JSON values, and the runtime's facts, which are
+// scalars.
 //
-// Guarantee: traces and the dashboard get an array, an object or null as compact JSON text, and invariants get the value.
+// Guarantee: traces and the dashboard get an array, an object or null as compact JSON text, and invariants get the
+// original value.
 
 import type { Facts } from '../runtime/actor/index.js'
 import type { Breach } from './rules.js'
 
-/** What one actor shows. The values are JSON. */
+/** The facts that one actor publishes with `ctx.show`. Each is a JSON value. */
 export type Shown = Readonly<Record<string, unknown>>
 
-/** The limit for one array or object, as JSON. Every change of a fact is copied, checked and traced. */
+/** The maximum JSON length of one array or object. It is limited because every change of a fact is copied, checked and traced. */
 const factLengthMax = 16_384
 
-/** Scalar facts carry their source under this key, which is not enumerable and so does not reach a trace or another thread. */
+/** Scalar facts keep the original values under this key, which is not enumerable and so does not reach a trace or another thread. */
 const source = Symbol('shown')
 
 export function scalarsOf(shown: Shown, breach: Breach): Facts {
@@ -33,7 +35,10 @@ export function scalarsOf(shown: Shown, breach: Breach): Facts {
 /** Reverses `scalarsOf`, for the same object on the same thread. */
 export const shownOf = (scalars: Facts): Shown => (scalars as { readonly [source]?: Shown })[source] ?? scalars
 
-/** Whether a plain copy of `given` would equal `copy`, with keys in the same order. Most turns change no fact, and this copies nothing. */
+/**
+ * Returns whether a plain copy of `given` would equal `copy`, with keys in the same order. Most turns change no fact,
+ * so this check usually saves a copy.
+ */
 export function isUnchanged(given: any, copy: any): boolean {
   if (typeof copy !== 'object' || copy === null) return given === copy
   if (Array.isArray(copy)) {

@@ -1,4 +1,5 @@
-// Runs a user's system in the simulator, either as a cast, which the playground also uses, or as one complete run of a seed.
+// Runs a user's system in the simulator. It provides the actors for a simulated cluster, which the playground also
+// uses, and a complete run of one seed.
 //
 // Guarantee: a run depends only on the seed and the injected faults, so the playground can reproduce it exactly.
 
@@ -15,13 +16,16 @@ import { faultRefusal, type ScheduleOptions, type Strike, scheduleOf } from './s
 import { shownOf } from './shown.js'
 import { type Guide, type Step, Stepper } from './steps/index.js'
 
-/** That of actors/supervisor.ts, which lies above this folder. */
+/** Creates the supervisor of `actors/supervisor.ts`. Callers pass it in, because that file belongs to a higher layer. */
 export type SupervisorOf = (find: (name: string) => AnyActor) => AnyActor
 
-/** Counts all actors, per second of virtual time. Without a limit, a system that is never idle would take minutes per seed. */
+/**
+ * The limit on the turns of all actors together, per second of virtual time. Without it, a system that is never idle
+ * would take minutes per seed.
+ */
 const turnsPerSecondMax = 10_000
 
-/** It is good for one world. */
+/** Builds the actors and machines for a simulated cluster. The result has state, so use it for one simulation only. */
 export function castOf(system: LoadedSystem, supervisorOf: SupervisorOf, hear: (event: RunEvent) => void): SimulatedCast {
   let timeline = { nowUs: 0 }
   let second = 0
@@ -58,14 +62,14 @@ export function castOf(system: LoadedSystem, supervisorOf: SupervisorOf, hear: (
   }
 }
 
-/** Aims steps at the events of a cluster whose cast is this system. Call it before the world runs. */
+/** Creates a stepper that applies `steps` to the events of a cluster that runs this system. Call it before the simulation starts. */
 export function stepperOf(cluster: SimulatedCluster, system: LoadedSystem, steps: readonly Step[]): Stepper {
   return new Stepper(cluster, system.addresses, savedIn, steps)
 }
 
 export interface SimulatedRun {
   readonly verdict: Verdict
-  /** Those that were done: one is refused if what it is to hit is down already. */
+  /** The faults that were injected. A scheduled fault is rejected if its target is already down. */
   readonly strikes: readonly Strike[]
   /** Undefined if the run has neither steps nor a guide. */
   readonly stepper: Stepper | undefined
@@ -80,11 +84,11 @@ export interface SimulateOptions extends ScheduleOptions {
   readonly endUs?: number | undefined
   readonly onlooker?: Onlooker | undefined
   readonly logged?: ((record: LogRecord) => void) | undefined
-  /** Runs the world as `runUntil` does. If it had to end a turn, it answers the message about that. */
+  /** Runs the simulation as `runUntil` does. Returns an error message if it had to abort a turn that hung. */
   readonly watched?: (world: World, isOver: () => boolean, untilMs: number) => string | undefined
 }
 
-/** It ends at the first broken invariant or rule. */
+/** Runs one seed. The run stops at the first violated invariant or rule. */
 export function simulate(system: LoadedSystem, supervisorOf: SupervisorOf, seed: number, options: SimulateOptions = {}): SimulatedRun {
   const { steps = [], guideOf, endUs: lastUs = Number.POSITIVE_INFINITY } = options
   const { onlooker, logged, watched = (world, isOver, untilMs) => void world.runUntil(isOver, untilMs) } = options

@@ -4,13 +4,13 @@ import type { RunOptions } from './run.js'
 import type { WorkloadName } from './workloads.js'
 
 export interface Case<Name extends string = WorkloadName> {
-  /** Or the file of a user's system. */
+  /** The name of a built-in workload, or the file of a user's system. */
   readonly workload: Name
   readonly seed: number
   readonly options: RunOptions
 }
 
-/** One line. What is not said is the seed's, or the workload's. */
+/** Returns the command that reruns the case. Omitted options are derived from the seed or take the workload's defaults. */
 export const commandOf = (one: Case): string => `kabuki sim --workload ${one.workload} ${flagsOf(one)}`
 
 export function flagsOf({ seed, options }: Case<string>): string {

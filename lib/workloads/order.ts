@@ -8,19 +8,19 @@ import { type WorkloadName, workloads } from './workloads.js'
 export interface SeedOrder {
   readonly workload: WorkloadName
   readonly options: RunOptions
-  /** Hands back what clients saw, too. */
+  /** If true, the response includes the clients' history. */
   readonly history?: boolean
 }
 
 export interface SeedAnswer extends RunResult {
   readonly history?: History
-  /** Present for a whole cluster, whose clients do not see the store. */
+  /** Present for a whole-cluster workload, whose clients use the Kubernetes API instead of the store. */
   readonly api?: ApiHistory
   /** Present for the lease workload. */
   readonly leases?: LeaseHistory
   /** Present for the auth workload. */
   readonly auth?: AuthHistory
-  /** Its end was a time in which nothing failed. */
+  /** True if the run ended with a fault-free period, so that watches had time to catch up. */
   readonly isQuiet?: boolean
   readonly compactsByItself?: boolean
 }
@@ -40,7 +40,7 @@ export function perform(casts: Casts, seed: number, order: SeedOrder, listener?:
   return { ...result, ...seen, compactsByItself, history: { operations: history.operations, watches: history.watches } }
 }
 
-/** What crosses threads. */
+/** Copies the history into a plain object that can be sent to another thread. */
 const plain = ({ operations, sessions, written, lived, store }: ApiHistory): ApiHistory => ({ operations, sessions, written, lived, store })
 
 function run(casts: Casts, workload: (typeof workloads)[WorkloadName], seed: number, options: RunOptions, listener?: RunListener) {

@@ -77,7 +77,7 @@ export class Recorder implements History {
     return operation
   }
 
-  /** What is in doubt never returns: it may take effect at any time to come. */
+  /** An indeterminate operation gets no return time, because it may still take effect at any later time. */
   #end<V>(operation: { outcome: Outcome<V> | undefined; returnedUs: number }, outcome: Outcome<V>): Outcome<V> {
     operation.outcome = outcome
     if (outcome.ok || outcome.error.definite) operation.returnedUs = this.nowUs
@@ -85,5 +85,5 @@ export class Recorder implements History {
   }
 }
 
-/** Who asks changes nothing of what a history tells of keys. */
+/** Adds the caller to the request that is sent. The history omits the caller, which is irrelevant to the key-value checks. */
 const asked = <Q extends object>(query: Q, caller: StoreCaller | undefined): Q => (caller === undefined ? query : { ...query, caller })

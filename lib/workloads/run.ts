@@ -4,22 +4,25 @@ import type { ApiHistory, AuthHistory, History, LeaseHistory } from '../checkers
 import type { AnyActor } from '../runtime/actor/index.js'
 import type { Handover, Injection, LogRecord, Onlooker } from '../runtime/sim/index.js'
 
-/** What may be chosen of a run. All but the length only take away: whatever is left is as it was in the whole run. */
+/**
+ * The options of a run. Except for the duration, they only remove faults, clients or operations, and leave the rest as
+ * in the full run.
+ */
 export interface RunOptions {
-  /** How long anything may fail; of a whole cluster from its start to its end. Default: the workload's. */
+  /** How long faults are injected. For a whole cluster, it is the length of the entire run. The default depends on the workload. */
   readonly forMs?: number
-  /** Only these kinds of fault, and all of them. Default: what the seed draws. */
+  /** Enables exactly these kinds of fault. By default, they are chosen at random from the seed. */
   readonly faults?: readonly string[]
   /** Inject only the faults with these numbers. */
   readonly strikes?: readonly number[]
-  /** Only for a user's system: faults that are aimed at its events, as in `--steps`. */
+  /** The faults that target specific events of a user's system, in the syntax of `--steps`. Built-in workloads do not use it. */
   readonly steps?: string
-  /** So many of the clients, and of those who only watch. */
+  /** The maximum number of clients. `watchers` likewise limits the clients that only watch. */
   readonly clients?: number
   readonly watchers?: number
-  /** So many operations, of all clients together. */
+  /** The maximum number of operations, over all clients. */
   readonly operations?: number
-  /** For tests: parts of the plan that are not the seed's. */
+  /** Lets tests override parts of the configuration that is generated from the seed. */
   readonly plan?: object
 }
 
@@ -33,14 +36,14 @@ export interface RunResult {
   /** The number of store members. */
   readonly members: number
   readonly violations: readonly RunViolation[]
-  /** Why something could not be decided: not a pass. */
+  /** If set, the reason why a check could not be decided. Such a run does not pass. */
   readonly unknown: string | undefined
-  /** What it exercised, how often. */
+  /** How often each coverage event occurred. */
   readonly events: Readonly<Record<string, number>>
-  /** Kinds of fault that could befall it, and how often each did. */
+  /** The kinds of fault that were enabled in this run. `inflicted` counts how often each was injected. */
   readonly troubles: readonly string[]
   readonly inflicted: Readonly<Record<string, number>>
-  /** What befell it; empty of a run in which nothing is wrong. */
+  /** The injected faults. The list is left empty if the run passed. */
   readonly strikes: readonly Injection[]
   readonly clients: number
   readonly watchers: number
@@ -48,40 +51,40 @@ export interface RunResult {
   readonly acknowledged: number
   readonly inDoubt: number
   readonly revisionLast: number
-  /** At once; 0 without a cluster. */
+  /** The peak number of pods. It is 0 for workloads that run only the store. */
   readonly podsMax: number
-  /** From the end of the last fault until everything had converged. */
+  /** The time from the end of the last fault until everything had converged. */
   readonly recoveredMs: number
   readonly virtualMs: number
   readonly envelopes: number
   readonly traceHash: string
 }
 
-/** A run, and what clients of its store saw, or of the API of a whole cluster. */
+/** The result of a run, with the histories that the clients of the store or of the Kubernetes API recorded. */
 export interface Run {
   readonly result: RunResult
   readonly history: History | undefined
   readonly api?: ApiHistory
   readonly leases?: LeaseHistory
   readonly auth?: AuthHistory
-  /** For API histories: the run ended without faults, so watches had time to catch up. */
+  /** True if the run ended with a fault-free period, so that API watches had time to catch up. */
   readonly isQuiet?: boolean
-  /** The store forgets by itself, and not only when it is asked. */
+  /** True if the store compacts old revisions automatically, and not only on request. */
   readonly compactsByItself: boolean
 }
 
-/** Who looks on while it runs; it is the same without. */
+/** Callbacks that observe a run. They do not affect its result. */
 export interface RunListener {
   readonly logged?: (record: LogRecord) => void
   readonly onlooker?: Onlooker
 }
 
-/** The actors under test: passed in, since what thinks does not import the cast. */
+/** The actors under test. They are passed in, because pure modules such as this one must not import the actor catalog. */
 export interface StoreCast extends Handover {
   readonly store: AnyActor
 }
 
-/** What a search needs to know of any run. */
+/** The fields of a result that a seed search needs. */
 export type Judged = Pick<RunResult, 'seed' | 'violations' | 'unknown' | 'virtualMs' | 'traceHash'>
 
 export const isFailing = ({ violations, unknown }: Judged): boolean => violations.length > 0 || unknown !== undefined

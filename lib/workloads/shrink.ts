@@ -8,10 +8,10 @@ import type { Case } from './case.js'
 import type { RunOptions } from './run.js'
 import type { WorkloadName } from './workloads.js'
 
-/** What became of a case. */
+/** The result of running one candidate case. */
 export interface Trial {
   readonly fails: boolean
-  /** Numbers of the strikes injected. */
+  /** The sequence numbers of the faults that were injected. */
   readonly strikes: readonly number[]
   readonly clients: number
   readonly watchers: number
@@ -23,7 +23,10 @@ export interface Shrinkage<Name extends string = WorkloadName> {
   readonly trial: Trial
 }
 
-/** Cases to try, each smaller than the best so far and the smallest first. Answered with trials, in the same order. */
+/**
+ * Yields batches of cases that are smaller than the best so far, smallest first. The caller passes back their results
+ * in the same order.
+ */
 export type Shrinking<Name extends string> = Generator<readonly Case<Name>[], Shrinkage<Name>, readonly Trial[]>
 
 export interface ShrinkLimits {
@@ -36,7 +39,7 @@ const all = Number.POSITIVE_INFINITY
 
 export function* shrink<Name extends string>(start: Case<Name>, trial: Trial, { forMs, forMsMin }: ShrinkLimits): Shrinking<Name> {
   let best: Shrinkage<Name> = { case: start, trial }
-  /** Tries smaller cases, and takes the first that fails. Gives its place, or -1. */
+  /** Tries smaller cases, and makes the first that fails the new best. Returns its index, or -1 if none fails. */
   function* take(options: readonly RunOptions[]): Taking<Name> {
     const cases = options.map(own => ({ ...best.case, options: { ...best.case.options, ...own } }))
     if (cases.length === 0) return -1
@@ -73,7 +76,10 @@ export function* shrink<Name extends string>(start: Case<Name>, trial: Trial, { 
 
 type Taking<Name extends string> = Generator<readonly Case<Name>[], number, readonly Trial[]>
 
-/** Delta debugging: leaves out ever smaller parts. After each that could go, a shorter run is tried: it has fewer strikes, too. */
+/**
+ * Removes ever smaller chunks of faults (delta debugging). After each successful removal it tries a shorter run, which
+ * also has fewer faults.
+ */
 function* fewerStrikes<Name extends string>(
   take: (options: readonly RunOptions[]) => Taking<Name>,
   left: () => readonly number[],
@@ -83,7 +89,7 @@ function* fewerStrikes<Name extends string>(
   if ((yield* take([{ strikes: [] }])) >= 0) return true
   let shrunk = false
   let size = Math.ceil(left().length / 2)
-  let from = 0 // Parts before it were needed when they were tried last.
+  let from = 0 // The chunks before this index could not be removed in the last attempt, so they are tried last.
   while (size >= 1 && left().length > 1) {
     const strikes = left()
     const starts = Array.from({ length: Math.ceil(strikes.length / size) }, (_, at) => at * size)
@@ -103,13 +109,13 @@ function* fewerStrikes<Name extends string>(
   return shrunk
 }
 
-/** Smaller lengths, the smallest first. */
+/** Returns candidate durations below `ms`, in ascending order. */
 function parts(ms: number, least: number, shares: readonly number[]): number[] {
   const lengths = shares.map(share => Math.max(least, Math.round((ms * share) / roundMs) * roundMs))
   return [...new Set(lengths)].filter(length => length < ms)
 }
 
-/** Smaller counts, the smallest first. */
+/** Returns candidate counts below `count`, in ascending order. */
 const fewer = (count: number, least: number): number[] =>
   [...new Set([least, count >> 2, count >> 1, count - (count >> 2), count - 1])]
     .filter(less => less >= least && less < count)

@@ -1,17 +1,17 @@
-// A workload is a value that says what to simulate, which faults apply and what runs should exercise. workloads.ts lists them all.
+// A workload defines what to simulate, which faults apply and which events its runs should cover. `workloads.ts` lists all workloads.
 
 export interface Workload {
   readonly name: string
-  /** One line, for a list. */
+  /** A one-line description for the list of workloads. */
   readonly what: string
-  /** Who plays: the store alone, or the whole cast. */
+  /** Whether the workload runs only the store or a whole cluster. */
   readonly cast: 'store' | 'cluster'
-  /** How long anything may fail, if nothing else is said; and the least of it that makes sense. */
+  /** The default duration of fault injection. `forMsMin` is the shortest useful duration. */
   readonly forMs: number
   readonly forMsMin: number
-  /** Kinds of fault that may be drawn. */
+  /** The kinds of fault that a seed can enable. */
   readonly faults: readonly string[]
-  /** What runs may exercise; a workload that never does proves little. */
+  /** The coverage events that runs count. A passing workload proves little if they never occur. */
   readonly events: readonly string[]
   /** Each of these events, like each fault, must occur in a minimum fraction of seeds. */
   readonly wanted: readonly string[]

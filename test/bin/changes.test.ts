@@ -1,4 +1,4 @@
-// What `kabuki status --watch` says between two looks at a cluster.
+// Tests the changes that `kabuki status --watch` prints between two status snapshots.
 
 import t from 'tap'
 import { changesBetween } from '../../bin/format/changes.js'
@@ -28,7 +28,7 @@ const cases = [
   [{}, {}, []],
   [{}, { machines: machines('down') }, ['a is down']],
   [{ machines: machines('down') }, {}, ['a is running again']],
-  // The machine says it all.
+  // When a machine is paused, its actors are not reported separately.
   [{}, { machines: machines('paused'), actors: [actor('a/store', { state: 'paused' }), actor('b/store')] }, ['a is paused']],
   [{}, { actors: [actor('a/store'), actor('b/store', { state: 'down' })] }, ['b/store is down']],
   [{}, { actors: [actor('a/store'), actor('b/store', { restarts: 1 })] }, ['b/store restarted']],

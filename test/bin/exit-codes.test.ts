@@ -8,7 +8,7 @@ import t from 'tap'
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const help = execFileSync(process.execPath, [command, '--help'], { encoding: 'utf8' })
 
-t.test('every command has a row, and every row names a command', async t => {
+t.test('exit-codes.md has a row for every command, and every row names a command', async t => {
   const commands = help.match(/(?<=^ {2})(?!kabuki |help )[a-z]+/gm)
   const cells = readFileSync('docs/reference/exit-codes.md', 'utf8').match(/^\| `[^|]+/gm)
   t.strictSame([...new Set(cells.join().match(/(?<= `)[a-z]+/g))].sort(), commands.sort())

@@ -4,7 +4,7 @@ import { kabukiCommand, located, shellWord } from '../../lib/cluster/index.js'
 import type { ActorLine, JudgedStatus } from '../../lib/kubernetes/health/index.js'
 import { fitted, folded, formatDuration, listed, parseDuration } from '../../lib/runtime/std/index.js'
 
-t.test('durations', async t => {
+t.test('durations are parsed and formatted', async t => {
   const cases: [text: string, ms: number | undefined, again?: string][] = [
     ['250ms', 250, '250ms'],
     ['90s', 90_000, '1m30s'],
@@ -20,7 +20,7 @@ t.test('durations', async t => {
   }
 })
 
-t.test('commands to be pasted', async t => {
+t.test('suggested commands are shell-quoted and include the data directory', async t => {
   const words = [
     ['/tmp/a-b_c.1', '/tmp/a-b_c.1'],
     ['my data', "'my data'"],
@@ -36,7 +36,7 @@ t.test('commands to be pasted', async t => {
   t.equal(located('`kabuki down --data-dir y`', 'x'), '`kabuki down --data-dir y`')
 })
 
-t.test('lines keep to a width', async t => {
+t.test('text is truncated or wrapped to the given width', async t => {
   t.equal(fitted('12345', 5), '12345')
   t.equal(fitted('123456', 5), '1234…')
   t.equal(folded('one two three', 8), 'one two\nthree')
@@ -80,7 +80,7 @@ const well: JudgedStatus = {
   problems: []
 }
 
-t.test('the overview: who leads, what is wrong, what runs where', async t => {
+t.test('the status overview shows leaders, problems and what runs on each machine', async t => {
   t.equal(
     renderOverview(well),
     `cluster      x, up 1m1s, pid 7, 300 MiB
@@ -108,7 +108,7 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
                one wrong nothing word word word word word word word word word
                word word word
                ${'x'.repeat(64)}…`,
-    'within 80 columns, and as text'
+    'problems fit in 80 columns, with control characters escaped'
   )
   const fabric = actor('root/fabric', 'running', { moved: 'TCP 127.9.0.5:8080 at 127.9.0.5:58080, TCP 127.9.0.5:80 at 127.9.0.5:50080' })
   t.match(
@@ -117,9 +117,9 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
   )
   const many = Array.from({ length: 100 }, (_, at) => machine(`worker-${at + 1}`))
   const text = renderOverview({ ...well, machines: many, actors: many.map(({ name }) => actor(`${name}/kubelet`)) })
-  t.match(text, /^worker-1 to worker-100 +up +kubelet$/m, 'those that are alike share a line')
+  t.match(text, /^worker-1 to worker-100 +up +kubelet$/m, 'identical machines share one line')
   const simulated = many.map(({ name }, at) => actor(`${name}/kubelet`, 'running', { runtime: 'simulated', pods: at % 3 }))
   t.match(renderOverview({ ...well, machines: many, actors: simulated }), /^worker-1 to worker-100 +up +kubelet, 0 to 2 pods$/m)
   const down = renderOverview({ ...well, problems: many.map(({ name }) => ({ subject: name, level: 'bad', text: `${name} is down` })) })
-  t.match(down, 'worker-20 is down\n             and 80 more: `kabuki status --all`\n', 'what is wrong fits on a screen')
+  t.match(down, 'worker-20 is down\n             and 80 more: `kabuki status --all`\n', 'a long list of problems is truncated')
 })

@@ -1,4 +1,4 @@
-// `kabuki sim` as a user calls it.
+// Tests the `kabuki sim` command as a child process.
 
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url)
 const sim = (...args: string[]): { status: number | null; stdout: string; stderr: string } =>
   spawnSync(process.execPath, [command, 'sim', ...args], { encoding: 'utf8' })
 
-t.test('names that do not exist are refused, with those that do', async t => {
+t.test('an unknown fault or workload is rejected with a list of valid names', async t => {
   const fault = sim('--workload', 'kv', '--faults', 'isolate,earthquake')
   t.equal(fault.status, 1)
   t.match(fault.stderr, /there is no fault "earthquake"\. Use a list of kill, 'kill --power', pause, cut, .*, strand/)
@@ -22,7 +22,7 @@ t.test('names that do not exist are refused, with those that do', async t => {
   t.match(workload.stderr, /one of kv, txn, watch, membership, lease, auth, kubernetes, all/)
 })
 
-t.test('one line is one run', async t => {
+t.test('the same command line produces the same simulation', async t => {
   const line = ['--workload', 'txn', '--seed', '5', '--for', '2s', '--faults', 'isolate,powerLoss', '--clients', '3', '-o', 'json']
   const [first, second] = [sim(...line), sim(...line)]
   t.equal(first.status, 0, first.stderr)
@@ -33,13 +33,13 @@ t.test('one line is one run', async t => {
   t.equal(resultOf(first).clients, 3)
 })
 
-t.test('the names of the catalogue stand for the forms that a workload draws', async t => {
+t.test('--faults maps catalogue names to the fault variants that a workload generates', async t => {
   const { status, stdout, stderr } = sim('--workload', 'kv', '--for', '1s', '--faults', 'kill --power,cut', '-o', 'json')
   t.equal(status, 0, stderr)
   t.strictSame(JSON.parse(stdout).workloads[0].results[0].troubles, ['powerLoss', 'isolate', 'partition', 'oneWay'])
 })
 
-t.test('many seeds run side by side and are summed up', async t => {
+t.test('several seeds run in parallel and are summarized', async t => {
   const { status, stdout } = sim('--workload', 'watch', '--seeds', '4', '--twice', '2', '--for', '2s', '--jobs', '2')
   t.equal(status, 0)
   t.match(stdout, /^4 seeds, .* of virtual time in .*: 1 on one core\)\n\nwatch: 4 seeds, \d+ operations/)
@@ -47,7 +47,7 @@ t.test('many seeds run side by side and are summed up', async t => {
   t.match(stdout, /\nNo guarantee was violated in 4 seeds/)
 })
 
-t.test('a file’s failure is made smaller, and the line that is printed repeats it', async t => {
+t.test("a failure in a user's file is shrunk, and the printed command reproduces it", async t => {
   const file = fileOf(register({ saves: false, faults: ['kill'] }))
   const found = sim(file, '--seeds', '6', '--jobs', '1', '-o', 'json')
   t.equal(found.status, 1, found.stderr)
@@ -63,7 +63,7 @@ t.test('a file’s failure is made smaller, and the line that is printed repeats
   t.ok(stdout.includes(`\nsee it happen: ${playground}\n`))
 })
 
-t.test('options of workloads, and faults that need Kubernetes, are refused for a file', async t => {
+t.test("workload options and Kubernetes-only faults are rejected for a user's file", async t => {
   const file = fileOf(register({ saves: true, faults: [] }))
   t.match(sim(file, '--clients', '2'), { status: 1, stderr: /--clients only applies to built-in workloads/ })
   t.match(sim(file, '--faults', 'cut,shutdown'), { status: 1, stderr: /shutdown needs Kubernetes\. Use a list of kill, pause/ })
@@ -92,7 +92,7 @@ t.test('--junit reports a workload’s seeds, replaces a stale report after bad 
   t.equal(readFileSync(file, 'utf8'), 'export default 1')
 })
 
-t.test('--junit tells violations, undecided and crashed seeds, low coverage and an early stop apart', async t => {
+t.test('--junit distinguishes violations, undecided seeds, crashed seeds, low coverage and an early stop', async t => {
   const report = join(t.testdir(), 'report.xml')
   const passed = { violations: [], unknown: undefined, virtualMs: 0, traceHash: '' }
   const results = [

@@ -1,4 +1,5 @@
-// Start options: what `startCluster` takes is what `kabuki up` takes, and is refused in the same words. Files may be as Windows saves them.
+// Tests that `startCluster` accepts the same options as `kabuki up`, and rejects them with the same messages. Files may
+// use Windows encodings and line endings.
 
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
@@ -83,11 +84,11 @@ const refused: readonly (readonly [given: unknown, why: RegExp])[] = [
   [{ flags: [`--token-auth-file=${folder}/latin.csv`] }, /latin\.csv: line 2 is not UTF-8/]
 ]
 
-t.test('what is taken', async t => {
+t.test('startCluster accepts valid options', async t => {
   for (const [given, read] of taken) t.match(await readStartOptions(given as StartOptions), read, JSON.stringify(given))
 })
 
-t.test('what is refused', async t => {
+t.test('startCluster rejects invalid options with the messages of kabuki up', async t => {
   for (const [given, why] of refused) await t.rejects(readStartOptions(given as StartOptions), why, JSON.stringify(given))
 })
 
@@ -109,7 +110,7 @@ const faults: readonly (readonly [path: string, why: RegExp])[] = [
   ['torn.yaml', /^crds: .*torn.yaml: .*line 1/]
 ]
 
-t.test('definitions to begin with are found where operators keep them, and told of if they are not there', async t => {
+t.test('initial CRDs are found in kustomize layouts, and missing or invalid files are reported', async t => {
   const at = (path: string): string => `${folder}/config/${path}`
   for (const [paths, names] of definitions) {
     const objects = manifestFilesIn('crds', [paths].flat().map(at)).flatMap(file => file.objects)
@@ -122,7 +123,7 @@ t.test('definitions to begin with are found where operators keep them, and told 
   for (const [path, why] of faults) t.throws(() => manifestFilesIn('crds', at(path)), why, path)
 })
 
-t.test('manifests mean what they mean to kubectl', async t => {
+t.test('manifests are parsed the same way as in kubectl', async t => {
   const [object] = objectsOf('kind: ConfigMap\ndata: {at: 9:30, day: 2026-01-02, here: ., long: 9007199254740993}\n---\n# nothing')
   t.strictSame(object?.data, { at: '9:30', day: '2026-01-02', here: '.', long: 9007199254740993n })
   t.equal(objectsOf('kind: List\nitems: [{kind: Pod}, {kind: Node}]').length, 2)

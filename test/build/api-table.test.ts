@@ -3,21 +3,24 @@ import t from 'tap'
 import { apiTableFile, apiTableText, modelName, readApiTable } from '../../build/schemas/api-table.js'
 import { gatedFields, kubernetesVersions, stateOf } from '../../lib/kubernetes/gates/index.js'
 
-t.test('the table is read without a loss', async t => {
+t.test('the API table is unchanged after being parsed and written again', async t => {
   t.equal(apiTableText(new Map(kubernetesVersions.map(version => [version, readApiTable(version)]))), readFileSync(apiTableFile, 'utf8'))
 })
 
-t.test('a line holds from its first version to its last', async t => {
+t.test('a field in the API table exists only between its since and until versions', async t => {
   const text = 'a/v1.A\n  old type=string until=1.34\n  brief type=bool since=1.35 until=1.35\n  new type=bool since=1.35\n'
   const fieldsIn = version => [...(readApiTable(version, text).get('a/v1.A')?.fields.keys() ?? [])]
   t.strictSame(['1.34', '1.35', '1.36'].map(fieldsIn), [['old'], ['brief', 'new'], ['new']])
 })
 
-/** Upstream keeps these although their gate is closed, or code of their own drops them, or they are in nothing that is stored. */
+/**
+ * These fields need no entry, because upstream keeps them even when their gate is disabled, dedicated code drops them,
+ * or they are never stored.
+ */
 const notInTable =
   /ContainerStatus\.(allocatedResources|stopSignal)|\.tolerations|EphemeralContainerCommon|TypedObjectReference|^apiextensions|Volume(Source|Status)\.image|^meta\/v1\.List/
 
-t.test('every field of a closed gate is in the table of gates', async t => {
+t.test('every field behind a disabled feature gate is listed as a gated field', async t => {
   for (const version of kubernetesVersions) {
     const closed = [...readApiTable(version)].flatMap(([type, { fields }]) =>
       [...fields].flatMap(([name, { gate = '' }]) =>

@@ -18,7 +18,7 @@ type Document = any
 const read = (name: string): Document => JSON.parse(new TextDecoder().decode(readResource(name)))
 const index: { paths: Record<string, { serverRelativeURL: string }> } = read('openapi/index.json')
 
-t.test('the index names a document for each group version, by the hash of its content', async t => {
+t.test('the OpenAPI index lists a document with a content hash for each group version', async t => {
   const expected = new Set(
     publishedKinds('1.34')
       .filter(({ plural }) => plural !== '')
@@ -31,7 +31,7 @@ t.test('the index names a document for each group version, by the hash of its co
   }
 })
 
-t.test('every reference of every document leads somewhere', async t => {
+t.test('every $ref in every OpenAPI document resolves', async t => {
   const names = Object.keys(index.paths).map(path => `openapi/v3/${path}.json`)
   for (const name of [...names, ...kubernetesVersions.map(version => resourceOf(version, 'openapi/v2.json'))]) {
     const document = read(name)
@@ -46,7 +46,7 @@ t.test('every reference of every document leads somewhere', async t => {
   }
 })
 
-// What github.com/google/gnostic-models v0.7.0 makes of the same documents (ParseDocument, proto.Marshal).
+// The expected bytes come from github.com/google/gnostic-models v0.7.0 (ParseDocument, then proto.Marshal).
 const inProtobuf: readonly (readonly [version: 2 | 3, document: object, base64: string])[] = [
   [
     2,
@@ -118,17 +118,21 @@ const inProtobuf: readonly (readonly [version: 2 | 3, document: object, base64: 
   ]
 ]
 
-t.test('documents in protobuf are what upstream makes of them', async t => {
+t.test('the protobuf encoding of OpenAPI documents matches upstream', async t => {
   for (const [version, document, expected] of inProtobuf) {
-    t.equal(Buffer.from(new OpenApiEncoder(version).encode(document)).toString('base64'), expected, `version ${version}`)
+    t.equal(
+      Buffer.from(new OpenApiEncoder(version).encode(document)).toString('base64'),
+      expected,
+      `the encoding of OpenAPI v${version} matches`
+    )
   }
   const limited = (maximum: number | bigint): object => ({ swagger: '2.0', definitions: { A: { type: 'integer', maximum } } })
   const encoded = (maximum: number | bigint): Uint8Array => new OpenApiEncoder(2).encode(limited(maximum))
-  t.strictSame(encoded(9223372036854775807n), encoded(2 ** 63), 'limits are a float64: Traefik has the largest int64')
+  t.strictSame(encoded(9223372036854775807n), encoded(2 ** 63), 'the largest int64, which Traefik uses as a limit, is encoded as a float64')
   t.throws(() => new OpenApiEncoder(2).encode({ swagger: '2.0', tags: [] }), /Document has no field for tags/)
 })
 
-t.test('operations are named as upstream names them, and no two alike', async t => {
+t.test('operation IDs are unique and match upstream', async t => {
   const { paths, definitions } = read('openapi/v2.json')
   const nameOf = (path: string, method: string): string => paths[path][method].operationId
   t.equal(nameOf('/api/v1/namespaces/{namespace}/pods', 'get'), 'listCoreV1NamespacedPod')
@@ -146,7 +150,7 @@ t.test('operations are named as upstream names them, and no two alike', async t 
   t.strictSame(devices['x-kubernetes-list-map-keys'], ['driver', 'device', 'pool', 'shareID'])
 })
 
-t.test('what kubectl looks for', async t => {
+t.test('the OpenAPI documents have the extensions and parameters that kubectl needs', async t => {
   const core = read('openapi/v3/api/v1.json')
   const pod = core.paths['/api/v1/namespaces/{namespace}/pods/{name}']
   const gvk = { group: '', version: 'v1', kind: 'Pod' }
@@ -158,7 +162,10 @@ t.test('what kubectl looks for', async t => {
     ['/api/v1/namespaces/{namespace}/pods/{name}', 'put']
   ] as const) {
     const names = core.paths[path][method].parameters.map((parameter: Document) => parameter.name)
-    t.ok(names.includes('fieldValidation') && names.includes('fieldManager') && names.includes('dryRun'), `${method} ${path}`)
+    t.ok(
+      names.includes('fieldValidation') && names.includes('fieldManager') && names.includes('dryRun'),
+      `${method} ${path} has the fieldValidation, fieldManager and dryRun parameters`
+    )
   }
   t.hasStrict(core.paths['/api/v1/namespaces/{namespace}/pods'].get, {
     'x-kubernetes-action': 'list',
@@ -193,12 +200,12 @@ t.test('what kubectl looks for', async t => {
     oneOf: [{ type: 'integer' }, { type: 'string' }]
   })
   for (const [name, model] of Object.entries<Document>(schemas))
-    for (const field of model.required ?? []) t.ok(model.properties[field], `${name}.${field}`)
-  t.strictSame(Object.keys(core.paths['/api/v1/componentstatuses']), ['get'], 'nothing that is not served')
+    for (const field of model.required ?? []) t.ok(model.properties[field], `the required field ${name}.${field} is defined`)
+  t.strictSame(Object.keys(core.paths['/api/v1/componentstatuses']), ['get'], 'only supported methods are documented')
 })
 
 t.test(
-  'real kubectl explains and patches by the documents alone',
+  'kubectl explain and kubectl apply work from the OpenAPI documents alone',
   { skip: process.platform !== 'linux' || process.arch !== 'x64' ? 'the executables are for Linux on x86-64' : false },
   async t => {
     const requests: string[] = []
@@ -226,12 +233,12 @@ t.test(
     t.ok(requests.some(request => /^PATCH .*fieldValidation=Strict/.test(request)))
     t.notOk(
       requests.some(request => request.includes('/openapi/v2')),
-      'version 2 is not asked for'
+      'kubectl does not request OpenAPI v2'
     )
   }
 )
 
-t.test('what is no archive, no executable or damaged is refused', async t => {
+t.test('the zip reader rejects an invalid archive, a missing member and a bad checksum', async t => {
   t.throws(() => readMember(Buffer.alloc(100), 'x'), /no end of directory/)
   t.throws(() => readMember(archiveOf('a', 'text'), 'b'), /no member b/)
   t.equal(readMember(archiveOf('a', 'text'), 'a').toString(), 'text')
@@ -258,7 +265,7 @@ function deploymentOf(containers: readonly object[]) {
   }
 }
 
-/** An API server of two kinds and one object, that serves the generated documents. */
+/** Starts a fake API server with two kinds and one object, which serves the generated documents. */
 function serve(requests: string[], patches: string[]): Promise<Server> {
   const verbs = ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch']
   const resourceList = (groupVersion: string, name: string, kind: string) => ({
@@ -312,7 +319,7 @@ function kubectlApply(home: string, url: string, manifest: string): Promise<stri
   })
 }
 
-/** A zip archive of one member. */
+/** Builds a zip archive with one file. */
 function archiveOf(name: string, text: string): Buffer {
   const packed = deflateRawSync(text)
   const sizes = Buffer.alloc(12)

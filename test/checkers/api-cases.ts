@@ -1,4 +1,4 @@
-// Small API histories, each of which violates one guarantee.
+// Small API histories for testing the checker. Each is either valid or violates one guarantee.
 
 import {
   type ApiAsked,
@@ -30,7 +30,7 @@ export const state = (name: string, revision: number, more: Partial<ApiState> = 
 const refused = (code: number, reason: string): ApiOutcome => ({ kind: 'failed', code, reason, definite: true })
 export const lost: ApiOutcome = { kind: 'failed', code: 0, reason: 'closed', definite: false }
 
-/** An operation by client `c`, from one time to another; in the order of the list its number is its mark, if it is a write. */
+/** An operation by client `c`, with its start and end time. A write's `mark` is its position in the list, counted from 1. */
 export type Op = [verb: ApiAsked['verb'], name: string, from: number, to: number, outcome: ApiOutcome | ApiState, more?: Partial<ApiAsked>]
 const list = (revision: number, states: ApiState[], more = false): ApiOutcome => ({ kind: 'list', revision, states, more })
 export const told = (type: 'ADDED' | 'MODIFIED' | 'DELETED', of: ApiState, atUs = 1000): ApiEvent => ({ type, state: of, atUs })
@@ -66,36 +66,36 @@ interface Case {
   readonly ops?: readonly Op[]
   readonly sessions?: readonly ApiWatchSession[]
   readonly broken?: ApiGuarantee
-  /** The store's history, where it was read. */
+  /** The store's history, if the checker should use it. */
   readonly store?: readonly (ApiState | [gone: string, revision: number])[]
 }
 
 export const cases: Case[] = [
   { name: 'nothing' },
-  { name: 'a counter', ops: [created, increased, ['get', 'a', 40, 50, a2, { version: '' }]] },
+  { name: 'incrementing a counter is valid', ops: [created, increased, ['get', 'a', 40, 50, a2, { version: '' }]] },
 
   // Optimistic concurrency.
   {
-    name: 'two updates of one state',
+    name: 'two successful updates of the same revision are a violation',
     ops: [created, increased, ['update', 'a', 20, 30, a3, { sentRevision: 1 }]],
     broken: apiGuarantees.optimistic
   },
   {
-    name: 'an update that changes nothing is answered with what there is',
+    name: 'a no-op update may return the current state',
     ops: [created, increased, ['update', 'a', 40, 50, a2, { sentRevision: 2 }]]
   },
   {
-    name: 'an update of another object',
+    name: 'a successful update with the wrong UID is a violation',
     ops: [created, ['update', 'a', 20, 30, a2, { sentUid: 'x' }]],
     broken: apiGuarantees.precondition
   },
   {
-    name: 'an increment that undoes another',
+    name: 'an increment that overwrites another is a violation',
     ops: [created, increased, ['update', 'a', 40, 50, state('a', 3, { mark: '3', tally: 1 })]],
     broken: apiGuarantees.noLostUpdate
   },
   {
-    name: 'a spec changed by nobody who asked',
+    name: 'a spec change that no client requested is a violation',
     ops: [
       ['create', 'a', 0, 10, state('a', 1, { mark: '1', desired: 'x' })],
       ['get', 'a', 20, 30, state('a', 2, { mark: '1', desired: 'y' }), { version: '' }]
@@ -103,24 +103,27 @@ export const cases: Case[] = [
     broken: apiGuarantees.noOverwrite
   },
   {
-    name: 'a write that was taken back',
+    name: 'a write that is reverted is a violation',
     ops: [created],
     store: [a1, state('a', 2)],
     broken: apiGuarantees.noOverwrite
   },
   {
-    name: 'a status written beside',
+    name: 'a status update that keeps the spec is valid',
     ops: [['create', 'a', 0, 10, state('a', 1, { mark: '1', desired: 'x' })]],
     store: [state('a', 1, { mark: '1', desired: 'x' }), state('a', 2, { mark: '1', desired: 'x', content: 'status' })]
   },
-  { name: 'a conflict after a change', ops: [created, increased, ['update', 'a', 40, 50, refused(409, 'Conflict'), { sentRevision: 1 }]] },
   {
-    name: 'a conflict with nothing',
+    name: 'a conflict after a change is valid',
+    ops: [created, increased, ['update', 'a', 40, 50, refused(409, 'Conflict'), { sentRevision: 1 }]]
+  },
+  {
+    name: 'a conflict without a change is a violation',
     ops: [created, ['update', 'a', 20, 30, refused(409, 'Conflict'), { sentRevision: 1 }]],
     broken: apiGuarantees.conflictOnlyIfChanged
   },
   {
-    name: 'a conflict with what came later',
+    name: 'a conflict with a later write is a violation',
     ops: [
       created,
       ['update', 'a', 40, 50, a2, { sentRevision: 1 }],
@@ -129,16 +132,20 @@ export const cases: Case[] = [
     broken: apiGuarantees.conflictOnlyIfChanged
   },
   {
-    name: 'a conflict with a write nobody knows of',
+    name: 'a conflict with an indeterminate write is valid',
     ops: [
       created,
       ['update', 'a', 12, 14, lost, { sentRevision: 1 }],
       ['update', 'a', 20, 30, refused(409, 'Conflict'), { sentRevision: 1 }]
     ]
   },
-  { name: 'a create of what is there', ops: [created, ['create', 'a', 20, 30, a2]], broken: apiGuarantees.createOnce },
   {
-    name: 'a create after a deletion',
+    name: 'creating an existing object successfully is a violation',
+    ops: [created, ['create', 'a', 20, 30, a2]],
+    broken: apiGuarantees.createOnce
+  },
+  {
+    name: 'a create after a deletion is valid',
     ops: [
       created,
       ['delete', 'a', 12, 14, { kind: 'gone', uid: 'a-uid' }],
@@ -146,35 +153,38 @@ export const cases: Case[] = [
     ]
   },
   {
-    name: 'AlreadyExists of nothing',
+    name: 'an AlreadyExists error for an object that was never created is a violation',
     ops: [['create', 'a', 20, 30, refused(409, 'AlreadyExists')]],
     broken: apiGuarantees.existsOnlyIfCreated
   },
   { name: 'AlreadyExists', ops: [created, ['create', 'a', 20, 30, refused(409, 'AlreadyExists')]] },
   {
-    name: 'a delete of what was changed since',
+    name: 'a successful delete with a stale revision is a violation',
     ops: [created, increased, ['delete', 'a', 40, 50, { kind: 'gone', uid: 'a-uid' }, { sentRevision: 1 }]],
     broken: apiGuarantees.optimistic
   },
-  { name: 'a lost write that took effect', ops: [created, ['patch', 'a', 12, 14, lost], ['get', 'a', 20, 30, a2, { version: '' }]] },
   {
-    name: 'a refused write that took effect',
+    name: 'an indeterminate write may take effect',
+    ops: [created, ['patch', 'a', 12, 14, lost], ['get', 'a', 20, 30, a2, { version: '' }]]
+  },
+  {
+    name: 'a rejected write that takes effect is a violation',
     ops: [created, ['patch', 'a', 12, 14, refused(409, 'Conflict')], ['get', 'a', 20, 30, a2, { version: '' }]],
     broken: apiGuarantees.noInvention
   },
   {
-    name: 'a lost write that took effect twice',
+    name: 'an indeterminate write that takes effect twice is a violation',
     ops: [created, ['patch', 'a', 12, 14, lost], ['patch', 'a', 16, 18, a3]],
     sessions: [watching(1, [a1], [[told('MODIFIED', a2), told('MODIFIED', a3), told('MODIFIED', state('a', 4, { mark: '2', tally: 3 }))]])],
     broken: apiGuarantees.atMostOnce
   },
   {
-    name: 'what nobody wrote',
+    name: 'reading a state that no client wrote is a violation',
     ops: [created, ['get', 'a', 20, 30, state('a', 2, { mark: '9', tally: 7 }), { version: '' }]],
     broken: apiGuarantees.noInvention
   },
   {
-    name: 'a write below what was seen',
+    name: 'a write with a lower revision than an earlier write is a violation',
     ops: [
       ['create', 'b', 0, 10, state('b', 5, { mark: '1' })],
       ['create', 'a', 20, 30, a2]
@@ -184,12 +194,12 @@ export const cases: Case[] = [
 
   // Objects.
   {
-    name: 'a uid of two objects',
+    name: 'two objects with the same UID are a violation',
     ops: [created, ['create', 'b', 20, 30, state('b', 2, { uid: 'a-uid', mark: '2' })]],
     broken: apiGuarantees.uidOnce
   },
   {
-    name: 'a uid that comes back',
+    name: 'a UID that reappears after deletion is a violation',
     ops: [
       created,
       ['delete', 'a', 12, 14, lost],
@@ -198,9 +208,13 @@ export const cases: Case[] = [
     ],
     broken: apiGuarantees.uidOnce
   },
-  { name: 'another creation time', ops: [created, ['update', 'a', 20, 30, { ...a2, created: '2027' }]], broken: apiGuarantees.immutable },
   {
-    name: 'a deletion that is taken back',
+    name: 'a changed creation time is a violation',
+    ops: [created, ['update', 'a', 20, 30, { ...a2, created: '2027' }]],
+    broken: apiGuarantees.immutable
+  },
+  {
+    name: 'a cleared deletion timestamp is a violation',
     ops: [
       created,
       ['delete', 'a', 12, 13, { kind: 'marked', uid: 'a-uid' }],
@@ -210,177 +224,214 @@ export const cases: Case[] = [
     broken: apiGuarantees.deletionStays
   },
   {
-    name: 'one revision, two states',
+    name: 'two states with the same revision are a violation',
     ops: [created, increased, ['get', 'a', 40, 50, { ...a2, content: '?' }, { version: '' }]],
     broken: apiGuarantees.agreement
   },
-  { name: 'a spec that changes without its generation', ops: generations([1, 'x'], [1, 'y']), broken: apiGuarantees.generation },
-  { name: 'a generation that goes back', ops: generations([2, 'x'], [1, 'x']), broken: apiGuarantees.generation },
+  { name: 'a spec change without a new generation is a violation', ops: generations([1, 'x'], [1, 'y']), broken: apiGuarantees.generation },
+  { name: 'a decreasing generation is a violation', ops: generations([2, 'x'], [1, 'x']), broken: apiGuarantees.generation },
   { name: 'generations', ops: generations([1, 'x'], [1, 'x'], [2, 'y']) },
-  { name: 'a generation that grows by itself', ...stored(generations([1, 'x'], [2, 'x'])), broken: apiGuarantees.generation },
-  { name: 'a generation that skips one', ...stored(generations([1, 'x'], [3, 'y'])), broken: apiGuarantees.generation },
-  { name: 'a write the store does not know', ops: [created, increased], store: [a1], broken: apiGuarantees.noLostWrite },
   {
-    name: 'a deletion that did not happen',
+    name: 'a new generation without a spec change is a violation',
+    ...stored(generations([1, 'x'], [2, 'x'])),
+    broken: apiGuarantees.generation
+  },
+  { name: 'a skipped generation is a violation', ...stored(generations([1, 'x'], [3, 'y'])), broken: apiGuarantees.generation },
+  {
+    name: 'an acknowledged write that is missing from the store is a violation',
+    ops: [created, increased],
+    store: [a1],
+    broken: apiGuarantees.noLostWrite
+  },
+  {
+    name: 'an acknowledged deletion that is missing from the store is a violation',
     ops: [created, ['delete', 'a', 20, 30, { kind: 'gone', uid: 'a-uid' }]],
     store: [a1],
     broken: apiGuarantees.noLostWrite
   },
-  { name: 'a deletion nobody asked for', ops: [created], store: [a1, [`${prefix}a`, 2]], broken: apiGuarantees.noInvention },
+  {
+    name: 'a deletion that no client requested is a violation',
+    ops: [created],
+    store: [a1, [`${prefix}a`, 2]],
+    broken: apiGuarantees.noInvention
+  },
 
   // Reads.
   {
-    name: 'a stale read',
+    name: 'a stale consistent read is a violation',
     ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '', client: 'd' }]],
     broken: apiGuarantees.consistent
   },
-  { name: 'a read that goes back', ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '' }]], broken: apiGuarantees.monotonic },
-  { name: 'a read of any age', ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '0' }]] },
-  { name: 'a read beside a write', ops: [created, increased, ['get', 'a', 25, 50, a1, { version: '' }]] },
   {
-    name: 'a read older than asked for',
+    name: 'a read older than an earlier result of the same client is a violation',
+    ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '' }]],
+    broken: apiGuarantees.monotonic
+  },
+  { name: 'a read with resourceVersion 0 may be stale', ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '0' }]] },
+  {
+    name: 'a read that is concurrent with a write may return the old state',
+    ops: [created, increased, ['get', 'a', 25, 50, a1, { version: '' }]]
+  },
+  {
+    name: 'a read older than the requested version is a violation',
     ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '2' }]],
     broken: apiGuarantees.notOlderThan
   },
   {
-    name: 'what was created is not there',
+    name: 'a NotFound error for an existing object is a violation',
     ops: [created, ['get', 'a', 20, 30, refused(404, 'NotFound'), { version: '' }]],
     broken: apiGuarantees.consistent
   },
   {
-    name: 'what is not there may be deleted',
+    name: 'a NotFound error after an indeterminate delete is valid',
     ops: [created, ['delete', 'a', 11, 12, lost], ['get', 'a', 20, 30, refused(404, 'NotFound'), { version: '' }]]
   },
   {
-    name: 'what was deleted is there',
+    name: 'reading a deleted object is a violation',
     ops: [created, ['delete', 'a', 11, 12, { kind: 'gone', uid: 'a-uid' }], ['get', 'a', 20, 30, a1, { version: '' }]],
     broken: apiGuarantees.consistent
   },
   {
-    name: 'a stale list',
+    name: 'a stale consistent list is a violation',
     ops: [created, increased, ['list', '', 40, 50, list(1, [a1]), { version: '', client: 'd' }]],
     broken: apiGuarantees.consistent
   },
-  { name: 'an old list is as old as it likes', ops: [created, increased, ['list', '', 40, 50, list(1, [a1]), { version: '0' }]] },
+  { name: 'a list with resourceVersion 0 may be stale', ops: [created, increased, ['list', '', 40, 50, list(1, [a1]), { version: '0' }]] },
   {
-    name: 'an old list that mixes times',
+    name: 'a list whose items do not match its revision is a violation',
     ops: [created, increased, ['list', '', 40, 50, list(2, [a1]), { version: '0' }]],
     broken: apiGuarantees.snapshot
   },
   {
-    name: 'a list older than asked for',
+    name: 'a list older than the requested version is a violation',
     ops: [created, increased, ['list', '', 40, 50, list(1, [a1]), { version: '2' }]],
     broken: apiGuarantees.notOlderThan
   },
   {
-    name: 'a list not exactly',
+    name: 'an exact list at another revision is a violation',
     ops: [created, increased, ['list', '', 40, 50, list(2, [a2]), { version: '1', exact: true }]],
     broken: apiGuarantees.exact
   },
   {
-    name: 'a list that misses one',
+    name: 'a list that omits an object is a violation',
     ops: [created, ['create', 'b', 20, 30, b2], ['list', '', 40, 50, list(2, [b2]), { version: '' }]],
     broken: apiGuarantees.snapshot
   },
   {
-    name: 'a list that has one twice',
+    name: 'a list with a duplicate object is a violation',
     ops: [created, ['list', '', 40, 50, list(1, [a1, a1]), { version: '' }]],
     broken: apiGuarantees.snapshot
   },
   {
-    name: 'a list of what is not selected',
+    name: 'a list with an object that does not match the selector is a violation',
     ops: [created, ['list', '', 40, 50, list(1, [a1]), { version: '', selector: front }]],
     broken: apiGuarantees.snapshot
   },
   { name: 'pages', ops: pages(2, b2) },
-  { name: 'pages of two snapshots', ops: pages(3, b2), broken: apiGuarantees.chunks },
-  { name: 'pages that end too early', ops: pages(2), broken: apiGuarantees.snapshot },
+  { name: 'pages from different snapshots are a violation', ops: pages(3, b2), broken: apiGuarantees.chunks },
+  { name: 'pagination that ends too early is a violation', ops: pages(2), broken: apiGuarantees.snapshot },
 
   // Watches.
-  { name: 'a watch', ops: [created, increased], sessions: [watching(1, [a1], [[told('MODIFIED', a2)]])] },
   {
-    name: 'a watch that misses',
+    name: 'a watch that delivers every change is valid',
+    ops: [created, increased],
+    sessions: [watching(1, [a1], [[told('MODIFIED', a2)]])]
+  },
+  {
+    name: 'a watch that skips an event is a violation',
     ops: [created, increased, ['update', 'a', 40, 50, a3]],
     sessions: [watching(1, [a1], [[told('MODIFIED', a3)]])],
     broken: apiGuarantees.watchReliable
   },
   {
-    name: 'a watch that does not catch up',
+    name: 'a watch that never catches up is a violation',
     ops: [created, increased],
     sessions: [watching(1, [a1], [[]])],
     broken: apiGuarantees.watchCaughtUp
   },
   {
-    name: 'a watch that goes on and misses',
+    name: 'a resumed watch that skips an event is a violation',
     ops: [created, increased, ['update', 'a', 40, 50, a3]],
     sessions: [watching(0, [], [[told('ADDED', a1)], [told('MODIFIED', a3)]])],
     broken: apiGuarantees.watchReliable
   },
   {
-    name: 'a watch that repeats',
+    name: 'a watch that repeats an event is a violation',
     ops: [created, increased],
     sessions: [watching(1, [a1], [[told('MODIFIED', a2), told('MODIFIED', a2)]])],
     broken: apiGuarantees.watchUnique
   },
   {
-    name: 'a watch that tells what was listed',
+    name: 'a watch event from before the start revision is a violation',
     ops: [created],
     sessions: [watching(1, [a1], [[told('ADDED', a1)]])],
     broken: apiGuarantees.watchOrdered
   },
   {
-    name: 'a watch out of order',
+    name: 'watch events that are out of order are a violation',
     ops: [created, ['create', 'b', 20, 30, b2]],
     sessions: [watching(0, [], [[told('ADDED', b2), told('ADDED', a1)]])],
     broken: apiGuarantees.watchReliable
   },
   {
-    name: 'ADDED of what is known',
+    name: 'an ADDED event for a known object is a violation',
     ops: [created, increased],
     sessions: [watching(1, [a1], [[told('ADDED', a2)]])],
     broken: apiGuarantees.watchTypes
   },
   {
-    name: 'MODIFIED of what is not known',
+    name: 'a MODIFIED event for an unknown object is a violation',
     ops: [created],
     sessions: [watching(0, [], [[told('MODIFIED', a1)]])],
     broken: apiGuarantees.watchTypes
   },
   {
-    name: 'DELETED of what is there',
+    name: 'a DELETED event for an existing object is a violation',
     ops: [created, increased],
     sessions: [watching(1, [a1], [[told('DELETED', a2)]])],
     broken: apiGuarantees.agreement
   },
   {
-    name: 'a watch of what never happened',
+    name: 'a watch event for a change that never happened is a violation',
     store: [a1],
     ops: [created],
     sessions: [watching(1, [a1], [[told('MODIFIED', state('a', 2, { mark: '1', tally: 0 }))]])],
     broken: apiGuarantees.noInvention
   },
   {
-    name: 'a watch of another namespace',
+    name: 'a watch event from another namespace is a violation',
     ops: [created],
     sessions: [watching(1, [], [[told('ADDED', state('x', 2, { key: 'configmaps/other/x' }))]])],
     broken: apiGuarantees.watchTrue
   },
-  { name: 'a bookmark', ops: [created, increased], sessions: [watching(1, [a1], [[told('MODIFIED', a2), bookmark(2), bookmark(7)]])] },
   {
-    name: 'a bookmark before its time',
+    name: 'bookmarks at or after the last event are valid',
+    ops: [created, increased],
+    sessions: [watching(1, [a1], [[told('MODIFIED', a2), bookmark(2), bookmark(7)]])]
+  },
+  {
+    name: 'a bookmark ahead of an undelivered event is a violation',
     ops: [created, increased],
     sessions: [watching(1, [a1], [[bookmark(2), told('MODIFIED', a2)]])],
     broken: apiGuarantees.bookmark
   },
   {
-    name: 'a bookmark that goes back',
+    name: 'a bookmark older than the last event is a violation',
     ops: [created, increased],
     sessions: [watching(1, [a1], [[told('MODIFIED', a2), bookmark(1)]])],
     broken: apiGuarantees.bookmark
   },
-  { name: 'what enters a selection is added, what leaves it deleted', ...selected(['ADDED', 'DELETED']) },
-  { name: 'what enters a selection is not modified', ...selected(['MODIFIED', 'DELETED']), broken: apiGuarantees.watchTypes },
-  { name: 'who leaves a selection is told of', ...selected(['ADDED']), broken: apiGuarantees.watchCaughtUp }
+  { name: 'an object is ADDED when it starts matching a selector, and DELETED when it stops', ...selected(['ADDED', 'DELETED']) },
+  {
+    name: 'a MODIFIED event for an object that starts matching a selector is a violation',
+    ...selected(['MODIFIED', 'DELETED']),
+    broken: apiGuarantees.watchTypes
+  },
+  {
+    name: 'a missing event for an object that stops matching a selector is a violation',
+    ...selected(['ADDED']),
+    broken: apiGuarantees.watchCaughtUp
+  }
 ]
 
 function generations(...states: readonly [generation: number, desired: string][]): Op[] {
@@ -399,7 +450,7 @@ function pages(revision: number, ...rest: ApiState[]): Op[] {
   return [created, ['create', 'b', 20, 30, b2], first, ['list', '', 60, 70, list(revision, rest), { version: '', limit: 1, firstPage: 3 }]]
 }
 
-/** An object that is not selected, then is, then no longer. */
+/** Builds a case in which an object starts matching the watch's selector and then stops matching it. */
 function selected(types: readonly ('ADDED' | 'MODIFIED' | 'DELETED')[]): Pick<Case, 'ops' | 'sessions'> {
   const enters = { ...a2, labels: front }
   const left = { ...enters, revision: 3, content: '3' }

@@ -7,7 +7,7 @@ import { type ApiObject, applyMergePatch, cloneJson, type Json } from '../../lib
 import { Heap, integerBelow, type Random, seededRandom } from '../../lib/runtime/std/index.js'
 import { UserScript, WatchScript } from '../../lib/workloads/index.js'
 
-/** What may be wrong with it, and the promise that this breaks. */
+/** Maps each planted bug to the guarantee that it violates. */
 export const apiFaults = {
   'stale reads': apiGuarantees.consistent,
   'updates unconditionally': apiGuarantees.optimistic,
@@ -56,7 +56,7 @@ class Server {
     return this.#fault === fault && this.#random() < faultShare
   }
 
-  /** By path, as of a revision. */
+  /** Returns the objects at a revision, keyed by path. */
   state(revision: number): Map<string, ApiObject> {
     const objects = new Map<string, ApiObject>()
     for (const change of this.changes) {
@@ -154,7 +154,7 @@ function isSelected(query: ReadonlyMap<string, string>, object: ApiObject | unde
   return object !== undefined && (name === '' || object.metadata.labels?.[name] === value)
 }
 
-/** Runs users and watchers on it, at times of a seed. */
+/** Runs users and watchers against the model with seeded timing, and checks the resulting history. */
 export function runModel(
   seed: number,
   fault: ApiFault | undefined,
@@ -208,7 +208,7 @@ function use(script: UserScript, server: Server, random: Random, after: After): 
     if (left-- === 0) return
     const call = script.next()
     after(() => {
-      // Some requests are lost before they arrive, some answers on their way back.
+      // Some requests are lost before they arrive, and some responses are lost on the way back.
       const chance = random()
       const answer = chance < 0.03 ? undefined : server.answer(call.method, call.path, call.body)
       const error = { ...statusError(0, undefined), definite: false }

@@ -14,7 +14,7 @@ function operations(ops: readonly Op[]): ApiOperation[] {
   })
 }
 
-t.test('each history breaks the promise it should, and the good ones none', async t => {
+t.test('each invalid history violates its expected guarantee, and valid histories violate none', async t => {
   for (const { name, ops = [], sessions = [], broken, store } of cases) {
     const changes = store?.map(one =>
       Array.isArray(one)
@@ -37,16 +37,16 @@ t.test('each history breaks the promise it should, and the good ones none', asyn
       violations.some(({ guarantee }) => guarantee === broken),
       `${name}: ${JSON.stringify(violations)}`
     )
-    t.match(violationPage({ title: name, violations, history }), / marked/, 'the page marks what is named')
+    t.match(violationPage({ title: name, violations, history }), / marked/, 'the HTML report highlights the offending operations')
   }
 })
 
-t.test('every guarantee is broken by some history', async t => {
+t.test('every API guarantee has a history that violates it', async t => {
   const broken = new Set(cases.map(one => one.broken))
   for (const guarantee of Object.values(apiGuarantees)) t.ok(broken.has(guarantee), guarantee)
 })
 
-t.test('a healthy server breaks no promise, with and without its own history', async t => {
+t.test('a correct server violates no guarantee, with or without the history of its store', async t => {
   let operations = 0
   for (let seed = 1; seed <= 60; seed++) {
     for (const withStore of [true, false]) {
@@ -55,10 +55,10 @@ t.test('a healthy server breaks no promise, with and without its own history', a
       operations += exercised.operations
     }
   }
-  t.ok(operations > 10_000, `${operations} operations`)
+  t.ok(operations > 10_000, `more than 10,000 operations were checked (got ${operations})`)
 })
 
-t.test('a server with one fault is found out', async t => {
+t.test('the checker detects each planted server bug', async t => {
   for (const fault of Object.keys(apiFaults) as ApiFault[]) {
     for (const withStore of [true, false]) {
       let found = 0
@@ -69,7 +69,7 @@ t.test('a server with one fault is found out', async t => {
         for (const { guarantee } of violations) guarantees.add(guarantee)
       }
       t.ok(found > 0, `${fault}${withStore ? '' : ' without the store'}: ${found} seeds: ${[...guarantees].join('; ')}`)
-      t.ok(guarantees.has(apiFaults[fault]), `${fault} breaks: ${apiFaults[fault]}; told: ${[...guarantees].join('; ')}`)
+      t.ok(guarantees.has(apiFaults[fault]), `the bug "${fault}" violates "${apiFaults[fault]}" (reported: ${[...guarantees].join('; ')})`)
     }
   }
 })

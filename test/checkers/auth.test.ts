@@ -11,9 +11,9 @@ import {
 } from '../../lib/checkers/index.js'
 import { runSeed } from '../../lib/simulation/node/store-seed.js'
 
-t.test('what a run saw is the same from its lines', async t => {
+t.test('a recorded auth history round-trips through JSON Lines and still passes', async t => {
   const { auth } = runSeed(1, { workload: 'auth', options: { forMs: 4000, faults: ['isolate', 'crashMachine'] }, history: true })
-  if (auth === undefined) return t.fail('it hands back nothing about users and roles')
+  if (auth === undefined) return t.fail('the run must return an auth history')
   t.ok(auth.operations.length > 100)
   const decoded = decodeHistory(encodeAuthHistory(auth, { about: 'a run' }))
   if (typeof decoded === 'string' || decoded.kind !== 'auth') return t.fail(String(decoded))
@@ -21,7 +21,7 @@ t.test('what a run saw is the same from its lines', async t => {
   t.match(checkHistory(decoded), { verdict: 'passed', violations: { length: 0 } })
 })
 
-t.test('changes in doubt are followed, in whatever order they took effect', async t => {
+t.test('indeterminate changes are resolved in whatever order they took effect', async t => {
   const base = { client: 'a', to: 'm', returnedUs: Number.POSITIVE_INFINITY, outcome: undefined }
   const lost = (us: number, name: string): AuthOperation => ({ ...base, kind: 'change', change: { type: 'addRole', name }, invokedUs: us })
   const told = (us: number, authRevision: number, roles: readonly string[]): AuthOperation => ({

@@ -39,7 +39,7 @@ const answered = (revision: number, results: StoreTxnAnswer['results'] = [{ type
   value: { succeeded: true, revision, results }
 })
 
-/** A write of one operation, from one time to another. */
+/** Builds a transaction with a single operation and the given start and end times. */
 function write(from: number, to: number, op: StoreOp, outcome: Outcome<StoreTxnAnswer>): Operation {
   const returns = outcome.ok || outcome.error.definite ? to : Number.POSITIVE_INFINITY
   return { ...asked(from, returns), kind: 'txn', txn: { compares: [], success: [op], failure: [] }, outcome }
@@ -67,38 +67,41 @@ const a1 = write(0, 10, put('a', '1'), answered(2))
 const a2 = write(20, 30, put('a', '2'), answered(3))
 const histories: { name: string; operations: Operation[]; watches?: WatchRecord[]; broken?: string; compactedMax?: number }[] = [
   { name: 'nothing', operations: [] },
-  { name: 'writes and reads in their order', operations: [a1, a2, read(40, 50, 3, [kv('a', '2', 3, 2, 2)])] },
-  { name: 'a read among concurrent writes sees the one before', operations: [a1, a2, read(15, 25, 2, [kv('a', '1', 2)])] },
-  { name: 'a read that may be old is old', operations: [a1, a2, read(40, 50, 2, [kv('a', '1', 2)], true)] },
+  { name: 'sequential writes and reads are valid', operations: [a1, a2, read(40, 50, 3, [kv('a', '2', 3, 2, 2)])] },
+  { name: 'a read that is concurrent with a write may return the old value', operations: [a1, a2, read(15, 25, 2, [kv('a', '1', 2)])] },
+  { name: 'a serializable read may be stale', operations: [a1, a2, read(40, 50, 2, [kv('a', '1', 2)], true)] },
   {
-    name: 'reads that may be old go forward',
+    name: 'serializable reads may advance',
     operations: [a1, a2, at('m2', read(40, 50, 2, [kv('a', '1', 2)], true)), at('m2', read(60, 70, 3, [kv('a', '2', 3, 2, 2)], true))]
   },
   {
-    name: 'reads that may be old go back at another member',
+    name: 'a serializable read at another member may be older',
     operations: [a1, a2, at('m2', read(40, 50, 3, [kv('a', '2', 3, 2, 2)], true)), at('m3', read(60, 70, 2, [kv('a', '1', 2)], true))]
   },
   {
-    name: 'reads that may be old go back at one member',
+    name: 'serializable reads that go backwards at one member are a violation',
     operations: [a1, a2, at('m2', read(40, 50, 3, [kv('a', '2', 3, 2, 2)], true)), at('m2', read(60, 70, 2, [kv('a', '1', 2)], true))],
     broken: guarantees.serializableForward
   },
   {
-    name: 'reads that may be old run side by side',
+    name: 'concurrent serializable reads may return in any order',
     operations: [a1, a2, at('m2', read(40, 60, 3, [kv('a', '2', 3, 2, 2)], true)), at('m2', read(50, 70, 2, [kv('a', '1', 2)], true))]
   },
-  { name: 'a lost write that took effect', operations: [a1, write(12, 14, put('a', 'x'), lost), read(40, 50, 3, [kv('a', 'x', 3, 2, 2)])] },
   {
-    name: 'a lost write that took effect much later',
+    name: 'an indeterminate write may take effect',
+    operations: [a1, write(12, 14, put('a', 'x'), lost), read(40, 50, 3, [kv('a', 'x', 3, 2, 2)])]
+  },
+  {
+    name: 'an indeterminate write may take effect much later',
     operations: [a1, write(1, 2, put('b', 'x'), lost), a2, read(40, 50, 4, [kv('a', '2', 3, 2, 2), kv('b', 'x', 4)])]
   },
-  { name: 'a lost write that never happened', operations: [a1, write(1, 2, put('b', 'x'), lost), a2] },
+  { name: 'an indeterminate write may have no effect', operations: [a1, write(1, 2, put('b', 'x'), lost), a2] },
   {
-    name: 'two lost deletes of which one happened',
+    name: 'only one of two indeterminate deletes may take effect',
     operations: [a1, write(11, 12, del('a'), lost), write(13, 14, del('a'), lost), read(40, 50, 3, [])]
   },
   {
-    name: 'which of two lost writes came first shows only later',
+    name: 'a later read determines the order of two indeterminate writes',
     operations: [
       write(0, 1, put('a', 'x'), lost),
       write(0, 1, put('a', 'y'), lost),
@@ -107,31 +110,55 @@ const histories: { name: string; operations: Operation[]; watches?: WatchRecord[
     ]
   },
 
-  { name: 'a stale read', operations: [a1, a2, read(40, 50, 2, [kv('a', '1', 2)])], broken: guarantees.realTime },
   {
-    name: 'a write before one that was done',
+    name: 'a stale linearizable read is a violation',
+    operations: [a1, a2, read(40, 50, 2, [kv('a', '1', 2)])],
+    broken: guarantees.realTime
+  },
+  {
+    name: 'a write with a lower revision than a completed write is a violation',
     operations: [write(0, 10, put('a', '1'), answered(3)), write(20, 30, put('b', '1'), answered(2))],
     broken: guarantees.realTime
   },
-  { name: 'one revision for two writes', operations: [a1, write(5, 15, put('b', '1'), answered(2))], broken: guarantees.uniqueRevision },
-  { name: 'a read of what was not written', operations: [a1, read(20, 30, 2, [kv('a', '9', 2)])], broken: guarantees.noLostWrite },
-  { name: 'a read that misses a write', operations: [a1, a2, read(40, 50, 3, [kv('a', '1', 2)])], broken: guarantees.values },
-  { name: 'a wrong version', operations: [a1, a2, read(40, 50, 3, [kv('a', '2', 3, 2, 3)])], broken: guarantees.noLostWrite },
-  { name: 'a revision that nobody wrote', operations: [a1, read(20, 30, 3, [kv('a', '1', 2)])], broken: guarantees.noInvention },
   {
-    name: 'a refused write that took effect',
+    name: 'two writes with the same revision are a violation',
+    operations: [a1, write(5, 15, put('b', '1'), answered(2))],
+    broken: guarantees.uniqueRevision
+  },
+  {
+    name: 'reading a value that was never written is a violation',
+    operations: [a1, read(20, 30, 2, [kv('a', '9', 2)])],
+    broken: guarantees.noLostWrite
+  },
+  {
+    name: 'a read that misses a write is a violation',
+    operations: [a1, a2, read(40, 50, 3, [kv('a', '1', 2)])],
+    broken: guarantees.values
+  },
+  {
+    name: 'a wrong key version is a violation',
+    operations: [a1, a2, read(40, 50, 3, [kv('a', '2', 3, 2, 3)])],
+    broken: guarantees.noLostWrite
+  },
+  {
+    name: 'a revision that no client wrote is a violation',
+    operations: [a1, read(20, 30, 3, [kv('a', '1', 2)])],
+    broken: guarantees.noInvention
+  },
+  {
+    name: 'a rejected write that takes effect is a violation',
     operations: [a1, write(12, 14, put('a', 'x'), refused)],
     watches: [watch(2, [[3, event(kv('a', '1', 2)), event(kv('a', 'x', 3, 2, 2), kv('a', '1', 2))]])],
     broken: guarantees.refusedIsNothing
   },
   {
-    name: 'a write that took effect twice',
+    name: 'a write that takes effect twice is a violation',
     operations: [a1, write(12, 14, put('a', 'x'), lost)],
     watches: [watch(2, [[4, event(kv('a', '1', 2)), event(kv('a', 'x', 3, 2, 2)), event(kv('a', 'x', 4, 2, 3))]])],
     broken: guarantees.atMostOnce
   },
   {
-    name: 'a lost write that took effect before it was asked for',
+    name: 'an indeterminate write that takes effect before it was sent is a violation',
     operations: [
       a1,
       a2,
@@ -143,12 +170,12 @@ const histories: { name: string; operations: Operation[]; watches?: WatchRecord[
     broken: guarantees.noLostWrite
   },
   {
-    name: 'a delete that found what was not there',
+    name: 'deleting a key that did not exist is a violation',
     operations: [write(0, 10, del('a'), answered(2, [{ type: 'delete', deleted: 1, prevs: [] }]))],
     broken: guarantees.values
   },
   {
-    name: 'a revision refused as being in the future',
+    name: 'rejecting an existing revision as a future revision is a violation',
     operations: [
       a1,
       {
@@ -161,7 +188,7 @@ const histories: { name: string; operations: Operation[]; watches?: WatchRecord[
     broken: guarantees.future
   },
   {
-    name: 'a revision refused as compacted',
+    name: 'rejecting a revision as compacted without a compaction is a violation',
     operations: [
       a1,
       {
@@ -181,7 +208,7 @@ const e4 = event(kv('a', '3', 4, 2, 3), kv('a', '2', 3, 2, 2))
 const both = [write(0, 10, put('a', '1'), answered(2)), write(20, 30, put('a', '2'), answered(3))]
 const watches: { name: string; watches: WatchRecord[]; broken?: string; compactedMax?: number }[] = [
   {
-    name: 'all of it',
+    name: 'a watch that delivers all events is valid',
     watches: [
       watch(1, [
         [2, e2],
@@ -189,21 +216,29 @@ const watches: { name: string; watches: WatchRecord[]; broken?: string; compacte
       ])
     ]
   },
-  { name: 'in one batch', watches: [watch(2, [[3, e2, e3]])] },
-  { name: 'from the middle', watches: [watch(3, [[3, e3]])] },
-  { name: 'from now on', watches: [watch(0, [[3, e3]])] },
+  { name: 'a watch may deliver all events in one batch', watches: [watch(2, [[3, e2, e3]])] },
+  { name: 'a watch may start at a later revision', watches: [watch(3, [[3, e3]])] },
+  { name: 'a watch may start at the current revision', watches: [watch(0, [[3, e3]])] },
   { name: 'progress', watches: [watch(1, [[2, e2], [2], [3, e3]])] },
-  { name: 'behind, but ended', watches: [watch(1, [[2, e2]], { ended: 'closed' })] },
-  { name: 'prev was compacted', watches: [watch(3, [[3, event(kv('a', '2', 3, 2, 2))]])], compactedMax: 3 },
-  { name: 'ended by a compaction', watches: [watch(1, [], { ended: { code: 'compacted', definite: true, detail: '' } })], compactedMax: 3 },
+  { name: 'a closed watch need not catch up', watches: [watch(1, [[2, e2]], { ended: 'closed' })] },
+  {
+    name: 'the previous value may be missing after a compaction',
+    watches: [watch(3, [[3, event(kv('a', '2', 3, 2, 2))]])],
+    compactedMax: 3
+  },
+  {
+    name: 'a compaction may end a watch',
+    watches: [watch(1, [], { ended: { code: 'compacted', definite: true, detail: '' } })],
+    compactedMax: 3
+  },
 
   {
-    name: 'a gap',
+    name: 'a gap within a batch is a violation',
     watches: [watch(1, [[4, e2, e4]]), watch(1, [[4, e2, e3, e4]])],
     broken: guarantees.watchReliable
   },
   {
-    name: 'a gap between batches',
+    name: 'a gap between batches is a violation',
     watches: [
       watch(1, [
         [2, e2],
@@ -212,23 +247,35 @@ const watches: { name: string; watches: WatchRecord[]; broken?: string; compacte
     ],
     broken: guarantees.watchReliable
   },
-  { name: 'the first is missing', watches: [watch(1, [[3, e3]])], broken: guarantees.watchResumable },
-  { name: 'one late', watches: [watch(2, [[3, e3]])], broken: guarantees.watchResumable },
-  { name: 'told past what was not sent', watches: [watch(1, [[3, e2]])], broken: guarantees.watchBookmarkable },
-  { name: 'progress past what was not sent', watches: [watch(1, [[2, e2], [3]])], broken: guarantees.watchBookmarkable },
-  { name: 'progress past what was sent after it', watches: [watch(1, [[2, e2], [3], [3, e3]])], broken: guarantees.watchBookmarkable },
+  { name: 'a missing first event is a violation', watches: [watch(1, [[3, e3]])], broken: guarantees.watchResumable },
+  { name: 'starting one revision late is a violation', watches: [watch(2, [[3, e3]])], broken: guarantees.watchResumable },
   {
-    name: 'outside its range',
+    name: 'a batch revision beyond an undelivered event is a violation',
+    watches: [watch(1, [[3, e2]])],
+    broken: guarantees.watchBookmarkable
+  },
+  {
+    name: 'a progress notification beyond an undelivered event is a violation',
+    watches: [watch(1, [[2, e2], [3]])],
+    broken: guarantees.watchBookmarkable
+  },
+  {
+    name: 'a progress notification ahead of its event is a violation',
+    watches: [watch(1, [[2, e2], [3], [3, e3]])],
+    broken: guarantees.watchBookmarkable
+  },
+  {
+    name: 'an event outside the key range is a violation',
     watches: [watch(1, [[3, e2, e3]], { request: { key: 'b', end: 'c', startRevision: 1 } })],
     broken: guarantees.watchFiltered
   },
   {
-    name: 'a change that says it created',
+    name: 'an update that is reported as a create is a violation',
     watches: [watch(1, [[3, e2, event(kv('a', '2', 3, 3, 1), kv('a', '1', 2))]])],
     broken: guarantees.watchCreated
   },
   {
-    name: 'a first version of another revision',
+    name: 'version 1 with an older create revision is a violation',
     watches: [watch(1, [[3, e2, event(kv('a', '2', 3, 2, 1), kv('a', '1', 2))]])],
     broken: guarantees.watchCreated
   },
@@ -242,16 +289,32 @@ const watches: { name: string; watches: WatchRecord[]; broken?: string; compacte
     ],
     broken: guarantees.watchUnique
   },
-  { name: 'twice in a batch', watches: [watch(1, [[3, e2, e2, e3]])], broken: guarantees.watchUnique },
-  { name: 'out of order', watches: [watch(1, [[3, e3, e2]])], broken: guarantees.watchOrdered },
-  { name: 'before its start', watches: [watch(3, [[3, e2, e3]])], broken: guarantees.watchResumable },
-  { name: 'beyond what its batch says', watches: [watch(1, [[2, e2, e3]])], broken: guarantees.watchAtomic },
-  { name: 'another value', watches: [watch(1, [[3, e2, event(kv('a', '9', 3, 2, 2))]])], broken: guarantees.noLostWrite },
-  { name: 'members differ', watches: [watch(1, [[2, e2]]), watch(1, [[2, deletion('a', 2)]])], broken: guarantees.agreement },
-  { name: 'no prev', watches: [watch(1, [[3, e2, event(kv('a', '2', 3, 2, 2))]])], broken: guarantees.watchPrev },
-  { name: 'a wrong prev', watches: [watch(1, [[3, e2, event(kv('a', '2', 3, 2, 2), kv('a', '0', 2))]])], broken: guarantees.watchPrev },
+  { name: 'a duplicate event within a batch is a violation', watches: [watch(1, [[3, e2, e2, e3]])], broken: guarantees.watchUnique },
+  { name: 'events that are out of order are a violation', watches: [watch(1, [[3, e3, e2]])], broken: guarantees.watchOrdered },
+  { name: 'an event before the start revision is a violation', watches: [watch(3, [[3, e2, e3]])], broken: guarantees.watchResumable },
+  { name: 'an event newer than its batch is a violation', watches: [watch(1, [[2, e2, e3]])], broken: guarantees.watchAtomic },
   {
-    name: 'the future',
+    name: 'an event with the wrong value is a violation',
+    watches: [watch(1, [[3, e2, event(kv('a', '9', 3, 2, 2))]])],
+    broken: guarantees.noLostWrite
+  },
+  {
+    name: 'watches that disagree about a revision are a violation',
+    watches: [watch(1, [[2, e2]]), watch(1, [[2, deletion('a', 2)]])],
+    broken: guarantees.agreement
+  },
+  {
+    name: 'a missing previous value is a violation',
+    watches: [watch(1, [[3, e2, event(kv('a', '2', 3, 2, 2))]])],
+    broken: guarantees.watchPrev
+  },
+  {
+    name: 'a wrong previous value is a violation',
+    watches: [watch(1, [[3, e2, event(kv('a', '2', 3, 2, 2), kv('a', '0', 2))]])],
+    broken: guarantees.watchPrev
+  },
+  {
+    name: 'a batch with a future revision is a violation',
     watches: [
       watch(1, [
         [2, e2],
@@ -262,7 +325,7 @@ const watches: { name: string; watches: WatchRecord[]; broken?: string; compacte
   },
   { name: 'asleep', watches: [watch(1, [[2, e2]])], broken: guarantees.watchCaughtUp },
   {
-    name: 'ended by a compaction that nobody asked for',
+    name: 'a compaction error for a watch that had caught up is a violation',
     watches: [watch(1, [[3, e2, e3]], { ended: { code: 'compacted', definite: true, detail: '' } })],
     compactedMax: 3,
     broken: guarantees.compactedOnlyIfAsked
@@ -272,7 +335,7 @@ const watches: { name: string; watches: WatchRecord[]; broken?: string; compacte
 const judge = (operations: readonly Operation[], seen: readonly WatchRecord[], compactedMax = 0): StoreVerdict =>
   checkStore({ history: { operations, watches: seen }, isWhole: () => true, compactedMax, isQuiet: true })
 
-t.test('histories of operations are judged right', async t => {
+t.test('each history of operations gets the expected verdict', async t => {
   for (const { name, operations, watches = [], broken } of histories) {
     const { violations, unknown } = judge(operations, watches)
     t.equal(unknown, undefined, name)
@@ -281,7 +344,7 @@ t.test('histories of operations are judged right', async t => {
   }
 })
 
-t.test('watches are judged right', async t => {
+t.test('each watch history gets the expected verdict', async t => {
   for (const { name, watches: seen, broken, compactedMax } of watches) {
     const three = [...both, write(40, 50, put('a', '3'), answered(4))]
     const hasThree = seen.some(({ batches }) => batches.some(({ events }) => events.includes(e4)))
@@ -290,10 +353,10 @@ t.test('watches are judged right', async t => {
     else t.equal(violations[0]?.guarantee, broken, name)
   }
   const part = judge(both, [watch(1, [[3]], { request: { key: 'b', startRevision: 1 } })])
-  t.hasStrict(part.violations, [{ guarantee: guarantees.agreement }].slice(1), 'a watch of another key has no events to see')
+  t.hasStrict(part.violations, [{ guarantee: guarantees.agreement }].slice(1), 'a watch of another key is valid without events')
 })
 
-t.test('a watch that sees part of a revision', async t => {
+t.test('a watch that receives only part of a transaction violates atomicity', async t => {
   const txn: StoreTxn = { compares: [], success: [put('a', '1'), put('b', '1')], failure: [] }
   const operation: Operation = { ...asked(0, 10), kind: 'txn', txn, outcome: answered(2, [{ type: 'put' }, { type: 'put' }]) }
   const whole = watch(1, [[2, event(kv('a', '1', 2)), event(kv('b', '1', 2))]])
@@ -309,8 +372,8 @@ t.test('a watch that sees part of a revision', async t => {
   t.hasStrict(check([whole, torn]).violations, [{ guarantee: guarantees.watchAtomic }])
 })
 
-// What came as a previous value, or on a watch of some keys, counts too.
-t.test('which of two lost writes took effect, a watch tells that saw no more than what was there before, or not all keys', async t => {
+// Previous values and watches of a partial key range also count as evidence.
+t.test('a previous value or a partial watch determines which of two indeterminate writes took effect', async t => {
   const operations = [
     write(0, 10, put('a', '1'), lost),
     write(5, 10, put('a', '2'), lost),
@@ -330,17 +393,17 @@ t.test('which of two lost writes took effect, a watch tells that saw no more tha
       })
     })
   for (const of of ['1', '2']) for (const { violations, unknown } of check(of)) t.strictSame([violations, unknown], [[], undefined])
-  for (const { violations } of check('4')) t.equal(violations.length, 1, 'what nobody wrote')
+  for (const { violations } of check('4')) t.equal(violations.length, 1, 'a value that no client wrote is a violation')
 })
 
-t.test('what cannot be decided within the bound is no pass', async t => {
+t.test('a history that exceeds the search limit is undecided and does not pass', async t => {
   const { operations } = sampleHistory({ seed: 1, operations: 20_000, clients: 50, keys: 1000, lostShare: 0.1, watches: 0 })
   const { violations, unknown } = checkOperations(operations, new Map(), [], 100)
   t.strictSame(violations, [])
   t.match(unknown, /gave up/)
 })
 
-t.test('random runs of a right store are judged right, and one changed answer is found', async t => {
+t.test('random histories of a correct store pass, and no longer pass with one corrupted response', async t => {
   let found = 0
   for (let seed = 0; seed < 60; seed++) {
     const { operations, change } = randomRun(seed)
@@ -352,7 +415,7 @@ t.test('random runs of a right store are judged right, and one changed answer is
   t.equal(found, 60)
 })
 
-/** Eight clients of a store that decides at one instant between each request and its answer. */
+/** Generates concurrent operations on a store that applies each one atomically between its request and its response. */
 function randomRun(seed: number): { operations: Operation[]; change: () => void } {
   const random = seededRandom(seed)
   const model = new Model()

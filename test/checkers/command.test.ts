@@ -12,7 +12,7 @@ const histories = fileURLToPath(new URL('../../../test/checkers/histories/', imp
 const check = (args: readonly string[], input: string | Buffer = '') =>
   spawnSync(process.execPath, [command, 'check', ...args], { encoding: 'utf8', input, maxBuffer: 1 << 26 })
 
-t.test('the exit code is the verdict', async t => {
+t.test('the exit code reflects the verdict', async t => {
   const cases: [file: string, code: number, says: RegExp][] = [
     ['store-good.jsonl', 0, /^passed: 6 operations, 1 watches\n$/],
     ['watch-back-in-time.jsonl', 1, /unique: a watch sees an event once[\s\S]*smallest failing history found[\s\S]*"partial":true/],
@@ -20,7 +20,7 @@ t.test('the exit code is the verdict', async t => {
     ['api-counter-good.jsonl', 0, /^passed: 3 operations\n$/],
     ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion sees everything/],
     ['lease-ends-before-its-time.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, valid input/],
-    // To search up to the bound takes half a minute: `npm run test:long`.
+    // Reaching the search limit takes half a minute, so this case runs only in `npm run test:long`.
     ...(isLong ? ([['store-odd-puts-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]] as const) : [])
   ]
   for (const [file, code, says] of cases) {
@@ -31,7 +31,7 @@ t.test('the exit code is the verdict', async t => {
   }
 })
 
-t.test('bad input', async t => {
+t.test('invalid input exits with code 2 and an error message', async t => {
   for (const [args, input, says] of [
     [['/nowhere/x.jsonl'], '', /x\.jsonl: no such file/],
     [['-'], 'hello\n', /standard input: line 1: invalid JSON/],
@@ -50,7 +50,7 @@ t.test('bad input', async t => {
   }
 })
 
-t.test('as Windows saves it; and what it holds is printed as text', async t => {
+t.test('files with Windows encodings are accepted, and control characters are escaped in the output', async t => {
   const text = readFileSync(path.join(histories, 'register-new-old-inversion.jsonl'), 'utf8')
   const hostile = text.replaceAll('"client":"', '"client":"\\u001b[2J\\u009b\\u202e').replaceAll('\n', '\r\n')
   for (const encoding of ['utf8', 'utf16le'] as const) {
@@ -61,7 +61,7 @@ t.test('as Windows saves it; and what it holds is printed as text', async t => {
   }
 })
 
-t.test('as data, from standard input, and as a page', async t => {
+t.test('a history from standard input can be reported as JSON, as HTML and as a trace', async t => {
   const page = path.join(t.testdir(), 'page.html')
   const trace = path.join(path.dirname(page), 'history.trace')
   const input = readFileSync(path.join(histories, 'store-stale-read-paused.jsonl'), 'utf8')
@@ -72,6 +72,6 @@ t.test('as data, from standard input, and as a page', async t => {
   t.hasStrict({ verdict, operations }, { verdict: 'violated', operations: 3 })
   t.equal(violations.length, 1)
   const again = check(['-'], smallest.map((line: unknown) => JSON.stringify(line)).join('\n'))
-  t.equal(again.status, 1, 'the smallest history is a history')
+  t.equal(again.status, 1, 'the minimized history is valid input and still fails')
   t.match(readFileSync(page, 'utf8'), /^<!doctype html>[\s\S]*etcd issue 20418[\s\S]*<\/html>\n$/)
 })

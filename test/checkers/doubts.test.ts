@@ -1,4 +1,4 @@
-// Compares the search over lost writes with a brute-force search that tries every assignment.
+// Compares the checker's search over indeterminate writes with a brute-force search that tries every assignment.
 
 import t from 'tap'
 import {
@@ -21,7 +21,7 @@ import { unlessLong } from '../long.js'
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const lost = { ok: false, error: { code: 'timeout', definite: false, detail: '' } } as const
 
-/** Whether some of the lost writes, at some revisions that nobody claims, explain all answers and all that was seen. */
+/** Whether some assignment of indeterminate writes to the unclaimed revisions explains all responses and watch events. */
 function isLinearizable(operations: readonly Operation[], seen: Observed['events']): boolean {
   const writes = new Map<number, Operation & { kind: 'txn' }>()
   const reads = new Map<number, Operation[]>()
@@ -106,7 +106,7 @@ function randomTxn(random: Random, name: string, model: Model, style: number): S
   const ops = (): StoreOp[] => {
     const first = op()
     const second = op()
-    // As etcd: no key is put twice, nor deleted and put.
+    // As in etcd, a transaction must not put a key twice, or both delete and put it.
     return random() < 0.3 && first.type !== 'range' && first.type !== 'delete' && second.type !== 'delete' && second.key !== first.key
       ? [first, second]
       : [first]
@@ -123,7 +123,7 @@ interface Run {
   readonly watches: WatchRecord[]
 }
 
-/** A few clients beside each other; of some answers are lost, and some of what was told is not so. */
+/** Generates a history of concurrent clients in which some responses are lost. If `lie` is set, some responses are also corrupted. */
 function randomRun(random: Random, lie: boolean): Run {
   const model = new Model()
   const operations: Operation[] = []
@@ -167,7 +167,7 @@ function randomRun(random: Random, lie: boolean): Run {
   return { operations, watches }
 }
 
-/** One answer becomes another one. */
+/** Corrupts the response of one random operation. */
 function change(random: Random, operations: Operation[]): void {
   const victim = operations[integerBelow(random, operations.length)]
   if (victim?.outcome?.ok !== true || victim.kind === 'compact' || victim.kind === 'revision') return
@@ -196,7 +196,7 @@ function change(random: Random, operations: Operation[]): void {
   else victim.outcome = { ok: true, value: { ...victim.outcome.value, succeeded: !victim.outcome.value.succeeded } }
 }
 
-t.test('the search and the slow one agree, on right histories and on wrong ones', async t => {
+t.test('the checker agrees with a brute-force search on valid and invalid histories', async t => {
   const found = { passed: 0, violated: 0 }
   const disagreeing: string[] = []
   const runs = Number(process.env.KABUKI_DOUBT_RUNS ?? 4000)
@@ -210,16 +210,16 @@ t.test('the search and the slow one agree, on right histories and on wrong ones'
     const verdict = unknown !== undefined ? 'unknown' : violations.length > 0 ? 'violated' : 'passed'
     if (verdict !== right) disagreeing.push(`${seed}: ${verdict}, is ${right}`)
   }
-  t.strictSame(disagreeing, [], 'seeds that disagree')
+  t.strictSame(disagreeing, [], 'no seed gives different verdicts')
   t.ok(found.passed > runs / 4 && found.violated > runs / 10, JSON.stringify(found))
 })
 
-t.test('many lost answers of many clients are decided, though nobody watched', { skip: unlessLong }, async t => {
+t.test('a large history with many lost responses is decided without any watch', { skip: unlessLong }, async t => {
   for (const seed of [1, 2]) {
     const history = sampleHistory({ seed, operations: 30_000, clients: 50, keys: 300, lostShare: 0.05, watches: 0 })
     const question = { history, isWhole: () => true, compactedMax: 0, isQuiet: true }
     const { violations, unknown, doubtsResolved } = checkStore(question)
     t.strictSame({ violations, unknown }, { violations: [], unknown: undefined }, `seed ${seed}`)
-    t.ok(doubtsResolved > 300, `${doubtsResolved}`)
+    t.ok(doubtsResolved > 300, `more than 300 indeterminate writes are resolved (got ${doubtsResolved})`)
   }
 })

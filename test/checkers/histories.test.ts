@@ -21,7 +21,7 @@ import {
   violationPage
 } from '../../lib/checkers/index.js'
 
-// From the sources: data is not compiled.
+// The path points into the source tree, because the build does not copy data files.
 const folder = new URL('../../../test/checkers/histories/', import.meta.url)
 
 function decoded(lines: Iterable<string>): Decoded {
@@ -49,8 +49,8 @@ for (const name of readdirSync(folder).sort()) {
     const known = decoded(readFileSync(new URL(name, folder), 'utf8').split('\n'))
     const { expect } = known.header
     const copy = decoded(linesOf(known))
-    t.strictSame(copy.history, known.history, 'the same from its own lines')
-    // To search up to the bound takes half a minute: command.test.ts does it, for the exit code.
+    t.strictSame(copy.history, known.history, 'the history round-trips through its encoding')
+    // Reaching the search limit takes half a minute. `command.test.ts` covers that case when it checks the exit code.
     if (expect?.verdict === 'unknown') return
     const { verdict, violations, unknown } = checkHistory(known)
     t.equal(verdict, expect?.verdict)
@@ -62,19 +62,23 @@ for (const name of readdirSync(folder).sort()) {
     t.strictSame(checkHistory(copy), { verdict, violations, unknown })
     const [first] = violations
     if (first === undefined) return
-    t.match(violationPage({ title: name, violations, history: known.history }), / marked/, 'the page marks what is named')
+    t.match(
+      violationPage({ title: name, violations, history: known.history }),
+      / marked/,
+      'the HTML report highlights the offending operations'
+    )
     if (known.kind === 'api') return
     const smallest = smallestOf(known, first)
     const again = checkHistory(decoded(linesOf(smallest)))
     t.ok(
       again.violations.some(violation => violation.guarantee === guarantee),
-      'the smallest history breaks the same promise'
+      'the minimized history violates the same guarantee'
     )
     t.ok(smallest.history.operations.length <= known.history.operations.length)
   })
 }
 
-t.test('there are enough of them, and all kinds', async t => {
+t.test('the sample histories cover every verdict and the watch, lease, auth and API guarantees', async t => {
   const all = readdirSync(folder).map(name => decoded(readFileSync(new URL(name, folder), 'utf8').split('\n')))
   const heads = all.map(({ header }) => header)
   t.ok(heads.length >= 20)
@@ -84,29 +88,29 @@ t.test('there are enough of them, and all kinds', async t => {
   t.strictSame(
     Object.keys(guarantees).filter(name => name.startsWith('watch') && name !== 'watchTrue' && !of('store').has(name)),
     [],
-    'a bad history for each promise of watches'
+    'each watch guarantee has a violating history'
   )
   t.strictSame(
     Object.keys(guarantees).filter(name => name.startsWith('lease') && !of('lease').has(name)),
     [],
-    'for each of leases'
+    'each lease guarantee has a violating history'
   )
   t.strictSame(
     Object.keys(guarantees).filter(name => name.startsWith('auth') && name !== 'authTokenEverywhere' && !of('auth').has(name)),
     [],
-    'for each of users and roles'
+    'each auth guarantee has a violating history'
   )
   t.strictSame(
     Object.keys(apiGuarantees).filter(name => !of('api').has(name)),
     [],
-    'and for each of the API'
+    'each API guarantee has a violating history'
   )
 })
 
 t.test('the examples in docs/reference/checking.md pass', async t => {
   const page = readFileSync(new URL('../../../docs/reference/checking.md', import.meta.url), 'utf8')
   const blocks = [...page.matchAll(/```\n(\{.*?)```/gs)].map(([, block = '']) => block)
-  // A header of a store stands alone, and the lines of its operations and watches go with it.
+  // The store example is split into separate blocks for its header, operations and watches, which are joined here.
   const whole = blocks.filter(block => block.startsWith('{"format"') && block.trim().includes('\n'))
   const parts = blocks.filter(block => !whole.includes(block))
   t.equal(whole.length, 4)

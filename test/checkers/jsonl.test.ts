@@ -22,7 +22,7 @@ const head = '{"format":"kabuki history","version":1,"kind":"store"}'
 const leases = '{"format":"kabuki history","version":1,"kind":"lease"}'
 const api = '{"format":"kabuki history","version":1,"kind":"api"}'
 
-t.test('what is written is read as the same', async t => {
+t.test('a history round-trips through JSON Lines', async t => {
   const history = sample(1)
   const lines = [...encodeHistory(history, { about: 'a sample', quiet: true })]
   const decoded = decodeHistory(lines)
@@ -32,7 +32,7 @@ t.test('what is written is read as the same', async t => {
   t.hasStrict(checkHistory(decoded), { verdict: 'passed', unknown: undefined })
 })
 
-t.test('bytes that are not text', async t => {
+t.test('binary values are encoded as base64', async t => {
   const value = new Uint8Array([0xff, 0, 1])
   const put = { type: 'put', key: 'a', value } as const
   const asked = { client: 'c', to: 'm', invokedUs: 0, returnedUs: 1 }
@@ -47,7 +47,7 @@ t.test('bytes that are not text', async t => {
   t.hasStrict(decoded.history.operations[0], { txn: { success: [{ value }] } })
 })
 
-t.test('what is wrong is refused with its line and its place', async t => {
+t.test('an invalid line is rejected with its line number and field path', async t => {
   const bad: [lines: string[], says: RegExp][] = [
     [[], /no header/],
     [['{'], /^line 1: invalid JSON/],
@@ -123,23 +123,23 @@ t.test('what is wrong is refused with its line and its place', async t => {
   for (const [lines, says] of bad) t.match(decodeHistory(lines), says)
 })
 
-/** Makes one answered read of a single key tell what was there before. */
+/** Changes one successful single-key read so that it returns an outdated version. */
 function spoil(history: History): RangeOperation | undefined {
   const reads = history.operations.filter(one => one.kind === 'range' && one.outcome?.ok === true && one.query.end === undefined)
   const victim = reads.findLast(one => one.kind === 'range' && one.outcome?.ok === true && (one.outcome.value.kvs[0]?.version ?? 0) > 2)
   if (victim?.kind !== 'range' || victim.outcome?.ok !== true) return undefined
   const [kv] = victim.outcome.value.kvs
   if (kv === undefined) return undefined
-  // As it was created: the writes since are missing.
+  // Use the revision and version that the key had when it was created.
   const old = { ...kv, modRevision: kv.createRevision, version: 1 }
   victim.outcome = { ok: true, value: { ...victim.outcome.value, kvs: [old] } }
   return victim
 }
 
-t.test('of thousands of operations the few that contradict each other are left', { skip: unlessLong }, async t => {
+t.test('shrinking reduces thousands of operations to the few that contradict each other', { skip: unlessLong }, async t => {
   for (let seed = 1; seed <= 10; seed++) {
     const history = sample(seed)
-    if (spoil(history) === undefined) return t.fail('nothing to spoil')
+    if (spoil(history) === undefined) return t.fail('the sample must contain a read to corrupt')
     const question = storeQuestion(history)
     const decoded = decodeHistory(encodeHistory(history))
     if (typeof decoded === 'string') return t.fail(decoded)
@@ -149,13 +149,16 @@ t.test('of thousands of operations the few that contradict each other are left',
     if (first === undefined) return
     const smallest = shrinkHistory(question, first)
     t.equal(smallest.partial, true)
-    t.ok(smallest.operations.length + smallest.watches.length <= 3, `${smallest.operations.length}, ${smallest.watches.length}`)
+    t.ok(
+      smallest.operations.length + smallest.watches.length <= 3,
+      `at most 3 items remain (got ${smallest.operations.length} operations and ${smallest.watches.length} watches)`
+    )
     const again = decodeHistory(encodeHistory(smallest))
     t.equal(typeof again === 'string' ? again : checkHistory(again).violations[0]?.guarantee, first.guarantee)
   }
 })
 
-t.test('the page is whole, takes no text for markup, and shows what is near in a long history', async t => {
+t.test('the HTML report is self-contained, escapes text, and shows only the operations near the violation', async t => {
   const history = sample(3)
   const victim = spoil(history)
   const evil = '<script>alert(1)</script>'
@@ -165,14 +168,17 @@ t.test('the page is whole, takes no text for markup, and shows what is near in a
   t.match(page, /&lt;script&gt;alert\(1\)/)
   t.match(page, /The history of a store: the nearest 1500 of \d+/)
   t.match(page, guarantees[violations[0]?.guarantee === guarantees.values ? 'values' : 'noLostWrite'])
-  t.ok(victim !== undefined && new RegExp(`class="bar ok marked[^>]*title="${victim.client} `).test(page), 'the wrong answer is marked')
+  t.ok(
+    victim !== undefined && new RegExp(`class="bar ok marked[^>]*title="${victim.client} `).test(page),
+    'the corrupted response is highlighted'
+  )
   const opened = page.match(/<(div|section|ol|li|a|p|span|pre|h1|h2)[ >]/g)?.length ?? 0
   const closed = page.match(/<\/(div|section|ol|li|a|p|span|pre|h1|h2)>/g)?.length ?? 0
   t.equal(opened, closed)
   t.match(violationPage({ title: 'x', violations: [], unknown: 'gave up', history }), /Undecided: this is not a pass/)
 })
 
-t.test('many operations of 50 clients over 1,000 keys', async t => {
+t.test('a large history with 50 clients and 1,000 keys passes', async t => {
   const operations = isLong ? 100_000 : 10_000
   const history = sampleHistory({ seed: 1, operations, clients: 50, keys: 1000, lostShare: 0.01, watches: 1 })
   t.match(checkHistory({ kind: 'store', header: { quiet: true }, history }), {

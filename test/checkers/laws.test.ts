@@ -6,7 +6,7 @@ import type { ApiObject } from '../../lib/kubernetes/object/index.js'
 
 type Of = Partial<ApiObject['metadata']> & { spec?: object; status?: object }
 
-/** `ConfigMap a`, in the namespace `default`. */
+/** Builds a change to an object such as "ConfigMap a" in the default namespace. Without fields, the change is a deletion. */
 function change(revision: number, what: string, of?: Of): StoredChange {
   const [kind = '', name = ''] = what.split(' ')
   const key = `/registry/${kind.toLowerCase()}s/default/${name}`
@@ -19,7 +19,7 @@ function change(revision: number, what: string, of?: Of): StoredChange {
 const by = (manager: string, time: string): Of => ({ managedFields: [{ manager, time }] })
 const few: Laws = { few: now => now.list('v1', 'ConfigMap').length > 1 && `${now.list('v1', 'ConfigMap').length} of them` }
 
-t.test('what must always be so', async t => {
+t.test('an invariant is checked after every revision, and its first violation is reported', async t => {
   const told = (begin: StoredChange[], ...steps: StoredChange[]): string[] => {
     const past = new Past(few)
     past.begin(begin, 1)
@@ -30,25 +30,35 @@ t.test('what must always be so', async t => {
   const a = change(2, 'ConfigMap a', by('jane', '1'))
   const b = change(3, 'ConfigMap b', by('joe', '1'))
   for (const [name, begin, steps, excerpts] of [
-    ['nothing happened', [a], [], []],
-    ['one after the other', [], [a, change(3, 'ConfigMap a'), change(4, 'ConfigMap b', {})], []],
-    ['who did it', [], [a, b], ['2 of them\nat 3, when ConfigMap default/b was created by joe']],
-    ['from the beginning', [a, b], [], ['2 of them\nat the start']],
-    ['the first time only', [a], [b, change(4, 'ConfigMap c', {})], ['2 of them\nat 3, when ConfigMap default/b was created by joe']],
-    ['within one transaction nobody looks', [a], [change(3, 'ConfigMap b', {}), change(3, 'ConfigMap a')], []],
-    ['another kind of that name', [a], [{ ...b, object: { ...(b.object as ApiObject), apiVersion: 'example.com/v1' } }], []]
+    ['a valid initial state has no violation', [a], [], []],
+    ['objects that exist one after the other are no violation', [], [a, change(3, 'ConfigMap a'), change(4, 'ConfigMap b', {})], []],
+    ['the report names the writer', [], [a, b], ['2 of them\nat 3, when ConfigMap default/b was created by joe']],
+    ['a violation in the initial state is reported', [a, b], [], ['2 of them\nat the start']],
+    [
+      'only the first violation is reported',
+      [a],
+      [b, change(4, 'ConfigMap c', {})],
+      ['2 of them\nat 3, when ConfigMap default/b was created by joe']
+    ],
+    ['states within one transaction are not checked', [a], [change(3, 'ConfigMap b', {}), change(3, 'ConfigMap a')], []],
+    [
+      'a kind with the same name in another group is not counted',
+      [a],
+      [{ ...b, object: { ...(b.object as ApiObject), apiVersion: 'example.com/v1' } }],
+      []
+    ]
   ] as const)
     t.strictSame(told([...begin], ...steps), excerpts, name)
 })
 
-t.test('who changed it', async t => {
+t.test('a violation names the field manager that made the change', async t => {
   const past = new Past({ unchanged: now => (now.revision > 2 ? 'it was' : undefined) })
   past.begin([change(1, 'ConfigMap a', { managedFields: [{ manager: 'jane' }, { manager: 'joe', time: '1' }] })], 2)
   past.take([change(3, 'ConfigMap a', { managedFields: [{ manager: 'jane' }, { manager: 'joe', time: '2' }] })], 3)
   t.match(past.broken[0]?.excerpt, /ConfigMap default\/a was changed by joe$/)
 })
 
-t.test('what every cluster comes to', async t => {
+t.test('the built-in invariants report stuck deletions, orphans and unobserved generations', async t => {
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'a', uid: 'a-uid' }
   const marked = { deletionTimestamp: '2026' }
   for (const [objects, said] of [
@@ -70,15 +80,15 @@ t.test('what every cluster comes to', async t => {
   }
 })
 
-t.test('the promises of the API, by what the store says', async t => {
+t.test('the generation and UID guarantees are checked against the history of the store', async t => {
   const grown = (generation: number, replicas: number | undefined, more: object = {}): Of => ({ generation, spec: { replicas, ...more } })
   for (const [name, before, after, broken] of [
-    ['asked for more', grown(1, 1), grown(2, 2), 0],
-    ['the same in other words', grown(1, 1, { a: 1, b: [] }), grown(1, 1, { b: null, a: 1 }), 0],
-    ['an empty field may count', grown(1, 1), grown(2, 1, { strategy: {} }), 0],
-    ['generation forgotten', grown(1, 1), grown(1, 2), 1],
-    ['generation for nothing', grown(1, 1), grown(2, 1), 1],
-    ['another object', grown(1, 1), { ...grown(1, 1), uid: 'other' }, 1]
+    ['a spec change with a new generation is valid', grown(1, 1), grown(2, 2), 0],
+    ['an equivalent spec keeps its generation', grown(1, 1, { a: 1, b: [] }), grown(1, 1, { b: null, a: 1 }), 0],
+    ['adding an empty field may increase the generation', grown(1, 1), grown(2, 1, { strategy: {} }), 0],
+    ['a spec change without a new generation is a violation', grown(1, 1), grown(1, 2), 1],
+    ['a new generation without a spec change is a violation', grown(1, 1), grown(2, 1), 1],
+    ['a changed UID is a violation', grown(1, 1), { ...grown(1, 1), uid: 'other' }, 1]
   ] as const) {
     const history = new StoredHistory()
     history.take([change(1, 'Pod p', before), change(2, 'Pod p', after)])
@@ -86,7 +96,7 @@ t.test('the promises of the API, by what the store says', async t => {
   }
 })
 
-t.test('what a client is shown is not older than what it was shown before', async t => {
+t.test('a client must not receive an older state than it received before', async t => {
   const history = new StoredHistory()
   const old = (name: string): StoredChange => change(4, `ConfigMap ${name}`, {})
   history.begin([old('a'), old('b')], 9)
@@ -108,15 +118,15 @@ t.test('what a client is shown is not older than what it was shown before', asyn
   })
   const wrote = shown(false, 'a', 0, 'a@10')
   for (const [name, broken, ...answers] of [
-    ['what was written', 0, wrote, shown(true, 'a', 0, 'a@10')],
-    ['before it was written', 1, wrote, shown(true, 'a', 0, 'a@3')],
-    ['an old answer before that', 0, shown(true, 'a', 0, 'a@3'), shown(false, 'a', 0, 'a@10')],
-    ['a list of now', 0, wrote, shown(true, '', 11, 'a@10', 'b@4', 'c@11')],
-    ['an old list', 1, wrote, shown(true, '', 9, 'a@4', 'b@4')],
-    ['a list that misses one', 1, shown(true, '', 12, 'a@10')],
-    ['one that is not there yet', 1, shown(false, 'c', 0, 'c@11'), shown(true, 'c', 0)],
-    ['one that may be gone', 0, shown(true, 'b', 0, 'b@4'), shown(true, 'b', 0)],
-    ['what the store knows nothing of', 0, { ...wrote, plural: 'dreams' }]
+    ['reading the written revision is valid', 0, wrote, shown(true, 'a', 0, 'a@10')],
+    ['reading an older revision after the write is a violation', 1, wrote, shown(true, 'a', 0, 'a@3')],
+    ['reading an older revision before the write is valid', 0, shown(true, 'a', 0, 'a@3'), shown(false, 'a', 0, 'a@10')],
+    ['a current list is valid', 0, wrote, shown(true, '', 11, 'a@10', 'b@4', 'c@11')],
+    ['a stale list is a violation', 1, wrote, shown(true, '', 9, 'a@4', 'b@4')],
+    ['a list that omits an object is a violation', 1, shown(true, '', 12, 'a@10')],
+    ['not finding a created object is a violation', 1, shown(false, 'c', 0, 'c@11'), shown(true, 'c', 0)],
+    ['not finding an object that may be deleted is valid', 0, shown(true, 'b', 0, 'b@4'), shown(true, 'b', 0)],
+    ['a resource that is not in the store is ignored', 0, { ...wrote, plural: 'dreams' }]
   ] as const)
     t.equal(history.violations(answers).length, broken, name)
 })

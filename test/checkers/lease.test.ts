@@ -16,7 +16,7 @@ type Row = readonly [from: number, until: number, kind: string, answer: unknown,
 
 const refused = (code: string): object => ({ ok: false, error: { code, definite: true, detail: '' } })
 
-/** An answer that is text is a refusal; undefined: in doubt. */
+/** Builds a history from rows. A string response is a rejection code, and undefined means that the outcome is indeterminate. */
 function history(rows: readonly Row[], rest: Partial<LeaseHistory> = {}): LeaseHistory {
   const operations = rows.map(([from, until, kind, answer, more = {}]) => ({
     client: 'c',
@@ -45,40 +45,48 @@ const look = (at: number, remainingTtlSeconds: number, keys: readonly string[] =
 ]
 
 const good: readonly [string, LeaseHistory][] = [
-  ['its time is over', history([granted, renewed(9), toldGone(19)])],
-  ['revoked before its time', history([granted, attached, [2, 2.1, 'revoke', {}], read(2.2), toldGone(3), look(4, -1)])],
-  ['a revocation in doubt may have been', history([granted, [2, 2.1, 'revoke', undefined], toldGone(3)])],
-  ['a renewal in doubt may not have been', history([granted, [9, 9.1, 'keepAlive', undefined], toldGone(10.1)])],
-  ['one that was refused was not', history([granted, [9, 9.1, 'keepAlive', 'no leader'], toldGone(10.1)])],
+  ['a lease may expire after its TTL', history([granted, renewed(9), toldGone(19)])],
+  ['a revoked lease may end before its TTL', history([granted, attached, [2, 2.1, 'revoke', {}], read(2.2), toldGone(3), look(4, -1)])],
+  ['an indeterminate revocation may have taken effect', history([granted, [2, 2.1, 'revoke', undefined], toldGone(3)])],
+  ['an indeterminate renewal may have had no effect', history([granted, [9, 9.1, 'keepAlive', undefined], toldGone(10.1)])],
+  ['a rejected renewal does not extend the lease', history([granted, [9, 9.1, 'keepAlive', 'no leader'], toldGone(10.1)])],
   [
-    'not there before it was granted',
+    'a lease is absent before it is granted',
     history([look(-1, -1), [-0.5, 0.05, 'look', { grantedTtlSeconds: 0, remainingTtlSeconds: -1, keys: [] }], granted, look(1, 8)])
   ],
-  ['a clock that is fast ends it early', history([granted, toldGone(9)], { clocks: { rateMax: 1.2, jumps: [] } })],
-  ['a clock that leapt, too', history([granted, toldGone(6)], { clocks: { rateMax: 1, jumps: [{ atUs: 3e6, byUs: 4e6 }] } })],
+  ['a fast clock may end a lease early', history([granted, toldGone(9)], { clocks: { rateMax: 1.2, jumps: [] } })],
+  ['a clock jump may end a lease early', history([granted, toldGone(6)], { clocks: { rateMax: 1, jumps: [{ atUs: 3e6, byUs: 4e6 }] } })],
   [
-    'a key that is being attached may be there or not',
+    'a key that is being attached may be present or absent',
     history([granted, attached, [2, 4, 'attach', {}, { key: 'b' }], read(3, 'a'), look(3, 6, ['a', 'b'])])
   ],
-  ['gone in time', history([granted, renewed(5), toldGone(16)], { steadyUs: 0 })],
-  ['nobody leads: it may stay', history([granted, look(100, 3)])]
+  ['a lease that expires on time is valid', history([granted, renewed(5), toldGone(16)], { steadyUs: 0 })],
+  ['a lease may outlive its TTL while there is no stable leader', history([granted, look(100, 3)])]
 ]
 
 const bad: readonly [string, keyof typeof guarantees, LeaseHistory][] = [
-  ['gone before its time', 'leaseLives', history([granted, toldGone(9)])],
-  ['gone before its time since the renewal', 'leaseLives', history([granted, renewed(9), toldGone(15)])],
-  ['a refusal says that it is gone', 'leaseLives', history([granted, [2, 2.1, 'attach', 'lease not found', { key: 'a' }]])],
-  ['its key is gone', 'leaseLives', history([granted, attached, read(2)])],
-  ['the clock was not so wrong', 'leaseLives', history([granted, toldGone(8)], { clocks: { rateMax: 1.2, jumps: [] } })],
-  ['renewed after it was told gone', 'leaseGoneForEver', history([granted, toldGone(11), renewed(12)])],
-  ['there after it was revoked', 'leaseGoneForEver', history([granted, [2, 2.1, 'revoke', {}], look(3, 4)])],
-  ['its key outlives it', 'leaseKeysGone', history([granted, attached, toldGone(11), read(12, 'a')])],
-  ['one of its keys is gone', 'leaseKeysTogether', history([granted, attached, also, read(2, 'b')])],
-  ['a key is not told of', 'leaseKeysTrue', history([granted, attached, look(2, 8, [])])],
-  ['a key that nobody attached', 'leaseKeysTrue', history([granted, look(2, 8, ['z'])])],
-  ['gone before what it had left', 'leaseTimeTrue', history([granted, look(8, 5), toldGone(11)])],
-  ['more left than was granted', 'leaseTimeTrue', history([granted, look(1, 11)])],
-  ['there long after its time', 'leaseEnds', history([granted, renewed(5), look(21, 1)], { steadyUs: 0 })]
+  ['expiry before the TTL is a violation', 'leaseLives', history([granted, toldGone(9)])],
+  ['expiry before the TTL of the last renewal is a violation', 'leaseLives', history([granted, renewed(9), toldGone(15)])],
+  [
+    'a not-found error for a live lease is a violation',
+    'leaseLives',
+    history([granted, [2, 2.1, 'attach', 'lease not found', { key: 'a' }]])
+  ],
+  ['losing the key of a live lease is a violation', 'leaseLives', history([granted, attached, read(2)])],
+  [
+    'expiry earlier than clock drift explains is a violation',
+    'leaseLives',
+    history([granted, toldGone(8)], { clocks: { rateMax: 1.2, jumps: [] } })
+  ],
+  ['renewing a lease that was reported expired is a violation', 'leaseGoneForEver', history([granted, toldGone(11), renewed(12)])],
+  ['a lease that exists after its revocation is a violation', 'leaseGoneForEver', history([granted, [2, 2.1, 'revoke', {}], look(3, 4)])],
+  ['a key that outlives its lease is a violation', 'leaseKeysGone', history([granted, attached, toldGone(11), read(12, 'a')])],
+  ['losing only one key of a lease is a violation', 'leaseKeysTogether', history([granted, attached, also, read(2, 'b')])],
+  ['omitting an attached key is a violation', 'leaseKeysTrue', history([granted, attached, look(2, 8, [])])],
+  ['listing a key that was never attached is a violation', 'leaseKeysTrue', history([granted, look(2, 8, ['z'])])],
+  ['expiry before the reported remaining TTL is a violation', 'leaseTimeTrue', history([granted, look(8, 5), toldGone(11)])],
+  ['a remaining TTL above the granted TTL is a violation', 'leaseTimeTrue', history([granted, look(1, 11)])],
+  ['a lease that lasts long after its TTL is a violation', 'leaseEnds', history([granted, renewed(5), look(21, 1)], { steadyUs: 0 })]
 ]
 
 for (const [name, leases] of good) t.test(name, async t => t.strictSame(checkLeases(leases), []))
@@ -92,9 +100,9 @@ for (const [name, guarantee, leases] of bad) {
   })
 }
 
-t.test('what a run of the workload saw, a leader with a bad clock and all, is the same from its lines', async t => {
+t.test('a recorded lease history with clock faults round-trips through JSON Lines and still passes', async t => {
   const { leases } = runSeed(1, { workload: 'lease', options: { forMs: 6000, faults: ['drift', 'jump', 'isolate'] }, history: true })
-  if (leases === undefined) return t.fail('it hands back no leases')
+  if (leases === undefined) return t.fail('the run must return a lease history')
   t.ok(leases.operations.length > 50 && leases.clocks.jumps.length > 0 && leases.steadyUs !== undefined)
   const decoded = decodeHistory(encodeLeaseHistory(leases, { about: 'a run' }))
   if (typeof decoded === 'string' || decoded.kind !== 'lease') return t.fail(String(decoded))

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { checkCluster, guarantees, type LogFact } from '../../lib/checkers/index.js'
 
-t.test('members are judged right', async t => {
+t.test('two leaders in one term and diverging member states are violations', async t => {
   const state = { member: 'a', hash: 1, revision: 5, compactRevision: 0 }
   const leader = { member: 'a', term: 1, atUs: 0 }
   t.strictSame(checkCluster({ leaders: [leader, { ...leader, member: 'b', term: 2 }], states: [state, { ...state, member: 'b' }] }), [])
@@ -12,8 +12,9 @@ t.test('members are judged right', async t => {
     t.hasStrict(checkCluster({ leaders: [], states: [state, { ...state, ...wrong }] }), [{ guarantee: guarantees.equalStates }])
 })
 
-t.test('logs of members are judged right', async t => {
-  type Part = [member: string, term: number, commit: number, log: string, isLeader?: boolean] // The log: index.term.hash of each entry.
+t.test('member logs are checked against the Raft safety properties', async t => {
+  // The log lists each entry as `index.term.hash`.
+  type Part = [member: string, term: number, commit: number, log: string, isLeader?: boolean]
   const entriesOf = (log: string): LogFact['entries'] =>
     log.split(' ').map(entry => {
       const [index = 0, term = 0, hash = 0] = entry.split('.').map(Number)
@@ -27,7 +28,7 @@ t.test('logs of members are judged right', async t => {
   const cases: { name: string; parts: Part[]; broken?: string }[] = [
     { name: 'nothing', parts: [] },
     {
-      name: 'one behind the other',
+      name: 'a member may lag behind',
       parts: [
         ['a', 1, 3, '1.1.7 2.1.8 3.1.9', true],
         ['b', 1, 1, '1.1.7 2.1.8'],
@@ -35,7 +36,7 @@ t.test('logs of members are judged right', async t => {
       ]
     },
     {
-      name: 'what was not committed is replaced',
+      name: 'uncommitted entries may be replaced',
       parts: [
         ['a', 1, 1, '1.1.7 2.1.8', true],
         ['b', 2, 2, '1.1.7 2.2.5', true],
@@ -43,7 +44,7 @@ t.test('logs of members are judged right', async t => {
       ]
     },
     {
-      name: 'one index and term, two entries',
+      name: 'different entries with the same index and term are a violation',
       parts: [
         ['a', 1, 0, '1.1.7'],
         ['b', 1, 0, '1.1.8']
@@ -51,7 +52,7 @@ t.test('logs of members are judged right', async t => {
       broken: guarantees.logMatching
     },
     {
-      name: 'the same entry after different ones',
+      name: 'equal entries with different predecessors are a violation',
       parts: [
         ['a', 3, 0, '1.1.7 2.3.9'],
         ['b', 3, 0, '1.2.7 2.3.9']
@@ -59,7 +60,7 @@ t.test('logs of members are judged right', async t => {
       broken: guarantees.logMatching
     },
     {
-      name: 'a leader without what was committed before its term',
+      name: 'a leader that lacks a committed entry is a violation',
       parts: [
         ['a', 1, 2, '1.1.7 2.1.8', true],
         ['b', 2, 1, '1.1.7', true]
@@ -67,7 +68,7 @@ t.test('logs of members are judged right', async t => {
       broken: guarantees.leaderCompleteness
     },
     {
-      name: 'a leader with something else where it was committed',
+      name: 'a leader with a different entry at a committed index is a violation',
       parts: [
         ['a', 1, 2, '1.1.7 2.1.8', true],
         ['b', 3, 0, '1.1.7 2.2.8', true]
@@ -75,7 +76,7 @@ t.test('logs of members are judged right', async t => {
       broken: guarantees.leaderCompleteness
     },
     {
-      name: 'members that committed different entries',
+      name: 'members that commit different entries are a violation',
       parts: [
         ['a', 1, 2, '1.1.7 2.1.8'],
         ['b', 2, 2, '2.2.8']

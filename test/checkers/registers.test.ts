@@ -22,7 +22,10 @@ function isLinearizable(operations: readonly RegisterOperation[]): boolean {
   return go(all, null)
 }
 
-/** A few processes beside each other, and answers that are mostly what a register would have given. */
+/**
+ * Generates concurrent register operations. Each read returns the correct value with probability `truth`, and otherwise
+ * a random one.
+ */
 function randomOperations(random: Random, count: number, truth: number): RegisterOperation[] {
   let state: string | null = null
   const value = (): string => String(integerBelow(random, 3))
@@ -43,7 +46,7 @@ function randomOperations(random: Random, count: number, truth: number): Registe
   })
 }
 
-t.test('the search and the slow one agree, on right histories and on wrong ones', async t => {
+t.test('the checker agrees with a brute-force search on valid and invalid histories', async t => {
   const found = { passed: 0, violated: 0 }
   const disagreeing: number[] = []
   for (let seed = 0; seed < 3000; seed++) {
@@ -54,11 +57,11 @@ t.test('the search and the slow one agree, on right histories and on wrong ones'
     found[right]++
     if (verdict !== right) disagreeing.push(seed)
   }
-  t.strictSame(disagreeing, [], 'seeds that disagree')
+  t.strictSame(disagreeing, [], 'no seed gives different verdicts')
   t.ok(found.passed > 300 && found.violated > 300, JSON.stringify(found))
 })
 
-t.test('what is left of a wrong history is wrong by itself, and nothing of it can go', async t => {
+t.test('a shrunk invalid history is still not linearizable', async t => {
   let shrunk = 0
   for (let seed = 0; seed < 400; seed++) {
     const operations = randomOperations(seededRandom(seed), 10, 0.7)
@@ -68,13 +71,13 @@ t.test('what is left of a wrong history is wrong by itself, and nothing of it ca
     t.notOk(isLinearizable(smallest.operations), `seed ${seed}`)
     if (smallest.operations.length < operations.length) shrunk++
   }
-  t.ok(shrunk > 50, `${shrunk} became smaller`)
+  t.ok(shrunk > 50, `more than 50 histories became smaller (got ${shrunk})`)
 })
 
-t.test('a long history of one register is decided, and a hard one is given up', async t => {
+t.test('a long register history is decided, and a hard one stops at the step limit', async t => {
   const long = randomOperations(seededRandom(7), 20_000, 1).map(operation => ({ ...operation, outcome: operation.outcome }))
   t.equal(searchRegister(long, null).verdict, 'passed')
-  // Writes of one value each beside each other, and reads that need them in an order nobody can guess, but for the last.
+  // Many concurrent writes and swaps are followed by an impossible read, so the search would have to try every order.
   const side = { client: 'p', key: 'x', expected: null, outcome: 'ok' } as const
   const hard: RegisterOperation[] = []
   for (let at = 0; at < 24; at++) {

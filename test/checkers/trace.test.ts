@@ -17,7 +17,7 @@ function recordsOf(file: string): TraceRecord[] {
   return historyRecords(decoded.history, checkHistory(decoded).violations)
 }
 
-t.test('of every kind: one message an operation, and a verdict among them', t => {
+t.test('every kind of history converts to a trace with messages and a verdict', t => {
   const kinds = [
     'store-stale-read-paused',
     'watch-back-in-time',
@@ -30,7 +30,7 @@ t.test('of every kind: one message an operation, and a verdict among them', t =>
     const records = recordsOf(`${kind}.jsonl`)
     const reader = new TraceReader()
     const head = { what: 'trace', version: traceVersion, source: 'cluster', title: kind, beganMs: 0 } as const
-    t.strictSame(reader.take([head, ...records].map(traceLine).join('')), records, `${kind} is read back`)
+    t.strictSame(reader.take([head, ...records].map(traceLine).join('')), records, `the trace of ${kind} can be read back`)
     const verdicts = records.filter(({ what }) => what === 'verdict')
     const messages = records.filter(record => record.what === 'message')
     t.ok(verdicts.length > 0 && messages.length > 2, kind)
@@ -40,7 +40,7 @@ t.test('of every kind: one message an operation, and a verdict among them', t =>
   t.end()
 })
 
-t.test('who asks, whom, and what came of it', t => {
+t.test('a message in the trace shows the client and the result of its operation', t => {
   const [first] = recordsOf('store-stale-read-paused.jsonl').filter(({ what }) => what === 'message')
   t.match(first, { kind: 'ask', from: /^clients\/|^root\//, text: / = / })
   t.end()

@@ -6,7 +6,7 @@ import { claimAddresses, nodeAddress, podCidr, serviceCidr } from '../../lib/clu
 import { canListen, claimFreePort, claimPort, freePort } from '../../lib/cluster/index.js'
 import { AddressTable, addressTableBytes } from '../../lib/io/network/address-table.js'
 
-// A system's loopback: who listens where.
+// Simulates a loopback interface, and tracks which addresses are in use.
 function system(allowed = (_: string): boolean => true) {
   const taken = new Set<string>()
   const tryListen = async (address: string, port: number) => {
@@ -18,7 +18,7 @@ function system(allowed = (_: string): boolean => true) {
   return { taken, tryListen }
 }
 
-t.test('claims', async t => {
+t.test('a cluster claims free loopback ranges and keeps them across restarts', async t => {
   const { taken, tryListen } = system()
   const claim = (name: string) => claimAddresses({ dataDir: path.join(dir, name), startAt: 0.5, tryListen })
   const dir = t.testdir()
@@ -28,38 +28,42 @@ t.test('claims', async t => {
   t.equal(podCidr(a, 3), '127.126.3.0/24')
   t.equal(serviceCidr(a), '127.127.0.0/16')
   const b = await claim('b')
-  t.hasStrict(b, { podOctet: 128, serviceOctet: 129 }, 'another cluster has others')
+  t.hasStrict(b, { podOctet: 128, serviceOctet: 129 }, 'a second cluster gets different ranges')
   await a.release()
   await b.release()
-  t.hasStrict(await claim('b'), { podOctet: 128, serviceOctet: 129, changed: false }, 'the same again at a restart')
+  t.hasStrict(await claim('b'), { podOctet: 128, serviceOctet: 129, changed: false }, 'a restarted cluster gets the same ranges')
   taken.add('127.127.255.254')
-  t.hasStrict(await claim('a'), { podOctet: 126, serviceOctet: 130, changed: true }, 'another if it was lost')
+  t.hasStrict(await claim('a'), { podOctet: 126, serviceOctet: 130, changed: true }, 'a range that was taken in the meantime is replaced')
   fs.writeFileSync(path.join(dir, 'a/addresses.json'), '{"podOctet": 700')
-  t.hasStrict(await claim('a'), { changed: false }, 'what is not readable is as nothing')
+  t.hasStrict(await claim('a'), { changed: false }, 'an unreadable addresses.json is treated as missing')
   for (let octet = 2; octet <= 250; octet++) taken.add(`127.${octet}.255.254`)
   await t.rejects(claim('c'), /no \/16/)
   const only = system(address => address === '127.0.0.1')
   t.hasStrict(await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0, tryListen: only.tryListen }), { loopback: 'one' })
 })
 
-t.test('for real', { skip: process.platform !== 'linux' && 'not Linux' }, async t => {
-  const dataDir = t.testdir()
-  const one = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.9 })
-  const two = await claimAddresses({ dataDir: `${dataDir}/two`, startAt: 0.9 })
-  t.not(one.podOctet, two.podOctet)
-  await one.release()
-  const again = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.1 })
-  t.equal(again.podOctet, one.podOctet)
-  await again.release()
-  await two.release()
-})
+t.test(
+  'two clusters claim different ranges on the real loopback interface',
+  { skip: process.platform !== 'linux' && 'not Linux' },
+  async t => {
+    const dataDir = t.testdir()
+    const one = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.9 })
+    const two = await claimAddresses({ dataDir: `${dataDir}/two`, startAt: 0.9 })
+    t.not(one.podOctet, two.podOctet)
+    await one.release()
+    const again = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.1 })
+    t.equal(again.podOctet, one.podOctet)
+    await again.release()
+    await two.release()
+  }
+)
 
-t.test('ports: whoever comes at once gets one of his own, until he gives it back', async t => {
+t.test('concurrent claims get distinct ports, which stay reserved until they are released', async t => {
   const first = await freePort('127.0.0.1', 29_000 + (process.pid % 90) * 10)
   const claims = await Promise.all(Array.from({ length: 10 }, () => claimFreePort(first)))
   const ports = claims.map(({ port }) => port)
-  t.equal(new Set(ports).size, 10, `${ports}`)
-  for (const port of ports) t.ok(await canListen('127.0.0.1', port), 'it is free for who claimed it')
+  t.equal(new Set(ports).size, 10, `the ports are distinct: ${ports}`)
+  for (const port of ports) t.ok(await canListen('127.0.0.1', port), 'the claimant can listen on its port')
   t.equal(await claimPort(ports[0] as number), undefined)
   await claims[0]?.release()
   const release = await claimPort(ports[0] as number)
@@ -67,17 +71,17 @@ t.test('ports: whoever comes at once gets one of his own, until he gives it back
   await release?.()
   const stranger = net.createServer().listen(ports[0], '127.0.0.1')
   await new Promise(resolve => stranger.once('listening', resolve))
-  t.equal(await claimPort(ports[0] as number), undefined, 'somebody who claims nothing listens there')
+  t.equal(await claimPort(ports[0] as number), undefined, 'a port that another server listens on cannot be claimed')
   await new Promise(resolve => stranger.close(resolve))
   for (const claim of claims.slice(1)) await claim.release()
   const refusing = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }))
   const [one, two] = [await claimPort(first, refusing('EADDRNOTAVAIL')), await claimPort(first, refusing('EADDRNOTAVAIL'))]
-  t.strictSame([typeof one, two], ['function', undefined], 'also where there is one loopback address')
+  t.strictSame([typeof one, two], ['function', undefined], 'claims are also exclusive on a host with one loopback address')
   await one?.()
   await t.rejects(claimPort(443, refusing('EACCES')), /port 443 needs root: choose 1024 or higher/)
 })
 
-t.test('a cluster that knows its pods by IPv6', async t => {
+t.test('the address table maps the IPv6 addresses of pods to loopback addresses', async t => {
   const table = new AddressTable(new SharedArrayBuffer(addressTableBytes))
   t.equal(table.nameOf('127.9.1.5'), '127.9.1.5')
   table.place({ range: '127.9.1.0/24', machine: 'worker-1' })
@@ -93,14 +97,14 @@ t.test('a cluster that knows its pods by IPv6', async t => {
   t.strictSame(
     ['fd00:10:244:1::5', '127.9.1.5'].map(address => table.wayTo('TCP', address, 8080)),
     [place, place],
-    'by either address'
+    'the listener is reachable through both addresses'
   )
-  t.equal(table.placeOf('TCP', '127.9.1.5', 8080), undefined, 'who listens on one does not listen on the other')
+  t.equal(table.placeOf('TCP', '127.9.1.5', 8080), undefined, 'a listener on the IPv6 address is not registered for the IPv4 address')
   table.confine()
   t.equal(table.standIn('fd00:10:244:1::5'), '127.0.0.1')
 })
 
-t.test('the table all threads share', async t => {
+t.test('the address table shares listeners and ranges between threads', async t => {
   const shared = new SharedArrayBuffer(addressTableBytes)
   const [one, two] = [new AddressTable(shared), new AddressTable(shared)]
   t.equal(two.boundAt('TCP', '127.9.1.2', 80), undefined)
@@ -112,32 +116,33 @@ t.test('the table all threads share', async t => {
   )
   one.note('TCP', '127.9.1.2', 80, null)
   t.equal(two.boundAt('TCP', '127.9.1.2', 80), undefined)
-  t.notOk(one.note('TCP', '10.0.0.256', 80, 80), 'no address')
+  t.notOk(one.note('TCP', '10.0.0.256', 80, 80), 'an invalid address is rejected')
   t.ok(one.note('TCP', '10.0.0.1', 80, 41_000, '127.0.0.1'))
   t.ok(one.note('TCP', 'fd00::1', 80, 80))
   t.strictSame(
     ['10.0.0.1', 'fd00:0::1', 'fd00::2'].map(address => two.placeOf('TCP', address, 80)),
     [{ address: '127.0.0.1', port: 41_000 }, { address: 'fd00:0::1', port: 80 }, undefined],
-    'any address is a name for where it is served'
+    'any address maps to the host address that serves it'
   )
   one.note('TCP', '10.0.0.1', 80, 'refused')
   t.strictSame([two.boundAt('TCP', '10.0.0.1', 80), two.isRefused('TCP', '10.0.0.1', 80)], [undefined, true])
   one.note('TCP', '10.0.0.1', 80, null)
   t.notOk(two.isRefused('TCP', '10.0.0.1', 80))
-  // As pods that come and go: more listeners than there are slots, few of them at once.
+  // Simulate pod churn, with more listeners in total than the table has slots, but few at a time.
   const open: [string, number][] = []
   for (let i = 0; i < 40_000; i++) {
     const listener: [string, number] = [`127.9.${i % 250}.${(i >> 8) % 250}`, 1 + (i % 60_000)]
-    if (!one.note('TCP', ...listener, 1 + (i % 9000))) return t.fail(`full at ${i}`)
+    if (!one.note('TCP', ...listener, 1 + (i % 9000))) return t.fail(`the table should reuse slots, but was full at listener ${i}`)
     open.push(listener)
     if (open.length > 500) one.note('TCP', ...(open.shift() as [string, number]), null)
   }
   t.ok(open.every(listener => two.boundAt('TCP', ...listener) !== undefined))
-  for (let i = 0; i < 5000; i++) if (!one.note('TCP', `127.8.${i >> 8}.${i & 255}`, 80, 80)) return t.fail(`full at ${i}`)
-  t.equal(two.boundAt('TCP', '127.8.19.1', 80), 80, 'thousands of pods on one port')
+  for (let i = 0; i < 5000; i++)
+    if (!one.note('TCP', `127.8.${i >> 8}.${i & 255}`, 80, 80)) return t.fail(`the table should hold 5000 listeners, but was full at ${i}`)
+  t.equal(two.boundAt('TCP', '127.8.19.1', 80), 80, 'thousands of pods can listen on the same port')
   t.ok(one.place({ range: '127.9.1.0/24', machine: 'worker-1' }))
   t.ok(one.place({ range: '127.9.0.10', machine: 'control-0' }))
-  t.ok(one.place({ range: '127.9.1.0/24', machine: 'worker-3' }), 'a machine can change')
+  t.ok(one.place({ range: '127.9.1.0/24', machine: 'worker-3' }), 'a range can be reassigned to another machine')
   t.ok(one.place({ range: '10.96.0.0/16' }))
   t.ok(one.place({ range: 'fd00:10:244:1::/120', machine: 'worker-3', twin: '127.9.1.0/24' }))
   t.notOk(one.place({ range: '10.96.0.0/33' }))

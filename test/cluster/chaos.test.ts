@@ -1,11 +1,11 @@
-// Chaos over a runtime that only notes what it is told: what a fault on many nodes costs, whose time ends what, and the links.
+// Tests `Chaos` with a fake runtime. It covers the cost of faults on many nodes, fault durations, and link faults.
 
 import t from 'tap'
 import { Chaos } from '../../lib/faults/threads/index.js'
 import { noFaults } from '../../lib/runtime/threads/index.js'
 import { Whereabouts } from '../../lib/runtime/threads/main/whereabouts.js'
 
-/** Each node has a kubelet in a thread of its own. `reads` counts how often one of them was looked at in the plan. */
+/** Creates a cluster with one kubelet thread per node. `reads` counts how often a component's address is read. */
 function clusterOf(nodes: number) {
   const where = new Whereabouts()
   const machines = Array.from({ length: nodes }, (_, at) => `worker-${at + 1}`)
@@ -26,7 +26,7 @@ function clusterOf(nodes: number) {
   })
   const runtime: any = { where, faults: noFaults, deliver() {}, killThread() {}, setFaults: faults => Object.assign(runtime, { faults }) }
   const chaos = new Chaos({ runtime, machines, components, supervisorOf: machine => `root/${machine}`, released: () => seen.onRelease() })
-  // The timer of a fault does not keep the process alive, so this one does.
+  // A fault's timer does not keep the process alive, so this timer has to.
   const timeIsUp = (): Promise<void> =>
     new Promise((resolve, reject) => {
       const bound = setTimeout(() => reject(new Error('no fault ended')), 30_000)
@@ -35,14 +35,14 @@ function clusterOf(nodes: number) {
   return { chaos, runtime, machines, seen, timeIsUp }
 }
 
-t.test('a fault on every node does not go through all parts for each', async t => {
+t.test('killing every node does not scan all components once per node', async t => {
   const { chaos, machines, seen } = clusterOf(200)
   await Promise.all(machines.map(machine => chaos.kill(machine, { stayDown: true })))
   t.equal(chaos.held.length, 200)
-  t.ok(seen.reads <= 10 * 200, `${seen.reads} reads`)
+  t.ok(seen.reads <= 10 * 200, `the number of reads is linear in the number of nodes (${seen.reads} reads)`)
 })
 
-t.test('a target has what was started and has ended since it was last named', async t => {
+t.test('a target reflects the actors that started or exited since it was last resolved', async t => {
   const { chaos, runtime } = clusterOf(2)
   const [handle, address] = [runtime.where.named('worker-1/kubelet'), 'worker-1/web']
   const parts = (): number => chaos.targets.named('worker-1').parts.length
@@ -53,7 +53,7 @@ t.test('a target has what was started and has ended since it was last named', as
   t.equal(parts(), 1)
 })
 
-t.test('the time of a kill that was healed does not end a later one of the same id', async t => {
+t.test('the timer of a healed kill does not end a later kill with the same ID', async t => {
   const { chaos, timeIsUp } = clusterOf(1)
   await chaos.kill('worker-1', { forMs: 50 }, 'mine')
   const isUp = timeIsUp()
@@ -62,7 +62,7 @@ t.test('the time of a kill that was healed does not end a later one of the same 
   t.ok(chaos.isHeld('worker-1/kubelet'))
 })
 
-t.test('of the machines that one fault turns off, each stays down for its own time', async t => {
+t.test('machines killed under one fault ID each stay down for their own duration', async t => {
   const { chaos, timeIsUp } = clusterOf(2)
   t.teardown(() => chaos.stop())
   const isUp = timeIsUp()
@@ -71,7 +71,7 @@ t.test('of the machines that one fault turns off, each stays down for its own ti
   t.strictSame([chaos.isHeld('worker-1/kubelet'), chaos.isHeld('worker-2/kubelet')], [false, true])
 })
 
-t.test('a program with a runtime of its own cuts, slows and heals', async t => {
+t.test('links can be cut, slowed and healed on a standalone runtime', async t => {
   const { chaos, runtime } = clusterOf(3)
   await chaos.cut('worker-1', 'worker-2')
   await chaos.slow('worker-3', undefined, 5)

@@ -28,7 +28,7 @@ async function serving(
   return { socket, close: await serveControl(socket, handle) }
 }
 
-/** What the socket says to those bytes until it falls silent or hangs up. */
+/** Sends raw bytes, and collects the response until `until` is true or the connection closes. */
 const raw = (socket: string, text: string | Buffer, until: (received: string) => boolean): Promise<{ received: string; closed: boolean }> =>
   new Promise((resolve, reject) => {
     const connection = net.connect(socket)
@@ -48,7 +48,7 @@ const raw = (socket: string, text: string | Buffer, until: (received: string) =>
     )
   })
 
-t.test('the control socket answers its owner, line by line', async t => {
+t.test('the control socket is private to its owner and responds to each line', async t => {
   const { socket, close } = await serving(newDirectory())
   t.equal(fs.statSync(socket).mode & 0o777, 0o600)
   t.strictSame(await callControl(socket, { method: 'ping', params: { a: 1 } }, timeoutMs), { method: 'ping', params: { a: 1 }, pid: 4711 })
@@ -67,7 +67,7 @@ t.test('the control socket answers its owner, line by line', async t => {
   await close()
 })
 
-t.test('two clients at once each get their own answers; an oversized request ends only its connection', async t => {
+t.test('concurrent clients get their own responses, and an oversized request closes only its connection', async t => {
   const waiting: (() => void)[] = []
   const { socket, close } = await serving(newDirectory(), async ({ method }) => {
     if (method === 'second') for (const go of waiting.splice(0)) go()
@@ -84,7 +84,7 @@ t.test('two clients at once each get their own answers; an oversized request end
   await t.rejects(callControl(socket, { method: 'ping', params: {} }, timeoutMs), /no cluster listens/)
 })
 
-t.test('a path too long for a socket is replaced by a short one of the same cluster', async t => {
+t.test('a control socket path that is too long is replaced by a short one that is unique to the cluster', async t => {
   const long = path.join(newDirectory(), 'x'.repeat(60), 'y'.repeat(60))
   fs.mkdirSync(long, { recursive: true })
   const { socket, close } = await serving(long)
@@ -96,7 +96,7 @@ t.test('a path too long for a socket is replaced by a short one of the same clus
   await close()
 })
 
-t.test('nothing is left in the temporary directory, and nothing that others put there is in the way', async t => {
+t.test("a cluster leaves nothing in the temporary directory, and other users' files there do not block it", async t => {
   const long = path.join(newDirectory(), 'x'.repeat(100))
   const before = process.env.TMPDIR
   const temporary = newDirectory()
@@ -114,15 +114,15 @@ t.test('nothing is left in the temporary directory, and nothing that others put 
   const scratch = path.join(long, 'scratch.tmp', 'mounts')
   fs.mkdirSync(scratch, { recursive: true })
   const release = await holdDataDir(long, async () => ({ pid: 7 }))
-  t.notOk(fs.existsSync(scratch), 'what a killed cluster left')
+  t.notOk(fs.existsSync(scratch), 'the scratch files of a killed cluster are removed')
   fs.mkdirSync(scratch, { recursive: true })
   process.env.TMPDIR = newDirectory()
-  await t.rejects(claimDataDir(long), /already runs .*pid 7/, 'it is found with another TMPDIR')
+  await t.rejects(claimDataDir(long), /already runs .*pid 7/, 'the running cluster is detected even with a different TMPDIR')
   await release()
   t.strictSame([fs.readdirSync(temporary), fs.readdirSync(long)], [others, []])
 })
 
-t.test('one running cluster per data directory', async t => {
+t.test('only one cluster can run in a data directory', async t => {
   const dataDir = path.join(newDirectory(), 'new')
   await claimDataDir(dataDir)
   t.equal(fs.statSync(dataDir).mode & 0o777, 0o700)
@@ -132,25 +132,25 @@ t.test('one running cluster per data directory', async t => {
   })
   await close()
   await claimDataDir(dataDir)
-  // What a killed cluster leaves behind: a socket that nobody answers.
+  // Create a stale socket file, as a killed cluster leaves behind.
   const server = net.createServer().listen(`${socket}.tmp`)
   await new Promise(resolve => server.once('listening', resolve))
   fs.linkSync(`${socket}.tmp`, socket)
   await new Promise(resolve => server.close(resolve))
   t.ok(fs.existsSync(socket))
   await claimDataDir(dataDir)
-  t.notOk(fs.existsSync(socket), 'it is reclaimed')
+  t.notOk(fs.existsSync(socket), 'the stale socket is removed')
 })
 
-t.test('whoever comes at once for a directory: one gets it, the others are told', async t => {
+t.test('exactly one of several concurrent claims gets a data directory, and the others are rejected', async t => {
   const dataDir = path.join(newDirectory(), 'below', 'it')
-  for (const state of ['new', 'left over from one that was killed']) {
+  for (const state of ['new', 'exactly one claim succeeds after a killed cluster']) {
     const asked = await Promise.allSettled(Array.from({ length: 8 }, (_, at) => holdDataDir(dataDir, async () => ({ pid: at }))))
     const held = asked.flatMap((one, at) => (one.status === 'fulfilled' ? [{ at, release: one.value }] : []))
     t.equal(held.length, 1, state)
     const refusal = new RegExp(`a cluster already runs on .* \\(pid ${held[0]?.at}\\)`)
     for (const one of asked) if (one.status === 'rejected') t.match(one.reason.message, refusal)
-    // Who waits for an answer does not hold up the end.
+    // An open client connection must not delay the release.
     const socket = controlSocketPath(dataDir)
     const waiting = net.connect(socket)
     await new Promise(resolve => waiting.once('connect', resolve))
@@ -163,7 +163,7 @@ t.test('whoever comes at once for a directory: one gets it, the others are told'
   }
 })
 
-t.test('a directory that cannot be used says what to do', async t => {
+t.test('an unusable data directory causes an error with advice', async t => {
   const file = path.join(newDirectory(), 'file')
   fs.writeFileSync(file, '')
   for (const dataDir of [file, path.join(file, 'below'), '/proc/kabuki']) {
@@ -176,7 +176,7 @@ t.test('a directory that cannot be used says what to do', async t => {
   await t.rejects(claimDataDir(''), { message: /the data directory is an empty string: set it with --data-dir/ })
 })
 
-t.test('a cluster’s facts are kept, and its time never goes back', async t => {
+t.test('cluster metadata is persisted, and cluster time never goes backwards', async t => {
   const dataDir = newDirectory()
   t.equal(readFacts(dataDir), undefined)
   writeFacts(dataDir, { id: 'x', clockOffsetMs: 3_600_000, clusterMs: 10_000_000 })
@@ -195,23 +195,23 @@ t.test('a cluster’s facts are kept, and its time never goes back', async t => 
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
-/** What is in a segment, up to its last byte that is not zero. */
+/** Returns a segment's content without its trailing zeros. */
 const content = (directory: string, sequence: number): string => {
   const all = fs.readFileSync(path.join(directory, `segment-${String(sequence).padStart(8, '0')}`))
   return all.subarray(0, all.findLastIndex(byte => byte !== 0) + 1).toString()
 }
 
-t.test('a power cut undoes what was written and not synced, and nothing else', async t => {
+t.test('a power loss discards only the unsynced writes', async t => {
   const directory = newDirectory()
   const synced = new SharedArrayBuffer(syncedBytes)
   const journal = new Journal(directory, synced)
   journal.append(bytes('kept '))
-  // The process dies between the write and the sync: the page cache, and so the file, has the bytes.
+  // Simulate a crash between the write and the sync. The bytes are in the page cache, so the file shows them.
   const segment = path.join(directory, 'segment-00000001')
   const descriptor = fs.openSync(segment, 'r+')
   fs.writeSync(descriptor, bytes('lost'), 0, 4, 5)
   fs.closeSync(descriptor)
-  t.equal(content(directory, 1), 'kept lost', 'what a crash of the process alone leaves')
+  t.equal(content(directory, 1), 'kept lost', 'a process crash alone keeps the unsynced bytes')
   fs.writeFileSync(path.join(directory, 'meta.tmp'), 'half')
   t.equal(undoUnsynced(directory, synced), 4)
   t.equal(content(directory, 1), 'kept ')
@@ -229,7 +229,7 @@ t.test('a power cut undoes what was written and not synced, and nothing else', a
   next.close()
 })
 
-t.test('a torn end is found by its owner and cut', async t => {
+t.test('a torn write at the end of the journal is truncated by a repair', async t => {
   const directory = newDirectory()
   const journal = new Journal(directory, new SharedArrayBuffer(syncedBytes))
   journal.append(bytes('good'))
@@ -245,6 +245,6 @@ t.test('a torn end is found by its owner and cut', async t => {
   t.equal(content(directory, 1), 'good again')
   t.equal(next.recover().segments.length, 1)
   next.append(bytes(', and on'))
-  t.equal(content(directory, 1), 'good again, and on', 'looking does not move the end')
+  t.equal(content(directory, 1), 'good again, and on', 'recover does not change the append position')
   next.close()
 })

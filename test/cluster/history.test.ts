@@ -1,4 +1,4 @@
-// The bounds of a cluster's history: what is read is whole, or refused.
+// Tests the size limits of a cluster's request history. A read returns either all matching entries or an error.
 
 import t from 'tap'
 import { History } from '../../lib/cluster/control/history.js'
@@ -8,7 +8,7 @@ const newHistory = () => new History({ plan: { machines: [] } } as never)
 const many = (count: number, more: Partial<RecordedRequest>): RecordedRequest[] =>
   Array(count).fill({ user: 'ann', groups: [], code: 200, changes: [], subresource: '', ...more })
 
-t.test('reads push out no write', async t => {
+t.test('recorded reads do not evict recorded writes from the history', async t => {
   const history = newHistory()
   history.add([...many(1, { verb: 'create' }), ...many(50_001, { verb: 'get' }), ...many(1, { verb: 'get', subresource: 'exec' })])
   const sequences = async (options: object) => (await history.read(options)).map(({ sequence }) => sequence)
@@ -20,7 +20,7 @@ t.test('reads push out no write', async t => {
   t.strictSame(await sequences({ reads: true }), [50_004])
 })
 
-t.test('a long entry counts as many', async t => {
+t.test('a large entry counts as several towards the history limit', async t => {
   const history = newHistory()
   history.add([...many(49_995, { verb: 'create' }), ...many(1, { verb: 'create', command: ['x'.repeat(10_000)] })])
   await t.rejects(history.read({}), /\{ after: 5 \}/)

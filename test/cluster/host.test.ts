@@ -1,10 +1,10 @@
-// The released Runtime: the ports of all its threads share one table of addresses and one firewall. Nothing is dialled.
+// Tests that the ports in all threads of the public `Runtime` share one address table and one firewall. It opens no connections.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { Runtime } from '../../lib/index.js'
 
-t.test('what ports share reaches the threads that run, and those that start later', async t => {
+t.test('address and firewall updates reach both running threads and threads that start later', async t => {
   const runtime = await Runtime.start({ rosterUrl: new URL('./own-port-roster.js', import.meta.url).href })
   t.teardown(() => runtime.stop())
   const look = async (address: string) => (await runtime.call(address, 30_000, 'look')).value.value
@@ -21,5 +21,5 @@ t.test('what ports share reaches the threads that run, and those that start late
 
   await runtime.call('worker-1/asker', 30_000, 'fence', { gates: [], pods: { '127.9.1.6': { into: [] } }, services: {} })
   for (let tries = 0; tries < 3000 && (await look('root/asker'))[1].length === 0; tries++) await sleep(20)
-  t.strictSame(await look('root/asker'), ['worker-1', ['127.9.1.6']], 'a port sets the firewall too')
+  t.strictSame(await look('root/asker'), ['worker-1', ['127.9.1.6']], 'a firewall that a port sets reaches other threads')
 })

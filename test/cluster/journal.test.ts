@@ -1,11 +1,11 @@
-// The journal of actors and faults: resource versions, and the changes that a watch is told.
+// Tests the resource versions and watch events of the journal of actor and fault objects.
 
 import t from 'tap'
 import { Journal } from '../../lib/cluster/objects/journal.js'
 
 const object = (name: string, uid: string, state = 'Running') => ({ metadata: { name, uid }, status: { state } })
 
-t.test('each change has a revision, and another uid is another object', async t => {
+t.test('each change gets a revision, and a new UID counts as a deletion and a creation', async t => {
   const journal = new Journal(100)
   journal.see([object('b', '1'), object('a', '2'), object('c', '3')])
   journal.see([object('b', '1'), object('a', '2'), object('c', '3')])
@@ -27,7 +27,7 @@ t.test('each change has a revision, and another uid is another object', async t 
   )
 })
 
-t.test('a revision that is forgotten, or of another process, has no changes', async t => {
+t.test('the journal returns undefined for a discarded or unknown revision', async t => {
   const journal = new Journal(100)
   t.strictSame([journal.since(99), journal.since(101)], [undefined, undefined])
   for (let life = 0; life < 501; life++) journal.see([object('a', String(life))])

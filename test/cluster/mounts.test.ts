@@ -1,4 +1,4 @@
-// What `--mount` accepts, and what it says to the rest.
+// Tests the validation of `--mount` and its error messages.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -39,7 +39,7 @@ t.test('mounts are checked before anything starts', async t => {
   t.throws(() => checkMounts({ runtime: 'stand-in', mounts: [`${home}:/a`] }, undefined), /needs --runtime runc/)
 })
 
-t.test('startCluster takes the texts of the flag', async t => {
+t.test('startCluster accepts mounts in the same format as --mount', async t => {
   t.strictSame((await readStartOptions({ mounts: ['a,b:/a', 'c:/c:ro'] })).mounts, ['a,b:/a', 'c:/c:ro'])
   await t.rejects(readStartOptions({ mounts: [{}] as never }), /array of strings/)
 })

@@ -1,10 +1,10 @@
-// What kabuki says of a system on which real containers cannot run.
+// Tests the error messages on systems that cannot run real containers.
 
 import t from 'tap'
 import { missingToolsText } from '../../lib/cluster/namespaces/index.js'
 import { restrictionText, subordinateRange } from '../../lib/io/namespace/node/index.js'
 
-t.test('all that is missing is named at once, with its packages', async t => {
+t.test('one error lists all missing programs and their packages', async t => {
   const lacking =
     (...tools: string[]) =>
     (tool: string) =>
@@ -19,7 +19,7 @@ t.test('all that is missing is named at once, with its packages', async t => {
   t.match(missingToolsText('darwin', lacking()), /needs Linux.*kabuki image add/)
 })
 
-t.test('a system that gives no user namespace is told what to change', async t => {
+t.test('the error for unavailable user namespaces names the setting to change', async t => {
   const apparmor = { 'sys/kernel/apparmor_restrict_unprivileged_userns': '1\n' }
   const rows: readonly (readonly [Record<string, string>, boolean, RegExp])[] = [
     [{ 'sys/user/max_net_namespaces': '0\n' }, true, /sysctl user.max_net_namespaces=15000/],
@@ -35,7 +35,7 @@ t.test('a system that gives no user namespace is told what to change', async t =
     )
 })
 
-t.test('a range of subordinate ids is found by name or number', async t => {
+t.test('a subordinate ID range is found by user name or UID', async t => {
   const text = '# ann:1:1\nanne:100000:65536\nann:5:0\n1000:200000:1000\nann:300000:65536\n'
   t.strictSame(subordinateRange(text, ['1000', 'ann']), { first: 200_000, count: 1000 })
   t.strictSame(subordinateRange(text, ['1001', 'ann']), { first: 300_000, count: 65_536 })

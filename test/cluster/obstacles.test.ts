@@ -1,4 +1,4 @@
-// What keeps a cluster from starting, and what its data directory says of it before it starts.
+// Tests how startup failures are detected, and what is read from a data directory before the cluster starts.
 
 import t from 'tap'
 import { Obstacles } from '../../lib/cluster/start/obstacles.js'
@@ -10,7 +10,7 @@ const [a, b, c, d] = ['control-0/store', 'control-1/store', 'control-2/store', '
 const planned = [a, b, c, 'control-0/apiserver', 'control-0/scheduler', 'control-1/scheduler', 'root/dashboard']
 const children = planned.map(address => ({ address, actor: address.split('/')[1] as string, args: {}, thread: address }))
 
-/** An actor shows facts, or dies for a reason. */
+/** In each step an actor either publishes facts or crashes with a reason. */
 type Step = readonly [address: string, what: Facts | string]
 
 function after(steps: readonly Step[], known: readonly string[] = []): Obstacles {
@@ -32,27 +32,39 @@ const dying = (address: string, times = 3): Step[] => Array.from({ length: times
 const lost = (address: string): Step => [address, { role: 'rejoining', problem: 'the log is missing' }]
 const waiting = (address: string, voters = [a, b, c]): Step => [address, { role: 'follower', appliedIndex: 1, voters: voters.join(' ') }]
 
-t.test('what a cluster cannot do without is an obstacle, in the words of who knows', async t => {
+t.test("startup fails only if an essential component fails, and reports that component's message", async t => {
   const rows: readonly (readonly [string, readonly Step[], RegExp | undefined, (readonly string[])?])[] = [
-    ['a refusal', [['control-0/apiserver', { fatal: true, problem: 'no port' }]], /^no port$/],
-    ['two deaths', dying('control-0/apiserver', 2), undefined],
-    ['three deaths', dying('control-0/apiserver'), /^control-0\/apiserver cannot start: no luck$/],
+    ['a fatal problem fails the start', [['control-0/apiserver', { fatal: true, problem: 'no port' }]], /^no port$/],
+    ['two crashes are tolerated', dying('control-0/apiserver', 2), undefined],
+    ['three crashes fail the start', dying('control-0/apiserver'), /^control-0\/apiserver cannot start: no luck$/],
     [
-      'ready in between',
+      'becoming ready resets the crash count',
       [...dying('control-0/apiserver', 2), ['control-0/apiserver', { ready: true }], ...dying('control-0/apiserver', 2)],
       undefined
     ],
-    ['one scheduler of two', dying('control-0/scheduler'), undefined],
-    ['both', [...dying('control-0/scheduler'), ...dying('control-1/scheduler')], /scheduler cannot start/],
-    ['the page', dying('root/dashboard'), undefined],
-    ['one member of three', [lost(a), waiting(b), waiting(c)], undefined],
-    ['two, and the third has not spoken', [lost(a), lost(c)], undefined],
+    ['one of two schedulers may fail', dying('control-0/scheduler'), undefined],
+    [
+      'the start fails if both schedulers fail',
+      [...dying('control-0/scheduler'), ...dying('control-1/scheduler')],
+      /scheduler cannot start/
+    ],
+    ['the dashboard may fail', dying('root/dashboard'), undefined],
+    ['one of three store members may lose its log', [lost(a), waiting(b), waiting(c)], undefined],
+    ['the start does not fail before every store member has reported', [lost(a), lost(c)], undefined],
     ['two', [lost(a), lost(c), waiting(b)], /control-0\/store, control-2\/store: the log is missing\. That leaves control-1\/store/],
-    ['one is lost and one keeps dying', [lost(a), waiting(b), ...dying(c)], /control-2\/store: no luck/],
+    [
+      'the start fails if one member lost its log and another keeps crashing',
+      [lost(a), waiting(b), ...dying(c)],
+      /control-2\/store: no luck/
+    ],
     ['all', [lost(a), lost(b), lost(c)], /^the store cannot start/],
-    ['all founders, while a later member has not spoken', [lost(a), lost(b), lost(c)], undefined, [d]],
-    ['founders that no longer vote', [lost(a), lost(b), waiting(c, [c, d]), waiting(d, [c, d])], undefined, [d]],
-    ['all but one that was removed', [[a, { role: 'removed' }], ...dying(a), lost(b), lost(c)], /^the store cannot start\. control-1/]
+    ['the start does not fail before an added member has reported', [lost(a), lost(b), lost(c)], undefined, [d]],
+    ['initial members that no longer vote are ignored', [lost(a), lost(b), waiting(c, [c, d]), waiting(d, [c, d])], undefined, [d]],
+    [
+      'a removed member does not count towards the majority',
+      [[a, { role: 'removed' }], ...dying(a), lost(b), lost(c)],
+      /^the store cannot start\. control-1/
+    ]
   ]
   for (const [what, steps, says, known] of rows) {
     const { fatal } = after(steps, known)
@@ -65,7 +77,7 @@ t.test('what a cluster cannot do without is an obstacle, in the words of who kno
   ])
 })
 
-t.test('a data directory knows its founders, and who has had a past', async t => {
+t.test('a data directory records the initial store size and the members that have stored data', async t => {
   const segment = Buffer.from(new WalWriter({ clusterId: 'old', memberId: a }).encode({}).bytes)
   const withLog = () => ({ store: { 'segment-00000001': Buffer.from(segment) } })
   const facts = (more: object) => ({ 'cluster.json': JSON.stringify({ id: 'old', ...more }) })
@@ -88,7 +100,7 @@ t.test('a data directory knows its founders, and who has had a past', async t =>
     ['released', 3, undefined, [a, b, c]]
   ] as const) {
     const { facts, knownMembers } = readStoredCluster(`${directory}/${name}`, asked)
-    t.strictSame([facts.stores, knownMembers], [stores, known], `${name}, with --stores ${asked}`)
+    t.strictSame([facts.stores, knownMembers], [stores, known], `the ${name} directory is read correctly with --stores ${asked}`)
   }
   t.throws(() => readStoredCluster(`${directory}/nameless`, 3), /cluster\.json is missing or damaged.*write \{"id":"old"\} into it/)
 })

@@ -1,4 +1,4 @@
-// Tests how far the clock moves in one step while programs follow it.
+// Tests the size of the steps in which the cluster's clock advances while external programs follow it.
 
 import t from 'tap'
 import { lastingTimers, stepMsOf } from '../../lib/cluster/control/pace.js'
@@ -25,21 +25,21 @@ function day(periodsMs: number[], { isBusy = false } = {}) {
 
 const every = (periodMs: number): number[] => Array.from({ length: dayMs / periodMs }, (_, at) => (at + 1) * periodMs)
 
-t.test('short timers do not slow a day down, and long ones fire on time', async t => {
+t.test('short timers do not add many steps to a day, and long timers fire on time', async t => {
   for (const isBusy of [false, true]) {
     const { steps, fired } = day([500, 2_000, 30_000, 3_600_000], { isBusy })
-    t.ok(steps < 400, `${steps} steps`)
+    t.ok(steps < 400, `a day takes fewer than 400 steps (${steps})`)
     t.strictSame(fired[3], every(3_600_000))
   }
   t.strictSame(day([2_000, 300_000]).fired[1], every(300_000))
 })
 
-t.test('many timers share steps', async t => {
+t.test('many timers can fire in the same clock step', async t => {
   const { steps } = day(Array.from({ length: 100 }, (_, at) => 300_000 + at * 7_001))
-  t.ok(steps < 3_200, `${steps} steps`)
+  t.ok(steps < 3_200, `a day takes fewer than 3200 steps (${steps})`)
 })
 
-t.test('after a request the steps are short, and they end when a pod is due', async t => {
+t.test("clock steps are short after a request, and stop at a pod's next deadline", async t => {
   t.equal(stepMsOf({ quietMs: 0, steps: 0, stepMsMax: 60_000 }, []), 250)
   t.equal(stepMsOf({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, []), 60_000)
   t.equal(stepMsOf({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, [], 2_000), 2_000)

@@ -1,4 +1,4 @@
-// Flags of the API server that only some versions accept.
+// Tests the API server flags that only some Kubernetes versions accept.
 
 import t from 'tap'
 import { checkSettings } from '../../lib/cluster/versioned-settings.js'
@@ -9,13 +9,13 @@ const pem = (text: string): string => `-----BEGIN CERTIFICATE-----\n${text}\n---
 const check = (kubernetesVersion: string, settings: object) => () =>
   checkSettings({ ...defaultShape, kubernetesVersion, settings } as ClusterShape, pem('AAAA') + pem('BBBB'))
 
-t.test('all groups in an audit policy', async t => {
+t.test('a wildcard group in an audit policy requires Kubernetes 1.36', async t => {
   const audit = auditPolicyOf({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level: 'None', resources: [{ group: '*' }] }] })
   t.throws(check('1.35', { audit }), /1\.36 or later/)
   t.doesNotThrow(check('1.36', { audit }))
 })
 
-t.test('one authority for clients and proxies', async t => {
+t.test('since 1.35, clients and proxies can share a CA only if the proxy names are restricted', async t => {
   const proxies = { caPem: pem('BBBB'), allowedNames: [] }
   t.doesNotThrow(check('1.34', { proxies }))
   t.throws(check('1.35', { proxies }), /overlapping/)

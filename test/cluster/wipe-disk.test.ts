@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { removeTree, wipeDisk } from '../../lib/cluster/data-dir.js'
 
-t.test('an ordinary user wipes read-only directories, and follows no link', async t => {
+t.test('a non-root user can wipe a disk with read-only directories, and symlinks are not followed', async t => {
   const isRoot = process.geteuid?.() === 0
   if (isRoot) process.seteuid?.(65534)
   const top = fs.mkdtempSync(`${isRoot ? '/tmp' : tmpdir()}/kabuki-wipe-`)

@@ -1,6 +1,8 @@
-// Cluster stage: a stage with controllers, a scheduler and two nodes made by hand. The story plays their kubelets, the same on both.
+// Runs scenarios against two control planes that each have controllers, a scheduler and two fake nodes. The test acts
+// as the kubelets, identically on both sides.
 //
-// What a pod does, its image says: `succeeds` and `fails` end so, `unready` runs and is never ready, any other is ready at once.
+// A pod's image selects its behaviour. `succeeds` and `fails` exit accordingly, `unready` runs but never becomes ready,
+// and any other image is ready immediately.
 
 import { Mirror } from './mirror.js'
 import type { Report } from './report.js'
@@ -24,12 +26,12 @@ export class ClusterStage extends Stage {
     await this.until('serviceaccounts/default', ({ kind }) => kind === 'ServiceAccount')
   }
 
-  /** Compares everything in the namespace once the controllers have come to rest. The kubelets do nothing meanwhile. */
+  /** Compares all objects in the namespace once the controllers have settled. The kubelets do nothing in the meantime. */
   look(step: string): Promise<void> {
     return this.#settle(step, false)
   }
 
-  /** The same, while the kubelets start the pods that come and end those that are deleted. */
+  /** Like `look`, but the kubelets start new pods and terminate deleted ones in the meantime. */
   run(step: string): Promise<void> {
     return this.#settle(step, true)
   }
@@ -44,13 +46,16 @@ export class ClusterStage extends Stage {
     return this.agree(step, () => onBoth(this.#mirrors, look), isBehind)
   }
 
-  /** Controllers write while an answer is made: what became of a request is compared at the next look. */
+  /**
+   * Successful responses are compared only by status code, because controllers write concurrently. The next state
+   * comparison checks the request's effect.
+   */
   protected override comparable([real, own]: Pair<Answer>): Pair<unknown> {
     return real.status < 300 && own.status < 300 ? [real.status, own.status] : super.comparable([real, own])
   }
 }
 
-/** Makes the nodes, and keeps them ready until this process ends. */
+/** Creates the nodes, and keeps them ready until this process exits. */
 export async function prepareCluster(server: Server): Promise<Mirror> {
   const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
   for (const name of nodes) {

@@ -1,11 +1,13 @@
-// Compare: what a real control plane and kabuki make of the same requests. It found more than any suite did.
+// Sends the same requests to a real control plane and to kabuki, and compares the results.
 //
-//     npm run compare                                  everything, on servers that it starts: the real ones from the PATH
-//     npm run compare -- --only drawn,job              `drawn`, `fields`, `rollouts`, `requests`, `controllers`, or stories by name
-//     npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG   the drawn objects alone, on servers that run
+// - `npm run compare` starts both sides and runs everything. The real programs must be on the PATH.
+// - `npm run compare -- --only drawn,job` selects scenarios by name, or the groups "drawn" (random objects), "fields",
+//   "rollouts", "requests" and "controllers".
+// - `npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG` sends only the random objects, to running servers.
 //
-// `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` say what is drawn. Each difference is printed once, the real value first.
-// The exit code is 1 if one of them is not in known.ts, and 2 if nothing could be compared. A new story is one entry in a list of stories/.
+// `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` control the generated input. Each difference is printed
+// once, with the real value first. The exit code is 1 if a difference is not in `known.ts`, and 2 if nothing could be
+// compared. To add a scenario, add an entry to a list in test/compare/stories.
 
 import { parseArgs } from 'node:util'
 import { ClusterStage, prepareCluster } from './cluster-stage.js'
@@ -68,7 +70,7 @@ async function compareTrials(report: Report, trials: readonly Trial[], start: 's
   planes.stop()
 }
 
-/** One story after the other: the first ones look at all that a new server has. */
+/** Runs the scenarios in sequence, because the first ones inspect the complete state of a fresh server. */
 async function compareApiServers(report: Report, stories: readonly Story[], drawing: Drawing | undefined): Promise<void> {
   const planes = new Planes()
   const servers = await planes.startApiServers()
@@ -77,7 +79,7 @@ async function compareApiServers(report: Report, stories: readonly Story[], draw
   planes.stop()
 }
 
-/** All stories at once: most of their time is waiting. */
+/** Runs all scenarios concurrently, because they spend most of their time waiting. */
 async function compareClusters(report: Report, stories: readonly Story<ClusterStage>[]): Promise<void> {
   const planes = new Planes()
   const servers = await planes.startClusters()
@@ -96,7 +98,8 @@ async function play<S extends Stage>(report: Report, story: Story<S>, stage: S):
   }
 }
 
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(2)) // The servers end at `exit`.
+// The servers are stopped by an exit handler.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(2))
 try {
   process.exit((await run()) ? 0 : 1)
 } catch (error) {

@@ -1,6 +1,7 @@
-// Drawn objects: right objects of every kind are changed at random, and created by dry run on both servers.
+// Randomly mutates valid objects of every kind, and creates them with a dry run on both servers.
 //
-// Nothing that was drawn is stored, so no server calls an address that was drawn. A real server calls the webhooks it has: give it none.
+// No generated object is stored, so no server contacts a generated address. The real server must have no webhooks,
+// because it would call them.
 
 import { apiVersionOf, type Kind } from '../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../lib/kubernetes/object/index.js'
@@ -19,14 +20,14 @@ const kindOf = (apiVersion: string, name: string) => kinds.find(kind => kind.kin
 export interface Drawing {
   readonly count: number
   readonly seed: number
-  /** Undefined: all kinds. */
+  /** If undefined, all kinds are used. */
   readonly kind: string | undefined
 }
 
 export async function compareDrawn(servers: Pair<Server>, report: Report, { count, seed, kind: only }: Drawing): Promise<void> {
   const create = (path: string, body: object) => onBoth(servers, server => server.send({ method: 'POST', path, body }))
   await create('/api/v1/namespaces', { metadata: { name: namespace } })
-  // Pods need one; a server without controllers makes none.
+  // Pods need the default service account, and a server without controllers does not create it.
   await create(`/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: 'default' }, automountServiceAccountToken: false })
   const drawn = basesOf(version).filter(
     ({ apiVersion, kind }) => kindOf(apiVersion, kind) !== undefined && (only === undefined || kind === only)
@@ -45,7 +46,7 @@ export async function compareDrawn(servers: Pair<Server>, report: Report, { coun
   }
 }
 
-/** Removes from a fault how it prints a struct, a control character, an empty key or a syntax error. */
+/** Normalizes how an error message prints structs, control characters, empty keys and syntax errors. */
 const gistOf = (text: string): string =>
   text
     .replace(/ value: (null|[[{].*[\]}])(?=:|$)/, ' value')

@@ -1,13 +1,14 @@
-// Known: the one list of what differs by intent, each with its reason. Anything else fails the comparison.
+// Lists the intentional differences from upstream, each with its reason. Any other difference fails the comparison.
 //
-// "It saves a write" or "it saves some code" is no reason. What a client can observe also has a line in docs/reference/fidelity.
+// Saving a write or some code is not a valid reason. A difference that clients can observe must also be listed in
+// docs/reference/fidelity.
 
 import { knownOfFields } from './fields/known.js'
 
 export interface Known {
-  /** Where, as it is printed: `STORY: STEP`. Absent: anywhere. */
+  /** Matches the printed location, which has the form `SCENARIO: STEP`. If absent, the entry applies everywhere. */
   readonly at?: RegExp
-  /** The difference, as it is printed: `PATH: REAL | KABUKI`. */
+  /** Matches the printed difference, which has the form `PATH: REAL | KABUKI`. */
   readonly is: RegExp
   readonly why: string
 }
@@ -24,7 +25,7 @@ export const known: readonly Known[] = [
     why: "upstream reads Go's zero time as null; kabuki keeps it, as its releases did, since dropping it from a stored pod template would roll the workload"
   },
 
-  // Each server's own.
+  // Values that are specific to each server.
   {
     is: /^\[default\/kubernetes\](\.spec\.ports\.0\.targetPort|: absent)|^body\.jwks_uri: "https:\/\/ADDRESS:/,
     why: 'each server names its own port; the real one runs without Endpoints here, which it refuses to make for a loopback address'
@@ -49,7 +50,7 @@ export const known: readonly Known[] = [
     why: 'actors and faults are a group of their own, which a test uses to break its cluster; it has no APIService and no definition'
   },
 
-  // Absent, and said so in docs/reference/fidelity.
+  // Features that kabuki lacks, as documented in docs/reference/fidelity.
   {
     at: /^new-server/,
     is: /^\[kube-system\/(apiserver-\w+|kube-apiserver-legacy-service-account-token-tracking)\]: .* \| absent$/,
@@ -62,7 +63,7 @@ export const known: readonly Known[] = [
     why: "upstream's releases disagree about zero defaults of items, which cannot be left out anyway; no server or client acts on unions"
   },
 
-  // Pods have loopback addresses here.
+  // In kabuki, pods have loopback addresses.
   {
     is: /^(answer: "422 |faults\[).*may not be in the loopback range/,
     why: 'pods and load balancers have loopback addresses here, so Endpoints and externalIPs may name them'
@@ -77,14 +78,14 @@ export const known: readonly Known[] = [
     why: "JavaScript's numbers are exact up to there; a larger one is refused rather than rounded"
   },
 
-  // One transaction instead of several writes.
+  // kabuki uses one transaction where upstream makes several writes.
   {
     at: /^(limits|quota|services): /,
     is: /managedFields(\[kube-apiserver Update status\]: \{.*f:used|.*f:status\.f:used\.|: \{.*ipaddress\.kubernetes\.io)/,
     why: "a quota's usage and a Service's IPAddress are written in the object's own transaction, so no quota is ever exceeded; no manager makes them"
   },
 
-  // Races, which either side may win.
+  // Races that can go either way on both servers.
   {
     at: /^deployment-(rollout: the first new pod|stuck: stuck)$/,
     is: /conditions\[Progressing\]\.(reason: "(NewReplicaSetCreated|ReplicaSetUpdated)"|message: "(Created new replica set|.* is progressing))/,
@@ -97,25 +98,25 @@ export const known: readonly Known[] = [
   },
   {
     is: /^Event\[.*FailedScheduling: skip schedule deleting pod: .*: true \| absent$/,
-    why: "upstream's scheduler tells this if it takes a pod from its queue between the two writes of its deletion"
+    why: "upstream's scheduler records this Event if it dequeues a pod between the two writes of its deletion"
   },
   {
     at: /^(scheduling|statefulset-claims): /,
     is: /^Event\[.*FailedScheduling: .*(could not find v1\.PersistentVolumeClaim|persistentvolumeclaim "[\w-]+" not found)/,
-    why: 'a scheduler tells this if it sees a pod before it sees the claim that was made for it'
+    why: "a scheduler records this Event if it sees a pod before it sees the pod's claim"
   },
   {
     at: /^statefulset-claims: deleted/,
     is: /^Event\[.*FailedScheduling: .*persistentvolumeclaim "[\w-]+" is being deleted/,
-    why: 'the garbage collector deletes a pod and its claim side by side: a scheduler tells this if it hears of the claim first'
+    why: "the garbage collector deletes a pod and its claim concurrently, and a scheduler records this Event if it sees the claim's deletion first"
   },
   {
     at: /^statefulset-claims: /,
     is: /^Event\[.*FailedUpdate: .*could not update claim .*the object has been modified/,
-    why: 'the StatefulSet controller tells this if the volume controller has written a new claim just before it'
+    why: 'the StatefulSet controller records this Event if the volume controller has just updated a new claim'
   },
 
-  // Upstream's accidents.
+  // Unintended behaviour in upstream.
   {
     at: /^access: POST .*reviews$/,
     is: /^body\.metadata\.managedFields: .* \| absent$/,
@@ -162,21 +163,21 @@ export const known: readonly Known[] = [
   },
   {
     is: /^order: /,
-    why: "upstream tells some faults twice, and those of labels in the order of Go's maps, which changes with each request"
+    why: "upstream reports some errors twice, and reports label errors in Go's map order, which changes with each request"
   },
   {
     at: /^drawn/,
     is: /^body\.metadata\.resourceVersion: "RESOURCEVERSION" \| absent/,
-    why: 'a dry run upstream shows a resource version that is no number as it was sent; here it shows none, as of any new object'
+    why: "upstream's dry run echoes a non-numeric resource version; kabuki omits it, as for any new object"
   },
   {
     at: /^drawn: (Event|Job)$/,
     is: /^faults\[metadata\..*: absent \| /,
-    why: "upstream looks at an Event's metadata, and at the labels that a Job inherits, only once all else is right; kabuki tells all at once"
+    why: "upstream validates an Event's metadata and a Job's inherited labels only if everything else is valid; kabuki reports all errors at once"
   },
   {
     is: /^answer: "400 .*deprecated\.deployment\.rollback\.to.* \| "422 /,
-    why: 'upstream fails as it converts this annotation to an internal field; kabuki has no internal types, and tells it as a fault'
+    why: 'upstream fails while converting this annotation to an internal field; kabuki has no internal types, and reports a validation error'
   },
   {
     is: /^body\.message: "you requested PartialObjectMetadata, /,
@@ -188,7 +189,7 @@ export const known: readonly Known[] = [
   },
   {
     is: /^answer: "500 (resourceVersion: Invalid value|couldn't get version\/kind|invalid resource name).* \| "40[03] /,
-    why: "a client's mistake is answered as one; upstream's 500 would make clients try again"
+    why: "kabuki returns a 4xx status for a client error; upstream's 500 would make clients retry"
   },
   {
     at: /^deletions: DELETE configmaps\?limit=1&resourceVersion=0/,
@@ -201,7 +202,7 @@ export const known: readonly Known[] = [
   },
   {
     is: /^body: "404 page not found\\n" \| \{"kind":"Status"/,
-    why: 'upstream answers a path that nobody serves with text or with a Status, by which of its three servers is last; clients read the code'
+    why: 'upstream responds to an unknown path with either text or a Status, depending on which of its three servers handles it; clients only read the code'
   },
   {
     is: /^faults\[spec[\w.]*: Forbidden: [\w.]+ is immutable after creation[^\n]*\n/,

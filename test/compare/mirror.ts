@@ -1,4 +1,4 @@
-// Mirror: what a cluster has in each namespace, kept by watches, and shown under names that are the same on both clusters.
+// Watches the objects in each namespace of a cluster, and presents them under names that are the same on both clusters.
 
 import type { Server } from './server.js'
 import { collectionOf, kindCalled } from './stage.js'
@@ -11,12 +11,15 @@ const mirrored = [
 
 const observing = ['DaemonSet', 'Deployment', 'PodDisruptionBudget', 'ReplicaSet', 'ReplicationController', 'StatefulSet']
 
-/** Lists that controllers fill in the order of a map, or of a hash. */
+/** Lists whose order is arbitrary, because controllers fill them in map or hash order. */
 const unordered = new Set(['endpoints', 'addresses', 'notReadyAddresses', 'subsets'])
 
 interface Namespace {
   readonly objects: Map<string, any>
-  /** Hashes of templates, each with the image that it stands for. They are kept, since events tell of objects that are gone. */
+  /**
+   * Maps each template hash to a placeholder with its image name. Entries are never removed, because Events refer to
+   * deleted objects.
+   */
   readonly hashes: Map<string, string>
   readonly generated: Map<string, string>
 }
@@ -43,7 +46,7 @@ export class Mirror {
     return [...this.#namespace(namespace).objects.values()].filter(object => object.kind === kind)
   }
 
-  /** Whether a controller or the scheduler has not answered to an object yet. */
+  /** Returns true if a controller or the scheduler has not yet processed some object. */
   isBehind(namespace: string): boolean {
     return [...this.#namespace(namespace).objects.values()].some(({ kind, metadata, status }) => {
       if (kind === 'Pod') return status.conditions === undefined
@@ -52,7 +55,10 @@ export class Mirror {
     })
   }
 
-  /** By kind and name: `Pod[web-<v1>-*]`. Objects of one generated name are numbered. Of events it counts which were told, not how often. */
+  /**
+   * Returns the objects by kind and name, such as `Pod[web-<v1>-*]`. Objects with the same `generateName` are numbered.
+   * Events are compared by presence and not by count.
+   */
   view(namespace: string): Record<string, Record<string, unknown>> {
     if (this.#broken !== undefined) throw new Error(this.#broken)
     const { objects, hashes, generated } = this.#namespace(namespace)
@@ -109,7 +115,7 @@ const sorted = <T>(items: readonly T[], keyOf: (item: T) => string): T[] =>
 const endpointKey = (item: any): string =>
   JSON.stringify([item?.targetRef?.name, item?.conditions?.ready, item?.conditions?.terminating, item?.ports])
 
-/** What tells apart objects of one generated name. */
+/** A sort key that distinguishes objects with the same `generateName`. */
 const objectKey = ({ metadata, spec, status, ports }: any): string =>
   JSON.stringify([
     metadata.name,

@@ -1,6 +1,5 @@
-// Planes: a real control plane from the PATH and a kabuki, side by side on loopback, with the same certificate, users and ranges.
-//
-// Guarantee: what is started here ends with this process, and its files go with it.
+// Starts a real control plane from the PATH and a kabuki on loopback, with the same certificate, users and address
+// ranges. All their processes and files are removed when this process exits.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
@@ -50,13 +49,13 @@ export class Planes {
     this.#caPem = authority.certPem
   }
 
-  /** etcd and kube-apiserver alone, and what `kabuki envtest --plain` puts in their place. */
+  /** Starts only etcd and kube-apiserver, and their replacements from `kabuki envtest --plain`. */
   async startApiServers(): Promise<Pair<Server>> {
     const assets = execFileSync(process.execPath, [kabuki, 'envtest', '--plain'], { encoding: 'utf8' }).trim()
     return await this.#ready([await this.#startApiServer('real', ''), await this.#startApiServer('kabuki', `${assets}/`)])
   }
 
-  /** With all controllers and a scheduler, and without nodes. */
+  /** Starts both control planes with all controllers and a scheduler, but without nodes. */
   async startClusters(): Promise<Pair<Server>> {
     const [real, own] = [await this.#startApiServer('real', ''), await port()]
     const shape = ['--nodes=0', '--stores=1', '--data-dir=kabuki-data', `--port=${own}`, `--page-port=${await port()}`]
@@ -86,7 +85,7 @@ export class Planes {
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 })
   }
 
-  /** Answers its port. */
+  /** Starts etcd and an API server, and returns the API server's port. */
   async #startApiServer(name: string, folder: string): Promise<number> {
     const [clients, peers, secure] = [`http://127.0.0.1:${await port()}`, `http://127.0.0.1:${await port()}`, await port()]
     this.#start(`${name}-etcd`, `${folder}etcd`, [
@@ -132,7 +131,7 @@ export class Planes {
 
 const credentials = ['--tls-cert-file=server.crt', '--tls-private-key-file=server.key', '--token-auth-file=tokens.csv']
 
-/** The system gives no port below 32768 away by itself. */
+/** These ports are below the system's ephemeral range, which starts at 32768. */
 const ports = { claims: 21_400, first: 21_500, perRun: 20 }
 let lastPort: number | undefined
 

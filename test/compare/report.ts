@@ -1,4 +1,4 @@
-// Report: the differences that were found, each printed once, but for those that stand in the list of known ones.
+// Collects the differences that were found, and prints each unknown one once.
 
 import { type Difference, differences, plain, textOf } from './difference.js'
 import { type Known, known } from './known.js'
@@ -11,18 +11,18 @@ export class Report {
   readonly #met = new Set<Known>()
   #compared = 0
 
-  /** `place`: the story and its step. */
+  /** Returns the differences that are not listed as known. `place` names the scenario and its step. */
   unknown(place: string, [real, own]: Pair<unknown>): Difference[] {
     return differences(plain(real), plain(own)).filter(difference => knownAs(place, difference) === undefined)
   }
 
-  /** `context`: what helps to understand a difference, such as the object that was sent. */
+  /** Prints any new differences. `context` is printed with them, and may be the object that was sent. */
   compare(place: string, [real, own]: Pair<unknown>, context = ''): void {
     this.#compared++
     const lines = differences(plain(real), plain(own)).flatMap(difference => {
       const entry = knownAs(place, difference)
       if (entry !== undefined) this.#met.add(entry)
-      // The same field of another object of the kind is the same difference.
+      // A difference in the same field of another object of the same kind is a duplicate.
       const key = textOf({ ...difference, path: difference.path.replace(/^(\w+)\[[^\]]*\](?=\.)/, '$1') })
       if (entry !== undefined || this.#printed.has(key)) return []
       this.#printed.add(key)
@@ -32,20 +32,23 @@ export class Report {
     console.log([place, ...[...lines, context].filter(Boolean).map(line => `  ${line.slice(0, lineCharsMax)}`)].join('\n'))
   }
 
-  /** Prints the unknown differences as one finding, for a caller that recognizes repeats by itself. */
+  /** Prints the unknown differences as one finding. The caller is responsible for removing duplicates. */
   show(place: string, views: Pair<unknown>, context: readonly string[]): void {
     const lines = [...this.unknown(place, views).map(textOf), ...context]
     this.fail(place, lines.map(line => line.slice(0, lineCharsMax)).join('\n  '))
   }
 
-  /** A story that cannot go on is a difference, too. */
+  /** Records a failure. A scenario that cannot continue also counts as a difference. */
   fail(place: string, why: string): void {
     if (this.#printed.has(`${place}: ${why}`)) return
     this.#printed.add(`${place}: ${why}`)
     console.log(`${place}\n  ${why}`)
   }
 
-  /** Answers whether all differences are known. `isWhole`: everything was compared, so that each known one could be met. */
+  /**
+   * Returns true if all differences are known. After a full run (`isWhole`), it also lists the known differences that
+   * did not occur.
+   */
   finish(isWhole: boolean): boolean {
     for (const entry of isWhole ? known : []) if (!this.#met.has(entry)) console.log(`known, and not met in this run: ${entry.why}`)
     console.log(`${this.#compared} comparisons: ${this.#met.size} known differences, ${this.#printed.size} others`)

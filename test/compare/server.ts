@@ -1,4 +1,4 @@
-// Server: an API server as the comparison speaks to it, real or kabuki: plain HTTPS, and nothing that a client library would smooth over.
+// A minimal HTTPS client for a real or a kabuki API server. A client library would hide some differences.
 
 import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 export interface Request {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   readonly path: string
-  /** A text is sent as it is, anything else as JSON. */
+  /** A string is sent unchanged, and any other value as JSON. */
   readonly body?: unknown
   readonly headers?: Readonly<Record<string, string>>
 }
@@ -34,7 +34,7 @@ export class Server {
   }
 
   static async of(kubeconfig: string): Promise<Server> {
-    const { KubeConfig } = await import('@kubernetes/client-node') // It takes a second to load.
+    const { KubeConfig } = await import('@kubernetes/client-node') // This is imported lazily because it takes a second to load.
     const config = new KubeConfig()
     config.loadFromFile(kubeconfig)
     const options: https.RequestOptions = {}
@@ -51,13 +51,16 @@ export class Server {
     return { status: response.statusCode ?? 0, body: isJson ? JSON.parse(text) : text, warnings }
   }
 
-  /** Resolves once the server has begun to answer. A refusal is told as one event, the end as another. */
+  /**
+   * Starts a watch, and resolves when the response starts. A rejection is reported as a REFUSED event, and the end of
+   * the stream as an END event.
+   */
   async watch(path: string, told: (event: WatchEvent) => void): Promise<void> {
     const response = await this.#open({ method: 'GET', path })
     createInterface({ input: response })
       .on('line', line => told(response.statusCode === 200 ? JSON.parse(line) : { type: 'REFUSED', object: line }))
       .on('close', () => told({ type: 'END', object: {} }))
-      .on('error', () => undefined) // Watches are left open until their server ends.
+      .on('error', () => undefined) // Watches stay open until their server is stopped, so errors are ignored.
   }
 
   #open({ method, path, body, headers }: Request): Promise<IncomingMessage> {
@@ -73,7 +76,7 @@ export class Server {
   }
 }
 
-/** The real one first. */
+/** A value for the real server, followed by one for kabuki. */
 export type Pair<T> = readonly [T, T]
 
 export const onBoth = <T, R>([real, own]: Pair<T>, act: (one: T) => Promise<R>): Promise<Pair<R>> => Promise.all([act(real), act(own)])

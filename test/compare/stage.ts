@@ -1,6 +1,7 @@
-// Stage: where a story is played: a namespace of its name on both servers. Each step is taken on both, and their answers are compared.
+// Runs a scenario in its own namespace on both servers. Each step is sent to both, and the responses are compared.
 //
-// A path is written in full, or from the resource on: `pods/a/status` is in the story's namespace, `nodes/a` in none.
+// A path is either absolute or starts with a resource. For example, `pods/a/status` is in the scenario's namespace, and
+// `nodes/a` is cluster-scoped.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Kind } from '../../lib/kubernetes/kinds/index.js'
@@ -9,21 +10,24 @@ import { type Answer, onBoth, type Pair, type Request, type Server, type WatchEv
 import { kinds } from './version.js'
 
 export interface Story<S = Stage> {
-  /** Also the name of its namespace. */
+  /** This is also the name of the scenario's namespace. */
   readonly name: string
   play(stage: S): Promise<unknown>
 }
 
-/** Reads an object of the server that a body is made for. */
+/** Reads an object from the server for which a request body is being built. */
 export type Read = (path: string) => Promise<any>
-/** A function makes it for each server, of what that server has: uids and versions are its own. */
+/** A function builds the body separately for each server, because UIDs and resource versions differ. */
 type Body = object | string | ((read: Read) => Promise<object>)
 type Headers = NonNullable<Request['headers']>
 
 const pollMs = 250
-/** What is the same on both, and has not changed for so long, is taken as final. */
+/** A state that is equal on both servers counts as final once it has not changed for this long. */
 const quietMs = 1500
-/** What differs is taken as final after so long: upstream's controllers batch, and back off for ten seconds, and the machine may be busy. */
+/**
+ * A difference counts as final once it has not changed for this long. Upstream's controllers batch their work and back
+ * off for ten seconds, and the machine may be busy.
+ */
 const patienceMs = 30_000
 const waitMsMax = 120_000
 
@@ -38,7 +42,7 @@ export class Stage {
     this.namespace = namespace
   }
 
-  /** Makes the namespace, and the account that pods need. */
+  /** Creates the namespace and its default service account. */
   async begin(): Promise<void> {
     await this.post('namespaces', { metadata: { name: this.namespace } })
     await this.post('serviceaccounts', { metadata: { name: 'default' } })
@@ -62,20 +66,20 @@ export class Stage {
     return answers
   }
 
-  /** Compares what a function makes of each server's answer, where the whole of it is too much. */
+  /** Compares a projection of each server's response, instead of the whole body. */
   async view(path: string, shown: (body: any) => unknown, headers: Headers = {}): Promise<void> {
     const request: Request = { method: 'GET', path: this.pathOf(path), headers }
     this.report.compare(`${this.namespace}: GET ${path}`, await onBoth(this.servers, async one => shown((await one.send(request)).body)))
   }
 
-  /** Compares the results of a function that talks to each server by itself. */
+  /** Runs a function against each server, and compares the results. */
   async compute(step: string, resultOf: (server: Server) => Promise<unknown>): Promise<void> {
     this.report.compare(`${this.namespace}: ${step}`, await onBoth(this.servers, resultOf))
   }
 
   /**
-   * Begins to watch. What it answers compares the events since then, one by one. A watch begins with what the cache has: on an etcd before
-   * 3.4.31 a real server cannot begin one with the latest state.
+   * Starts a watch, and returns a function that compares the events so far. It starts from the cache, because with etcd
+   * before 3.4.31 a real server cannot start a watch at the latest state.
    */
   async watch(path: string): Promise<() => Promise<void>> {
     const events = await onBoth(this.servers, async server => {
@@ -86,7 +90,7 @@ export class Stage {
     return () => this.agree(`WATCH ${path}`, async () => events)
   }
 
-  /** Waits until it holds of an object on both servers. An object that is not there is a Status. */
+  /** Waits until a condition holds for an object on both servers. If the object is missing, the condition receives a Status. */
   async until(path: string, holds: (object: any) => boolean): Promise<void> {
     const deadline = Date.now() + waitMsMax
     await onBoth(this.servers, async server => {
@@ -97,7 +101,10 @@ export class Stage {
     })
   }
 
-  /** Compares what comes about by itself, once it has come to rest. `isBehind`: it is quiet only because somebody has not begun yet. */
+  /**
+   * Polls an asynchronous result and compares it once it is stable. `isBehind` returns true if it is only stable
+   * because a controller has not started its work.
+   */
   protected async agree(step: string, look: () => Promise<Pair<unknown>>, isBehind = () => false): Promise<void> {
     const place = `${this.namespace}: ${step}`
     const deadline = Date.now() + waitMsMax
@@ -133,20 +140,26 @@ export function kindCalled(plural: string): Kind {
   return kind
 }
 
-/** Without a namespace, it covers all of them. */
+/** Returns the path of a kind's collection. Without a namespace, the path covers all namespaces. */
 export function collectionOf({ group, version, namespaced, plural }: Kind, namespace?: string): string {
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
   return `${root}${namespaced && namespace !== undefined ? `/namespaces/${namespace}` : ''}/${plural}`
 }
 
-/** Answers with other codes differ in everything: of them one line is enough. `gistOf` says what identifies a fault. */
+/**
+ * Prepares two responses for comparison. If the status codes differ, each is reduced to one line. `gistOf` returns the
+ * key of a validation error.
+ */
 export function briefly(answers: Pair<Answer>, gistOf = (text: string) => text): Pair<unknown> {
   const [real, own] = answers
   const brief = ({ status, body }: Answer) => ({ answer: `${status} ${body?.message ?? (typeof body === 'string' ? body : '')}`.trim() })
   return real.status === own.status ? [byFaults(real, gistOf), byFaults(own, gistOf)] : [brief(real), brief(own)]
 }
 
-/** The faults of an invalid object by their texts, and their order apart. Its message repeats them. */
+/**
+ * Keys the validation errors of a 422 response by their text, and records their order separately. They are removed from
+ * the message, which repeats them.
+ */
 function byFaults(answer: Answer, gistOf: (text: string) => string): object {
   const { message, details, ...body } = answer.body ?? {}
   if (answer.status !== 422 || !(details?.causes?.length > 0)) return answer

@@ -1,4 +1,4 @@
-// Version: the Kubernetes that is compared, which KABUKI_KUBERNETES_VERSION chooses, and what it serves.
+// The Kubernetes version to compare, which KABUKI_KUBERNETES_VERSION selects, and the kinds that it serves.
 
 import { readApiTable } from '../../build/schemas/api-table.js'
 import { buildModels } from '../../build/schemas/models.js'
@@ -8,7 +8,7 @@ import { defaultVersion, parseVersion, versionVariable } from '../../lib/kuberne
 export const version = parseVersion(process.env[versionVariable] || defaultVersion)
 export const kinds = servedKinds(version)
 
-/** Unlike those of the server, these schemas have the values of enums. */
+/** Unlike the server's schemas, these include enum values. */
 export const models = Object.fromEntries(
   [...buildModels(version, readApiTable(version), new Map()).byName].map(([name, { schema }]) => [name, schema])
 )

@@ -1,9 +1,10 @@
-// Conformance: upstream's conformance specs against kabuki, by upstream's own program.
+// Runs the Kubernetes conformance specs against kabuki with upstream's e2e.test.
 //
-//     npm run conformance -- PATH/e2e.test [--focus REGEXP]
+// Run it with `npm run conformance -- PATH/e2e.test [--focus REGEXP]`.
 //
-// Twelve specs run at a time on one cluster. Those that upstream marks `[Serial]` want a cluster to themselves: they run one by one on three more,
-// meanwhile. No spec is tried twice. It exits with 1 if one failed or did not run, and keeps the logs then.
+// Twelve specs run in parallel on one cluster. Meanwhile the `[Serial]` specs, which need a cluster to themselves, run
+// one at a time on three more clusters. No spec is retried. If a spec fails or does not run, the exit code is 1 and the
+// logs are kept.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,10 +15,10 @@ import { kubectlEnv, portStart, run, TestCluster } from '../e2e/cluster.js'
 
 const together = 12
 const serialClusters = 3
-/** A process of e2e.test takes seconds of the processor to start, so it runs several specs in a row. */
+/** Starting e2e.test takes seconds of CPU time, so each process runs several specs. */
 const specsPerProcess = 12
 const processTimeoutMs = 3_600_000
-/** These wait for minutes. They begin first, each in a process of its own. */
+/** These specs wait for minutes, so they start first, each in its own process. */
 const slow = /\[Slow\]|CronJob should (schedule|replace)|Probing container should (\*not\* be|have monotonically)/
 
 interface SpecReport {
@@ -74,7 +75,7 @@ async function listSpecs(): Promise<readonly string[]> {
   )
 }
 
-/** Neighbours in the list take about as long: each batch gets specs from all over it. */
+/** Distributes specs round-robin, because adjacent specs take similar amounts of time. */
 function batchesOf(all: readonly string[], size: number): (readonly string[])[] {
   const count = Math.ceil(all.length / size)
   return Array.from({ length: count }, (_, batch) => all.filter((_, at) => at % count === batch))
@@ -114,7 +115,7 @@ async function runBatch({ kubeconfig, dataDir }: TestCluster, batch: readonly st
   console.log(`${passed} passed, ${failed.length} failed, ${specs.length - passed - failed.length} to go`)
 }
 
-/** By the names of their specs. None: the process ended before it wrote them. */
+/** Returns the reports by spec name. The result is empty if the process exited before writing them. */
 function reportsIn(file: string): ReadonlyMap<string, SpecReport> {
   try {
     const [{ SpecReports }] = JSON.parse(readFileSync(file, 'utf8')) as [{ readonly SpecReports: readonly SpecReport[] }]

@@ -1,4 +1,5 @@
-// What can be done to a machine or an actor: every fault has its healing, and each is a deed that a cluster accepts.
+// Tests the actions that the dashboard offers for a machine or an actor. Every fault can be healed, and the cluster
+// accepts every action.
 
 import t from 'tap'
 import { choicesFor, faultsFor, readAction } from '../../lib/dashboard/actions/index.js'
@@ -8,7 +9,7 @@ const manner = { stayDown: false, other: undefined, delayMs: 200 }
 const machine = { target: 'worker-1', isMachine: true, state: 'running', leads: false, isHindered: false }
 const titles = (subject, how = manner) => choicesFor(subject, how).map(({ title }) => title)
 
-t.test('what is offered is what makes sense now', async t => {
+t.test("the offered actions depend on the target's current state", async t => {
   t.strictSame(titles(machine), ['Cut the power', 'Kill', 'Pause', 'Partition', 'Slow down'])
   t.strictSame(titles({ ...machine, state: 'paused', isHindered: true }), [
     'Cut the power',
@@ -23,7 +24,7 @@ t.test('what is offered is what makes sense now', async t => {
   t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false, state: 'down' }), ['Restart'])
 })
 
-t.test('each is a deed, in the manner that was chosen', async t => {
+t.test('every offered action is valid and uses the chosen options', async t => {
   const choices = ['running', 'paused', 'down'].flatMap(state =>
     choicesFor({ ...machine, state, isHindered: true }, { stayDown: true, other: 'worker-2', delayMs: 20 })
   )
@@ -35,7 +36,7 @@ t.test('each is a deed, in the manner that was chosen', async t => {
   t.hasStrict(choices.find(({ fault }) => fault.action === 'slow').fault, { targets: ['worker-1', 'worker-2'], delayMs: 20 })
 })
 
-t.test('every fault of the catalogue is offered somewhere, and only where it can hit', async t => {
+t.test('every fault in the catalogue is offered, and only for targets that it can affect', async t => {
   const namesAt = victim => faultsFor(victim).map(({ name }) => name)
   const offered = ['machine', 'member', 'node', 'pod', 'api'].flatMap(namesAt)
   t.strictSame(
@@ -51,10 +52,10 @@ t.test('every fault of the catalogue is offered somewhere, and only where it can
     ]
   )
   const ofDisks = victim => namesAt(victim).filter(name => name.endsWith('-disk')).length
-  t.strictSame(['machine', 'member', 'node'].map(ofDisks), [0, 4, 0], 'only a member of the store has a disk that can fail')
+  t.strictSame(['machine', 'member', 'node'].map(ofDisks), [0, 4, 0], 'disk faults are offered only for store members')
 })
 
-t.test('the route takes a fault, and the form that it was released with', async t => {
+t.test('the action route accepts both the current and the originally released request format', async t => {
   const cut = { action: 'cut', targets: ['a', 'b'] }
   t.strictSame(readAction({ deed: 'cut', target: 'a', other: 'b' }), cut)
   t.strictSame(readAction({ ...cut, for: '2s' }), { ...cut, forMs: 2_000 })
@@ -64,7 +65,7 @@ t.test('the route takes a fault, and the form that it was released with', async 
   t.match(readAction({ ...cut, colour: 'red' }), /cut has no option colour/)
 })
 
-t.test('to scale takes a count, and to restart a key', async t => {
+t.test('the scale action requires a replica count, and the restart action requires an object key', async t => {
   const scale = { action: 'scale', key: 'deployments/default/web' }
   t.strictSame(readAction({ ...scale, replicas: 0 }), { ...scale, replicas: 0 })
   for (const replicas of [undefined, -1, 1.5, '3', 2 ** 31]) t.match(readAction({ ...scale, replicas }), /^replicas must be a whole number/)

@@ -22,12 +22,12 @@ export const chromiumPath = (process.env.PATH ?? '')
   .flatMap(directory => names.map(name => join(directory, name)))
   .find(isProgram)
 
-/** For `t.test`: a reason to skip, or none. */
+/** Options for `t.test` that skip the test unless long tests are enabled and Chromium is installed. */
 export const unlessChromium = {
   skip: unlessLong || (chromiumPath === undefined && `there is no ${names.join(', ')} on PATH`)
 }
 
-/** It asks nobody but the page. */
+/** These flags keep Chromium from contacting anything but the dashboard. */
 const quiet = ['background-networking', 'component-update', 'sync', 'gpu', 'quic'].map(name => `--disable-${name}`)
 
 export const openChromium = (): Promise<Browser> =>
@@ -37,7 +37,7 @@ interface Test {
   teardown(end: () => Promise<void>): void
 }
 
-/** The page with that trace, until the test ends; `faults` is what went wrong in it, and what it asked by a dialog. */
+/** Opens the dashboard with a trace until the test ends. `faults` collects uncaught errors and the messages of any dialogs. */
 export async function openTrace(t: Test, trace: string, timeoutMs: number): Promise<{ readonly page: Page; readonly faults: string[] }> {
   const server = await serveFolder(new Map([...pageFolder(), ['it.trace', { text: trace }]]), 0)
   const browser = await openChromium()

@@ -1,4 +1,5 @@
-// The dashboard alone: who may ask it for what, what it tells of objects and messages, and what becomes of a browser that does not read.
+// Tests the dashboard server in isolation: access control, streaming of objects and messages, and the handling of
+// clients that stop reading.
 
 import t from 'tap'
 import { dashboard } from '../../actors/dashboard.js'
@@ -15,7 +16,7 @@ const stuck = new Set<number>()
 let owner = ''
 const told: any[] = [{ what: 'clock', atUs: 5_000_000, clusterMs: Date.now(), scale: 1 }]
 
-/** Ports that note what they are told. */
+/** Builds a fake port. The fakes below record the messages that they receive. */
 const port = (name: string, on: object) => (its: string) => {
   if (name === 'http') owner = its
   return { name, init: () => null, on } as any
@@ -99,10 +100,10 @@ const ask = (path: string, more: object = {}): number => {
 }
 const answer = async (path: string, more: object = {}): Promise<any> => {
   const id = ask(path, more)
-  return until(`an answer to ${path}`, async () => sent.get(id), 60_000)
+  return until(`a response to ${path}`, async () => sent.get(id), 60_000)
 }
 
-t.test('who may ask for what', async t => {
+t.test("the dashboard checks each request's token, host, origin, method and body", async t => {
   const home = `/${token}/`
   const rows: (readonly [path: string, request: object, status: number, text: string | RegExp])[] = [
     ['/', {}, 401, ''],
@@ -142,7 +143,7 @@ t.test('who may ask for what', async t => {
   }
 })
 
-t.test('a ticket leads to the page once', async t => {
+t.test('a ticket redirects to the dashboard only once', async t => {
   host.dispatcher.deliver({
     kind: 'tell',
     from: 'root/main',
@@ -159,15 +160,15 @@ t.test('a ticket leads to the page once', async t => {
   t.match(await answer('/once/'), { status: 401, text: /^$/ })
 })
 
-t.test('a stream tells what was and what comes, and goes on where it was interrupted', async t => {
+t.test('a stream delivers past and new records, and resumes after an interruption', async t => {
   const id = ask(`/${token}/stream?after=`)
   const records = (): any[] => {
     const wholes = new StreamReader().take(sent.get(id)?.text ?? '')
     return wholes.flatMap(whole => whole.records)
   }
   const sees = (what: string, pattern: (record: any) => boolean) => until(what, async () => records().some(pattern), 60_000)
-  await sees('what was there', ({ key }) => key === 'configmaps/default/old')
-  await sees('what was done', ({ text }) => text === 'You did it')
+  await sees('the existing object is streamed', ({ key }) => key === 'configmaps/default/old')
+  await sees('the earlier action is streamed', ({ text }) => text === 'You did it')
   put('secrets/default/s', {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -176,7 +177,7 @@ t.test('a stream tells what was and what comes, and goes on where it was interru
   })
   host.kill('control-0/store')
   put('configmaps/default/new', configMap('new'))
-  await sees('what came when a member was dead', ({ key }) => key === 'configmaps/default/new')
+  await sees('an object written while a store member is down is streamed', ({ key }) => key === 'configmaps/default/new')
   t.hasStrict(
     records().find(({ key }) => key === 'secrets/default/s'),
     { object: { data: { password: '(not shown)' } } }
@@ -186,14 +187,14 @@ t.test('a stream tells what was and what comes, and goes on where it was interru
   const mark = marks.at(-1).slice(6, -1)
   told.push({ what: 'note', atUs: 6_000_000, address: 'a/b', event: 'later', fields: {} })
   const again = ask(`/${token}/stream?after=${mark}`)
-  await until('what came after the mark', async () => sent.get(again)?.text.includes('later'), 60_000)
-  t.notMatch(sent.get(again).text, /isAnew|configmaps/, 'and nothing twice')
+  await until('the records after the mark are streamed', async () => sent.get(again)?.text.includes('later'), 60_000)
+  t.notMatch(sent.get(again).text, /isAnew|configmaps/, 'a resumed stream repeats no records')
   const other = ask(`/${token}/stream?after=1-other.3`)
-  await until('all of it', async () => sent.get(other)?.text.includes('later'), 60_000)
-  t.match(sent.get(other).text, /isAnew.*configmaps/s, 'for whoever comes with the mark of another life')
+  await until('the whole history is streamed', async () => sent.get(other)?.text.includes('later'), 60_000)
+  t.match(sent.get(other).text, /isAnew.*configmaps/s, 'a mark from another incarnation restarts the stream from the beginning')
 })
 
-t.test('however much happens, each object is told once and in order', async t => {
+t.test('under heavy load each object is streamed once and in order', async t => {
   const id = ask(`/${token}/stream?after=`)
   const names = Array.from({ length: 400 }, (_, n) => `many-${n}`)
   for (const [n, name] of names.entries()) {
@@ -205,7 +206,7 @@ t.test('however much happens, each object is told once and in order', async t =>
       .take(sent.get(id)?.text ?? '')
       .flatMap(whole => whole.records as any[])
       .filter(({ key = '' }) => key.startsWith('configmaps/default/many-'))
-  await until('all of them', async () => found().length >= names.length, 60_000)
+  await until('all objects are streamed', async () => found().length >= names.length, 60_000)
   t.strictSame(
     found().map(({ object }) => object.metadata.name),
     names
@@ -233,27 +234,27 @@ t.test('a stream can start at the present, and the past comes in a second reques
   t.strictSame(
     [present, past].map(id => sent.get(id).text.includes('events/default/old')),
     [false, true],
-    'earlier Events are a part of the past'
+    'earlier Events are sent with the past and not with the snapshot'
   )
 })
 
-t.test('who does not read is sent one piece, and the others all', async t => {
+t.test('a client that stops reading gets only one chunk and does not block other clients', async t => {
   const slow = ids + 1
   stuck.add(slow)
   ask(`/${token}/stream`)
-  await until('it begins', async () => sent.get(slow)?.text !== '' && sent.get(slow) !== undefined, 60_000)
+  await until('the slow stream starts', async () => sent.get(slow)?.text !== '' && sent.get(slow) !== undefined, 60_000)
   const { length } = sent.get(slow).text
   const quick = ask(`/${token}/trace`)
   put('configmaps/default/third', configMap('third'))
-  await until('the end', async () => sent.get(quick)?.ended, 60_000)
+  await until('the trace download ends', async () => sent.get(quick)?.ended, 60_000)
   t.match(sent.get(quick).text, /third/)
-  t.notMatch(sent.get(quick).text, /"what":"mark"/, 'a trace to be saved has no marks')
+  t.notMatch(sent.get(quick).text, /"what":"mark"/, 'a downloaded trace contains no marks')
   t.equal(sent.get(slow).text.length, length)
   for (let id = 0; id < 20; id++) ask(`/${token}/stream`)
   t.match(await answer(`/${token}/stream`), { status: 503, text: /already open/ })
 })
 
-t.test('what somebody does goes the way of kabuki chaos, and all who look are told', async t => {
+t.test('a dashboard action is sent as a kabuki chaos request, and its result is returned', async t => {
   const post = (deed: object) => answer(`/${token}/deed`, { method: 'POST', body: Buffer.from(JSON.stringify(deed)) })
   t.hasStrict(await post({ deed: 'kill', target: 'control-0/store', power: true }), { status: 200, text: 'killed it\n' })
   t.hasStrict(deeds.at(-1), { socket: '/nowhere', method: 'chaos', params: { action: 'kill', targets: ['control-0/store'], power: true } })

@@ -1,4 +1,5 @@
-// The frame of the page in a real browser, with a trace: from sentence to sentence, what a damaged file leaves, keys, and that everything fits.
+// Tests the dashboard's frame in a real browser, using a trace: navigation through the story, damaged files, keyboard
+// shortcuts and layout.
 
 import t from 'tap'
 import { traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
@@ -32,7 +33,7 @@ const records = [
 ]
 const trace = [head, ...records].map(traceLine).join('')
 
-/** In the page: which of those parts overlap. */
+/** Runs in the browser, and returns the pairs of selectors whose elements overlap. */
 function covered(parts) {
   const boxes = parts.map(part => document.querySelector(part).getBoundingClientRect())
   const overlap = (a, b) =>
@@ -40,11 +41,11 @@ function covered(parts) {
   return boxes.flatMap((a, at) => boxes.slice(0, at).flatMap((b, other) => (overlap(a, b) ? [`${parts[at]} ${parts[other]}`] : [])))
 }
 
-t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
+t.test("the dashboard's frame works in Chromium", { ...unlessChromium, timeout: 3 * timeout }, async t => {
   const { page, faults } = await openTrace(t, trace, timeout)
   const moment = () => page.getByLabel('Displayed time').first().textContent()
 
-  await t.test('a sentence leads to its moment, where everything is as it was', async t => {
+  await t.test('clicking a story entry shows the state at its time', async t => {
     await page.getByRole('button', { name: /store becomes leader in term 2 6 ms after its predecessor died/ }).click()
     t.match(await moment(), /^4\.006/)
     await page.getByRole('button', { name: /'s store, leader$/ }).waitFor()
@@ -57,19 +58,19 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     t.match(await moment(), /^9\.0/)
   })
 
-  await t.test('an actor says what it knows; a file has nothing that breaks it', async t => {
+  await t.test("an actor's details open by keyboard, and a trace file offers no fault actions", async t => {
     await page.getByRole('button', { name: /'s store, leader$/ }).press('Enter')
     const details = page.getByRole('complementary', { name: 'Details' })
     const focused = name => page.waitForFunction(label => document.activeElement?.getAttribute('aria-label') === label, name)
     await details.getByRole('heading', { name: "control-2's store" }).waitFor()
     t.equal(await details.getByRole('button', { name: 'Kill' }).count(), 0)
-    await focused('Details') // By keys one is there at once,
+    await focused('Details') // Opening the details with the keyboard moves the focus to them.
     await page.keyboard.press('Escape')
     await details.waitFor({ state: 'detached' })
-    await focused("control-2's store, leader") // and back.
+    await focused("control-2's store, leader") // Closing the details returns the focus to the actor.
   })
 
-  await t.test('a damaged file says why, and leaves what was shown; a whole one takes its place', async t => {
+  await t.test('a damaged trace file shows an error and keeps the current trace, and a valid file replaces it', async t => {
     const choose = text => page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(text) })
     await choose(trace.slice(0, 500))
     await page.getByText(/line \d is incomplete/).waitFor()
@@ -78,18 +79,18 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     await page.getByText('another').waitFor()
   })
 
-  await t.test('a trace of a cluster has times of day, in the zone of the browser', async t => {
+  await t.test("a trace of a real cluster shows times of day in the browser's time zone", async t => {
     const live = trace.replace('"simulator"', '"cluster"').replace('"beganMs":0', `"beganMs":${new Date(2026, 5, 1, 14, 3, 0).getTime()}`)
     await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(live) })
     await page.getByRole('button', { name: /^14:03:04\.006 .*store becomes leader/ }).waitFor()
     t.equal(await moment(), '14:03:09.000')
   })
 
-  await t.test('names of others are text; nothing is wider than the page, and no part covers another', async t => {
+  await t.test('markup in a trace is shown as text, and the layout neither overflows nor overlaps', async t => {
     await page.getByText('You kill <img src=x onerror=alert(1)>').first().waitFor()
     for (const width of [1280, 800, 390]) {
       await page.setViewportSize({ width, height: 800 })
-      t.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${width} pixels`)
+      t.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `the page does not overflow at ${width} pixels`)
     }
     await page.getByRole('navigation', { name: 'Machines' }).waitFor()
     await page.getByRole('button', { name: /'s store, leader$/ }).click()
@@ -99,9 +100,13 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     await page.locator('.notice .bad').waitFor()
     for (const width of [1280, 800, 390]) {
       await page.setViewportSize({ width, height: 800 })
-      t.strictSame(await page.evaluate(covered, ['#stage', '#view', '#side', '.notice', '.tabs', 'footer']), [], `${width} pixels`)
+      t.strictSame(
+        await page.evaluate(covered, ['#stage', '#view', '#side', '.notice', '.tabs', 'footer']),
+        [],
+        `no sections overlap at ${width} pixels`
+      )
     }
-    await page.keyboard.press('2') // Whatever asks for a view: a phone shows it in place of the stage.
+    await page.keyboard.press('2') // On a phone, selecting a view in any way shows it in place of the stage.
     await page.getByRole('tabpanel', { name: 'Raft' }).waitFor()
     t.strictSame(faults, [])
   })

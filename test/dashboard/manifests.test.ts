@@ -1,4 +1,4 @@
-// Objects as somebody writes them into the page: applied by a server, and what is said of texts that are wrong.
+// Tests applying manifests that a user enters in the dashboard, and the errors for invalid ones.
 
 import t from 'tap'
 import { applyText, changeObjects, removeObject } from '../../lib/dashboard/manifests/index.js'
@@ -8,7 +8,7 @@ import { TestCluster } from '../kubernetes/apiserver/fixture-cluster.js'
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
 
-/** What a flow comes to that uses the API. */
+/** Runs a flow with an API client and returns its result. */
 const performed = (flow: (client: ApiClient) => Generator<any, any, any>): Promise<any> =>
   new Promise(resolve => {
     const performer = {
@@ -26,7 +26,7 @@ const performed = (flow: (client: ApiClient) => Generator<any, any, any>): Promi
 let performers = 0
 const apply = (text: string) => performed(client => applyText(client, text))
 
-t.test('what is written is applied, one after the other', async t => {
+t.test('the objects of a manifest are applied in order', async t => {
   const two =
     'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {at: 9:30}\n---\n---\nkind: Namespace\r\napiVersion: v1\r\nmetadata: {name: shop}\n'
   t.strictSame(await apply(two), { ok: true, text: 'ConfigMap a, Namespace shop were applied.' })
@@ -37,7 +37,7 @@ t.test('what is written is applied, one after the other', async t => {
   t.match(await performed(client => removeObject(client, items[0])), { ok: false, text: /was already deleted/ })
 })
 
-t.test('what is wrong is said, with what was done before it', async t => {
+t.test('an invalid manifest reports the error and the objects that were applied before it', async t => {
   const good = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: good}\n---\n'
   const rows = [
     ['# nothing', /no object/],
@@ -53,7 +53,7 @@ t.test('what is wrong is said, with what was done before it', async t => {
   for (const [text, says] of rows) t.match(await apply(text), { ok: false, text: says }, text.slice(0, 60))
 })
 
-t.test('each kind is scaled and restarted as kubectl allows it', async t => {
+t.test('each workload kind can be scaled and restarted exactly when kubectl allows it', async t => {
   const template = { metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'a', image: 'nginx' }] } }
   const workload = (kind: string, name: string, more = {}) => ({
     ...{ apiVersion: 'apps/v1', kind, metadata: { name, namespace: 'default' } },

@@ -1,4 +1,5 @@
-// Messages and Raft in a real browser: the diagram tells what the trace holds, and leads from a request to the containers that came of it.
+// Tests the Messages and Raft views in a real browser. The diagram shows the trace's messages, and follows a request to
+// the containers that it caused.
 
 import t from 'tap'
 import { Chronicle } from '../../lib/dashboard/cluster-history/index.js'
@@ -23,16 +24,16 @@ function played() {
   return { chronicle, trace: [head, ...records].map(traceLine).join('') }
 }
 
-t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
+t.test('the Messages and Raft views work in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
   const { chronicle, trace } = played()
   const { page, faults } = await openTrace(t, trace, timeout)
   await page.getByRole('tab', { name: 'Messages' }).click()
   const lookAt = us => page.getByRole('slider', { name: 'Displayed time' }).fill(String(us))
-  /** The less it is, the nearer to a mark one can look without being taken there. */
+  /** Selects the timeline range. With a shorter range, the slider can get closer to a mark without snapping to it. */
   const show = label => page.getByRole('combobox', { name: 'Timeline range' }).selectOption({ label })
   const maker = makerOf(chronicle, 'deployments/default/web')
 
-  await t.test('the list has the messages of the trace in that time, and the diagram says as many', async t => {
+  await t.test("the message list and its summary match the trace's messages in the displayed time span", async t => {
     const diagram = page.getByRole('application', { name: 'Messages over time' })
     await diagram.focus()
     for (let presses = 0; presses < 9; presses++) await page.keyboard.press('+')
@@ -51,7 +52,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     for (const [at, message] of seen.entries()) t.ok(lines[at].includes(`${message.from} → ${message.to} ${saying(message)}`), lines[at])
   })
 
-  await t.test('a request is followed to the containers', async t => {
+  await t.test('a request can be followed to the containers that it started', async t => {
     await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to patch deployments/default/web').click()
     const steps = page.getByRole('complementary', { name: 'Causes and consequences' })
     await steps.getByText('scheduler binds 4 pods').waitFor()
@@ -61,10 +62,10 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
       .waitFor()
     await page.keyboard.press('Escape')
     await steps.waitFor({ state: 'detached' })
-    t.equal(await steps.count(), 0, 'and no longer, once one is done')
+    t.equal(await steps.count(), 0, 'Escape closes the panel of causes and consequences')
   })
 
-  await t.test('what is not in the time shown is found elsewhere', async t => {
+  await t.test('search finds a message outside the displayed time span', async t => {
     const search = page.getByRole('searchbox', { name: 'Search messages' })
     await show('all')
     await lookAt(second)
@@ -78,11 +79,11 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     t.pass()
   })
 
-  await t.test('Raft says who leads, and how it was elected', async t => {
+  await t.test('the Raft view shows the leader and its election', async t => {
     await page.getByRole('tab', { name: 'Raft' }).click()
     await page.getByRole('heading', { name: /control-0 is the leader of term 1/ }).waitFor()
     t.equal(await page.getByRole('button', { name: /, leader, term 1: show details$/ }).count(), 1)
-    t.equal(await page.getByRole('button', { name: /time out now$|drop it$/i }).count(), 0, 'nothing can be done to a trace')
+    t.equal(await page.getByRole('button', { name: /time out now$|drop it$/i }).count(), 0, 'a trace offers no actions')
     await page.getByText(/To drop a message or make a member time out, use kabuki playground/).waitFor()
     await page.getByRole('heading', { name: /is elected in term 1/ }).waitFor()
   })

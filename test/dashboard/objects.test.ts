@@ -1,4 +1,5 @@
-// Objects, scheduling, watches and load in a real browser: by mouse and by keys, with names that want to be markup.
+// Tests the Objects, Scheduling, Watches and Load views in a real browser, with mouse and keyboard, and with text that
+// contains HTML markup.
 
 import t from 'tap'
 import { digest, type TraceRecord, traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
@@ -39,11 +40,11 @@ const records: readonly TraceRecord[] = [
 const head = { what: 'trace', version: traceVersion, source: 'simulator', title: 'objects', beganMs: 0 } as const
 const trace = [head, ...records].map(traceLine).join('')
 
-t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
+t.test('the object views work in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
   const { page, faults } = await openTrace(t, trace, timeout)
   const show = (name: string) => page.getByRole('tab', { name, exact: true }).click()
 
-  await t.test('what is wrong stands first; by keys to what it is and what became of it', async t => {
+  await t.test('unhealthy workloads are listed first, and their details and history are reachable by keyboard', async t => {
     await show('Objects')
     await page.getByText(/^1 (workload|of \d workloads) unhealthy/).waitFor()
     await page.getByRole('tree', { name: 'Objects' }).focus()
@@ -54,10 +55,10 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     await details.getByText('A trace does not include logs or a terminal.').waitFor()
     await details.getByRole('button', { name: 'Deployment web' }).click()
     t.match(await page.getByRole('region', { name: 'Deployment web' }).textContent(), /3\.000 sspec\.replicas 2 3/)
-    t.equal(await page.getByRole('button', { name: 'Delete' }).count(), 0, 'nothing can be done to a file')
+    t.equal(await page.getByRole('button', { name: 'Delete' }).count(), 0, 'a trace file offers no Delete button')
   })
 
-  await t.test('a deleted object is there when it was', async t => {
+  await t.test('a deleted object is found at a time when it still existed', async t => {
     await page.getByRole('searchbox', { name: 'Search objects' }).fill('configmap gone')
     await page.getByText('0 found').waitFor()
     await page.getByRole('region', { name: 'Deployment web' }).getByRole('button', { name: '3.000 s' }).click()
@@ -65,7 +66,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     t.match(await page.getByRole('treeitem').textContent(), /ConfigMap.*gone/)
   })
 
-  await t.test('why a pod is on its node, who watches, and how long it took', async t => {
+  await t.test('the views show why a pod got its node, the open watches and the response times', async t => {
     await show('Scheduling')
     await page.getByText('The pod fit only on a.').waitFor()
     await page.getByText('Insufficient cpu').waitFor()
@@ -75,7 +76,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     await page.getByText('1 responses: median 4 ms').waitFor()
   })
 
-  await t.test('nothing is wider than the page, and no name was markup', async t => {
+  await t.test('no view overflows the page, and no text is interpreted as markup', async t => {
     for (const width of [1280, 800, 390]) {
       await page.setViewportSize({ width, height: 800 })
       for (const name of ['Objects', 'Scheduling', 'Watches', 'Load']) {

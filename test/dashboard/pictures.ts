@@ -1,6 +1,7 @@
-// Pictures: those of README and docs, made anew by `npm run pictures`: the playground at moments that a link names.
+// Regenerates the screenshots in the README and docs (`npm run pictures`). Each shows the playground at the moment that
+// a link specifies.
 //
-// The same seed and deeds give the same picture, but for how the browser draws text.
+// The same seed and actions give the same picture, apart from the browser's text rendering.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
@@ -42,7 +43,7 @@ async function addressOf(server: ChildProcess): Promise<string> {
   throw new Error('the playground did not start')
 }
 
-/** Until the moment of the link is there, and drawn. */
+/** Waits until the playground has reached the link's time and rendered it. */
 async function atRest(page: Page, link: string): Promise<void> {
   const at = Number(/at=([\d.]+)/.exec(link)?.[1]) / 1000
   await page.waitForFunction(

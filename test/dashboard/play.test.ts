@@ -1,4 +1,5 @@
-// Play: one time for the whole page. Frames are the test's own: each lets a tenth of a second pass.
+// Tests playback, which provides one displayed time for the whole dashboard. The test drives the animation frames, and
+// each advances time by a tenth of a second.
 
 import t from 'tap'
 import { Play } from '../../lib/dashboard/web/play.js'
@@ -14,7 +15,7 @@ Object.assign(globalThis, {
 
 function pass(count = 1) {
   for (; count > 0; count--) {
-    nowMs += 10_000 // More than a frame lets pass.
+    nowMs += 10_000 // This exceeds the maximum step per frame, so every frame advances by exactly that maximum.
     const due = [...frames.values()]
     frames.clear()
     for (const frame of due) frame(nowMs)
@@ -40,7 +41,7 @@ function open(source) {
   return { play, listener, done }
 }
 
-t.test('a file stands at its end; at a pace it plays from its beginning to its end', async t => {
+t.test('a trace file opens at its end, and plays from the beginning when a speed is set', async t => {
   const { play, listener } = open({})
   listener.ended('')
   pass()
@@ -53,13 +54,13 @@ t.test('a file stands at its end; at a pace it plays from its beginning to its e
   t.strictSame([play.momentUs.value, play.heldUs.value, play.speed.value], [2 * second, undefined, 0])
 })
 
-t.test('a cluster that runs goes on while one looks back, or more slowly', async t => {
+t.test('a live cluster keeps running while the user looks back or plays it slowly', async t => {
   const { play, listener } = open({ kind: 'live' })
   play.setSpeed(10)
-  t.equal(play.speed.value, 1, 'nobody is ahead of it')
+  t.equal(play.speed.value, 1, 'playback cannot be faster than a live cluster')
   play.setSpeed(0.25)
   pass(3)
-  t.equal(play.momentUs.value, 2 * second, 'nothing more has happened yet')
+  t.equal(play.momentUs.value, 2 * second, 'playback does not advance past the latest record')
   listener.records([deed(9 * second)])
   pass(2)
   t.equal(play.momentUs.value, 2 * second + 50_000)
@@ -69,7 +70,7 @@ t.test('a cluster that runs goes on while one looks back, or more slowly', async
   t.strictSame([play.momentUs.value, play.speed.value], [9 * second, 1])
 })
 
-t.test('a cluster whose time is ours waits while one looks back; what one does then happens there', async t => {
+t.test('a playground pauses while the user looks back, and an action rewinds it to that time', async t => {
   const { play, listener, done } = open({ kind: 'playground' })
   play.setSpeed(0.05)
   play.lookAt(second)
@@ -86,7 +87,7 @@ t.test('a cluster whose time is ours waits while one looks back; what one does t
   t.match(play.notice.value, { text: /done/, isBad: false })
 })
 
-t.test('all of what took a while is shown, and little of time in slow motion', async t => {
+t.test('the displayed span shrinks in slow motion and grows to fit a selected interval', async t => {
   const { play } = open({ kind: 'playground' })
   play.setSpeed(0.001)
   t.equal(play.spanUs.value, 8000)
@@ -94,5 +95,5 @@ t.test('all of what took a while is shown, and little of time in slow motion', a
   t.equal(play.spanUs.value, 50_000)
   play.spanUs.value = 123_456
   play.setSpeed(1)
-  t.equal(play.spanUs.value, 123_456, 'who chose how much has it')
+  t.equal(play.spanUs.value, 123_456, 'a span that the user chose is kept')
 })

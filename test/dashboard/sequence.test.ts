@@ -1,4 +1,4 @@
-// The sequence diagram in a real browser: a trace of a failing system opens on its last steps, and the controls work.
+// Tests the sequence diagram in a real browser. A trace of a failing system opens on its last steps, and the controls work.
 
 import t from 'tap'
 import { type TraceRecord, traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
@@ -30,28 +30,32 @@ function failingTrace(): string {
   return [head, ...records].map(traceLine).join('')
 }
 
-t.test('in Chromium', { ...unlessChromium, timeout: 2 * timeout }, async t => {
-  const { page, faults } = await openTrace(t, failingTrace(), timeout)
-  const diagram = page.getByRole('region', { name: 'Messages in order' })
-  const rows = diagram.getByRole('listitem')
-  const hasRows = (count: number) => page.waitForFunction(n => document.querySelectorAll('.sequence li').length === n, count)
-  await page.getByRole('alert').getByText('always: one vote').waitFor()
+t.test(
+  'the sequence diagram opens on the last steps of a failure, and its controls work in Chromium',
+  { ...unlessChromium, timeout: 2 * timeout },
+  async t => {
+    const { page, faults } = await openTrace(t, failingTrace(), timeout)
+    const diagram = page.getByRole('region', { name: 'Messages in order' })
+    const rows = diagram.getByRole('listitem')
+    const hasRows = (count: number) => page.waitForFunction(n => document.querySelectorAll('.sequence li').length === n, count)
+    await page.getByRole('alert').getByText('always: one vote').waitFor()
 
-  const [frame, last] = [await diagram.boundingBox(), await rows.last().boundingBox()]
-  t.ok(frame && last && last.y > frame.y && last.y + last.height <= frame.y + frame.height + 1, 'the last step is visible')
-  t.match(await rows.last().textContent(), `votedFor: – → ${markup}`)
-  t.equal(await diagram.locator('.fault').textContent(), sentence)
-  t.equal(await rows.count(), 150)
+    const [frame, last] = [await diagram.boundingBox(), await rows.last().boundingBox()]
+    t.ok(frame && last && last.y > frame.y && last.y + last.height <= frame.y + frame.height + 1, 'the last step is visible')
+    t.match(await rows.last().textContent(), `votedFor: – → ${markup}`)
+    t.equal(await diagram.locator('.fault').textContent(), sentence)
+    t.equal(await rows.count(), 150)
 
-  await diagram.getByRole('button', { name: /^. ?9 repeated messages|^9 repeated messages/ }).click()
-  await hasRows(159)
-  await page.getByRole('button', { name: 'vote', exact: true }).click()
-  await diagram.getByText('a/x to b/x').waitFor({ state: 'detached' })
-  await diagram.getByRole('button', { name: 'Show earlier steps' }).click()
-  await diagram.getByRole('button', { name: /repeated messages.*beat/ }).waitFor()
+    await diagram.getByRole('button', { name: /^. ?9 repeated messages|^9 repeated messages/ }).click()
+    await hasRows(159)
+    await page.getByRole('button', { name: 'vote', exact: true }).click()
+    await diagram.getByText('a/x to b/x').waitFor({ state: 'detached' })
+    await diagram.getByRole('button', { name: 'Show earlier steps' }).click()
+    await diagram.getByRole('button', { name: /repeated messages.*beat/ }).waitFor()
 
-  await page.getByRole('button', { name: 'By time' }).click()
-  await page.getByRole('application', { name: 'Messages over time' }).waitFor()
-  await page.getByRole('alert').getByText('always: one vote').waitFor()
-  t.strictSame(faults, [])
-})
+    await page.getByRole('button', { name: 'By time' }).click()
+    await page.getByRole('application', { name: 'Messages over time' }).waitFor()
+    await page.getByRole('alert').getByText('always: one vote').waitFor()
+    t.strictSame(faults, [])
+  }
+)

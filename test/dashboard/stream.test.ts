@@ -1,4 +1,4 @@
-// What a running cluster keeps of its last minutes, what it leaves out, and how a browser goes on after an interruption.
+// Tests the recent history that a running cluster retains, what it drops, and how a browser resumes after an interruption.
 
 import t from 'tap'
 import { fairShare, History, Lag, markLine, StreamReader } from '../../lib/dashboard/stream/index.js'
@@ -29,19 +29,19 @@ const object = (key: string, atUs: number, data: unknown = {}): any => ({
 })
 const readBack = (text: string): any[] => new TraceReader().take(traceLine(head as any) + text)
 
-t.test('of too many messages those are kept that say the most', async t => {
+t.test('sampling too many messages keeps the most informative ones', async t => {
   const beats = Array.from({ length: 1_000 }, (_, at) => message(at + 1))
-  t.equal(fairShare(beats, 1_000), beats, 'all, if there is room')
+  t.equal(fairShare(beats, 1_000), beats, 'all messages are kept if they fit')
   const vote = [message(2_001, { type: 'vote' }), message(2_002, { cause: 2_001, kind: 'answer', type: '' })]
   const kept = fairShare([...beats, ...vote], 100)
   t.equal(kept.length, 100)
-  t.strictSame(kept.slice(-2), vote, 'what is rare, with its answer')
-  t.ok(kept[0].id < 100 && kept[97].id > 900, 'of what is common, some from all over the time')
+  t.strictSame(kept.slice(-2), vote, 'a rare message is kept with its reply')
+  t.ok(kept[0].id < 100 && kept[97].id > 900, 'common messages are sampled across the whole interval')
   const chain = Array.from({ length: 500 }, (_, at) => message(at + 1, { cause: at }))
-  t.hasStrict(fairShare([...chain, ...vote], 100).slice(-2), vote, 'what goes on for ever hides nothing')
+  t.hasStrict(fairShare([...chain, ...vote], 100).slice(-2), vote, 'an endless causal chain does not crowd out rare messages')
 })
 
-t.test('a history forgets what happened, and no state', async t => {
+t.test('the history drops old records but keeps the current state', async t => {
   const history = new History({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
   history.add(0, [object('a', 1), object('b', 1), message(1), message(2)])
   history.add(10, [object('b', 2, null), message(3)])
@@ -56,11 +56,11 @@ t.test('a history forgets what happened, and no state', async t => {
   t.hasStrict(
     readBack(history.read(1, 1e6, true).text),
     [{ key: 'a' }, { key: 'b' }, { key: 'b', object: null }, { what: 'gap', sinceUs: 10, atUs: 30, messages: 3 }],
-    'whoever has fallen behind is told how many messages there were'
+    'a lagging reader gets the number of skipped messages'
   )
-  t.equal(history.read(1, 1, false).next, 2, 'in pieces')
+  t.equal(history.read(1, 1, false).next, 2, 'a read with a small limit returns one batch')
   history.add(1_005, [object('a', 3, { now: 'new' })])
-  t.equal(history.first, 2, 'too old')
+  t.equal(history.first, 2, 'a batch that is too old is dropped')
   t.strictSame(
     readBack(history.base().join('')).map(({ what, key }) => [what, key]),
     [
@@ -70,9 +70,13 @@ t.test('a history forgets what happened, and no state', async t => {
     ]
   )
   history.add(1_020, [object('c', 4, { much: 'x'.repeat(6_000) })])
-  t.equal(history.first, history.next, 'too long')
+  t.equal(history.first, history.next, 'batches are dropped when the history is too large')
   const base = readBack(history.base().join(''))
-  t.hasStrict(base, [{ what: 'gap', messages: 3 }, { key: 'a', object: { data: { now: 'new' } } }, { key: 'c' }], 'what is gone is gone')
+  t.hasStrict(
+    base,
+    [{ what: 'gap', messages: 3 }, { key: 'a', object: { data: { now: 'new' } } }, { key: 'c' }],
+    'a deleted object is not in the base state'
+  )
   const many = Array.from({ length: 50 }, (_, at) => message(at + 1))
   history.add(1_030, many)
   const { text } = history.read(history.first, 1e6, false)
@@ -80,7 +84,7 @@ t.test('a history forgets what happened, and no state', async t => {
   t.equal(readBack(text).length, 16)
 })
 
-t.test('of what was before, events come last', async t => {
+t.test("Events come last in the history's base state", async t => {
   const history = new History({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
   history.add(0, [object('events/default/a', 1), object('pods/default/a', 2), object('events/default/b', 3), object('pods/default/b', 4)])
   history.add(2_000, [])
@@ -96,27 +100,27 @@ t.test('a snapshot has the state at one moment and all later changes, however lo
   history.add(0, [down('store'), down('container'), object('gone', 0)])
   for (let at = 1; at <= 100; at++) history.add(at, [object('a', at), message(at), ...(at === 70 ? [object('gone', at, null)] : [])], at)
   const snapshot = (us: number) => readBack(history.snapshot(us).join('')).map(({ key, address, atUs }) => `${key ?? address} ${atUs}`)
-  t.strictSame(snapshot(101), ['store 0', 'a 100'], 'a component that is down stays in it')
+  t.strictSame(snapshot(101), ['store 0', 'a 100'], 'a component that is down stays in the snapshot')
   t.strictSame(snapshot(99), ['store 0', 'a 98', 'a 99', 'a 100'])
   t.hasStrict(readBack(history.before(history.next - 1).join('')).slice(-2), [{ key: 'a', atUs: 99 }, { id: 99 }])
   t.strictSame([history.knownUsBefore(history.next - 1), history.knownUsBefore(history.next)], [99, 100])
 })
 
-t.test('a reader knows its lag, whoever is slow', async t => {
+t.test('a reader measures its lag whether the server, the reader or the connection is slow', async t => {
   const lag = new Lag()
   const take = (sentMs: number, untilMs: number, nowMs: number): number | undefined => {
     lag.take({ isAnew: false, sentUs: sentMs * 1000, untilUs: untilMs * 1000 }, nowMs)
     return lag.msAt(nowMs)
   }
   lag.take({ isAnew: true, sentUs: 1_000_000 }, 0)
-  t.equal(lag.msAt(0), undefined, 'the snapshot is loading')
+  t.equal(lag.msAt(0), undefined, 'the lag is unknown while the snapshot loads')
   t.equal(take(2_000, 2_000, 1_000), 0)
-  t.equal(take(6_000, 2_000, 5_000), 4_000, 'the server')
-  t.equal(take(7_000, 7_000, 11_000), 5_000, 'the reader')
-  t.equal(lag.msAt(20_000), 14_000, 'a silent connection')
+  t.equal(take(6_000, 2_000, 5_000), 4_000, 'a slow server counts as lag')
+  t.equal(take(7_000, 7_000, 11_000), 5_000, 'a slow reader counts as lag')
+  t.equal(lag.msAt(20_000), 14_000, 'a silent connection counts as lag')
 })
 
-t.test('what stands before a mark is taken whole or not at all', async t => {
+t.test('the records before a stream mark are delivered together or not at all', async t => {
   const reader = new StreamReader()
   const text =
     traceLine(head as any) + markLine('x.1', true) + traceLine(message(1)) + traceLine(message(2)) + markLine('x.2') + traceLine(message(3))

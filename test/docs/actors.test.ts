@@ -21,7 +21,7 @@ const turnMsMax = 0.05
 const nothing = /(?!)/g
 const guide = 'docs/guides/write-actors.md'
 
-t.test('the commands of the guide work with the tarball', long, async t => {
+t.test('the commands in write-actors.md work with the packed tarball', long, async t => {
   const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-actors-'))
   const project = path.join(folder, 'project')
   mkdirSync(project)

@@ -8,7 +8,7 @@ import { readPage } from './page.js'
 
 const guide = 'docs/guides/chaos-test-a-service.md'
 
-t.test('the reference links to every example', async t => {
+t.test('experiments.md links to every chaos example', async t => {
   const text = readFileSync('docs/reference/experiments.md', 'utf8')
   for (const name of readdirSync('examples/chaos').filter(name => name.endsWith('.yaml')))
     t.ok(text.includes(`examples/chaos/${name}`), name)
@@ -20,4 +20,4 @@ t.test('the CI workflow in the guide uses a tested command', async t => {
   t.ok(readPage(text).blocks.some(({ lines }) => lines.includes(command)))
 })
 
-t.test('the commands print what the guide shows', { skip: unlessLong }, t => runGuide(t, guide))
+t.test('the commands in chaos-test-a-service.md print what the guide shows', { skip: unlessLong }, t => runGuide(t, guide))

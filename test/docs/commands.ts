@@ -11,7 +11,7 @@ const opening = `# Commands and flags
 This page lists every \`kabuki\` command and flag, including the flags that \`--help\` hides. If kabuki is installed in a project, run it as \`npx kabuki\`.
 Write durations as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [options of \`startCluster\`](start-cluster.md#options) and the [environment variables](annotations.md#environment-variables).`
 
-/** Most commands have these, so the page describes them once. */
+/** Most commands have these flags, so the page describes them once. */
 const shared = ['--data-dir', '--output']
 
 /** Flags of envtest's programs that `kabuki up` lacks or that mean something else there. Their `--help` only names them. */
@@ -67,7 +67,8 @@ export async function program(): Promise<Command> {
     caught = this
     return this
   }
-  process.argv = [...argv, 'chaos', 'run', 'node', 'member', 'image', 'controller', 'sim', 'explore'] // These load their flags only when they are named.
+  // These commands load their flags only if their names are on the command line.
+  process.argv = [...argv, 'chaos', 'run', 'node', 'member', 'image', 'controller', 'sim', 'explore']
   await import('../../bin/kabuki.js')
   Command.prototype.parseAsync = parseAsync
   process.argv = argv
@@ -159,7 +160,7 @@ function envtestSection(name: string, up: Command): string[] {
 
 const code = (text: unknown): string => `\`${text}\``
 
-/** Help is plain text: outside its code spans, nothing in it may count as Markdown. */
+/** Escapes Markdown characters outside code spans, because help is plain text. */
 const plain = (text: string): string => text.replace(/`[^`]*`|[*<$_]/g, found => (found.length > 1 ? found : `\\${found}`))
 
 const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>

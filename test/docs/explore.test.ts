@@ -7,10 +7,12 @@ import { runGuide } from './guide.js'
 
 const text = readFileSync('docs/reference/explore.md', 'utf8')
 
-t.test('the reference has a row for each kind of plan', async t => {
+t.test('explore.md has a row for each kind of plan', async t => {
   const [, kinds] = /export type PlanKind =([^;]*?)\n\n/.exec(readFileSync('lib/explore/analysis/plan.ts', 'utf8'))
   const rows = text.slice(text.indexOf('### Plans'), text.indexOf('### Updates')).match(/(?<=^\| `)[\w-]+/gm)
   t.strictSame(rows.sort(), kinds.match(/[\w-]+/g).sort())
 })
 
-t.test('the commands print what the guide shows', { skip: unlessLong }, t => runGuide(t, 'docs/guides/find-operator-bugs.md'))
+t.test('the commands in find-operator-bugs.md print what the guide shows', { skip: unlessLong }, t =>
+  runGuide(t, 'docs/guides/find-operator-bugs.md')
+)

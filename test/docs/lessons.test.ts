@@ -1,8 +1,10 @@
-// Lessons: every command in docs/lessons runs, every link plays, and what a page says one will see is what one sees.
+// Checks that every command and playground link in docs/lessons runs, and produces the output that the lesson shows.
 //
-// Guarantee: every figure of a page is that of its run, or of the code, or is named as none of these (`page.ts`). A run shifts whenever an actor
-// says more or less, and then this test fails. `KABUKI_RECORD=1` writes into the pages what runs show now, also where the prose repeats it; read
-// the difference, since the prose may have drawn a conclusion. `KABUKI_SHOW=04` plays only the links of that lesson, and prints all that they show.
+// Every number in a lesson must come from its run or from the code, or be marked as not measured (`page.ts`). Timings
+// shift whenever an actor's messages change, which fails this test.
+//
+// `KABUKI_RECORD=1` updates the lessons, including numbers in their prose. Review the diff, because the prose may draw
+// conclusions from them. `KABUKI_SHOW=04` runs only that lesson's links, and prints their full output.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -25,7 +27,7 @@ const pages = names
   .map(page => ({ ...page, ...readPage(page.text) }))
 const lessons = pages.filter(({ name }) => name !== 'README.md')
 
-t.test('a rule that finds nothing wrong may look away', t => {
+t.test('numbers and names in the prose are reported unless an output block has them', t => {
   const page = readPage(
     "```sh\nkabuki playground '#seed=7'\n```\n```text\n1.500 s  control-1 dies, 6 ms later\n```\nIn 6 ms control-1 and control-2 …, in 7 ms, term 1, two seconds later."
   )
@@ -33,7 +35,7 @@ t.test('a rule that finds nothing wrong may look away', t => {
   t.end()
 })
 
-t.test('a run shows what a page says, at other times and by other names', t => {
+t.test("a lesson's lines match a run even if times and generated names differ", t => {
   const page = [
     '2.001 s  worker-1 → control-0  revision 41: web-5c4798c59b-84ph5',
     '2.005 s  worker-1 leads, term 2, 800 µs later, status 409'
@@ -52,16 +54,16 @@ t.test('a run shows what a page says, at other times and by other names', t => {
   t.equal(
     sight(page.slice(0, 1), [run[1], other], { known: 'worker-1' }).found[0].text,
     other,
-    'a machine of the link is itself, if it can be'
+    'a machine that the link names keeps its name if possible'
   )
-  t.hasStrict(sight(page, run.slice(0, 3)), { missing: page[1] }, 'a status, and a small number, say what happened')
-  t.hasStrict(sight(page, run.toReversed()), { missing: page[1] }, 'in another order')
-  t.hasStrict(sight(page, run, { free: hashToken }), { missing: page[0] }, 'a command says what it says')
+  t.hasStrict(sight(page, run.slice(0, 3)), { missing: page[1] }, 'status codes and small numbers must match exactly')
+  t.hasStrict(sight(page, run.toReversed()), { missing: page[1] }, 'lines in a different order do not match')
+  t.hasStrict(sight(page, run, { free: hashToken }), { missing: page[0] }, 'in command output, only hashes may differ')
   t.equal(sight(['2.001 s  … → control-0  revision 41…'], run).found[0].text, '2.000 s  … → control-0  revision 40…')
   t.end()
 })
 
-t.test('a record needs nobody: what runs show otherwise is carried into the prose', t => {
+t.test('recording copies changed values from the output blocks into the prose', t => {
   const page = (first, last, took, who) =>
     `\`\`\`sh\nkabuki playground '#at=${3}'\n\`\`\`\n\n\`\`\`text\n1.000 s  a\n${first}  ${who} dies\n${last}  back\n\`\`\`\n\n` +
     `At ${first} \`${who}\` died, for ${took}. Not 4 s.\n<!-- ${took}: ${last} - ${first} -->\n<!-- 4 s: graceMs in a.ts -->\n`
@@ -72,12 +74,12 @@ t.test('a record needs nobody: what runs show otherwise is carried into the pros
   t.end()
 })
 
-t.test('each has an experiment and a question, and the list names them all', t => {
+t.test('every lesson has an experiment and a question, and is listed in the README', t => {
   const list = pages.find(({ name }) => name === 'README.md').text
   t.equal(list.match(/^\d+\. \[/gm).length, lessons.length)
   for (const { name, text, blocks } of lessons) {
     const [, title] = /^# (.+)\n/.exec(text)
-    t.ok(list.includes(`[${title}](${name})`), `the list has "${title}"`)
+    t.ok(list.includes(`[${title}](${name})`), `the README lists "${title}"`)
     t.match(text, /^## Break it/m, name)
     t.match(text, /<details>\n<summary>[^\n]+\?.*<\/summary>\n\n[\s\S]+<\/details>/, name)
     t.ok(
@@ -88,59 +90,60 @@ t.test('each has an experiment and a question, and the list names them all', t =
   t.end()
 })
 
-t.test('figures that no run shows are those of the code', t => {
+t.test("numbers with a source comment match the code or the lesson's timestamps", t => {
   for (const { name, blocks, sources } of pages) {
     const shown = blocks.flatMap(block => block.shown.flatMap(({ lines }) => lines)).join('\n')
     for (const source of sources) {
       t.equal(
         figureOf(source, path => readFileSync(path, 'utf8')),
         source.time,
-        `${name}: ${source.time}`
+        `${name}: ${source.time} matches its source`
       )
       for (const moment of [source.until, source.since])
-        t.ok(moment === undefined || moment.endsWith('.000') || shown.includes(`${moment} s`), `${name} shows ${moment} s`)
+        t.ok(moment === undefined || moment.endsWith('.000') || shown.includes(`${moment} s`), `${name} has an output line at ${moment} s`)
     }
   }
   t.end()
 })
 
-t.test('links open views that there are', t => {
+t.test('every playground link opens an existing view', t => {
   const files = readdirSync(views, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.tsx'))
   const known = files.flatMap(name => /: View = \{ name: '(\w+)'/.exec(readFileSync(join(views, name), 'utf8'))?.[1] ?? [])
   for (const { name, blocks } of lessons)
     for (const { link = '', line } of blocks) {
       const view = /&view=(\w+)/.exec(link)?.[1]
-      t.ok(view === undefined || known.includes(view), `${name}:${line}: ${view}`)
+      t.ok(view === undefined || known.includes(view), `${name}:${line}: the view ${view} exists`)
     }
   t.end()
 })
 
-t.test('links play, and show what the pages say', async t => {
+t.test('every playground link produces the output that its lesson shows', async t => {
   for (const { name, text, blocks } of lessons.filter(({ name }) => name.startsWith(only ?? ''))) {
     const renewals = []
     for (const { link, file, line, shown, never } of blocks) {
       if (link === undefined) continue
       const lines = await linesOf(link, file)
       if (only !== undefined) t.comment(`${name}:${line}\n${lines.join('\n')}`)
-      for (const text of never) t.match(sight([`…  ${text}`], lines), { missing: /./ }, `${name}:${line}: nobody sees "${text}"`)
+      for (const text of never)
+        t.match(sight([`…  ${text}`], lines), { missing: /./ }, `${name}:${line}: the output does not contain "${text}"`)
       const before = []
       for (const block of shown) {
         const { missing, found } = sight(block.lines, lines, { known: `${link} control-0`, before })
-        if (found === undefined) t.fail(`${name}:${line}: nobody sees "${missing}"`)
+        if (found === undefined) t.fail(`${name}:${line}: the output should contain "${missing}"`)
         else renewals.push({ block, found })
         before.push(...(found ?? []))
       }
     }
     const now = recorded(text, renewals)
     if (records) writeFileSync(join(folder, name), now)
-    else t.equal(text, now, `${name}: its figures are those of its runs; KABUKI_RECORD=1 writes them anew`)
-    t.strictSame(unfounded(readPage(now)), [], `${name}: figures of the prose stand in what one sees`)
+    else t.equal(text, now, `${name}: the numbers match the current runs; KABUKI_RECORD=1 updates them`)
+    t.strictSame(unfounded(readPage(now)), [], `${name}: every number in the prose comes from an output block or a source comment`)
   }
 })
 
 // Commands -------------------------------------------------------------------------------------------
 
-t.test('commands run in their order, on one cluster, and say what the pages say', async t => {
+t.test("the lessons' commands run in order on one cluster and print the documented output", async t => {
   const [start, ...end] = pages.find(({ name }) => name === 'README.md').blocks.filter(({ link }) => link === undefined)
   const own = lessons.flatMap(({ name, blocks }) => blocks.filter(({ link }) => link === undefined).map(block => ({ ...block, name })))
   const blocks = [start, ...own.filter(block => isLong || !block.isLong), ...end]

@@ -1,4 +1,5 @@
-// Links: the pages of a checkout point at what is there, and the source at pages that are there. test/e2e/package.test.ts asks the same of the package.
+// Checks that the links and paths in the documentation exist, as do the pages that the source refers to.
+// test/e2e/package.test.ts does the same for the package.
 
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
@@ -29,15 +30,15 @@ t.test('a path is dead if its file or folder is missing', async t => {
   for (const [text, dead] of cases) t.equal(deadPaths([{ path: 'a.md', text }], ['lib'], exists).length, dead, text)
 })
 
-t.test('links, anchors and pictures of all pages are there', async t => {
-  t.ok(pages.length > 40, `${pages.length} pages`)
+t.test('every link, anchor and image in the documentation exists', async t => {
+  t.ok(pages.length > 40, `more than 40 pages were found (${pages.length})`)
   t.strictSame(deadLinks(pages, existsIn(root)), [])
 })
 
-t.test('the paths that pages name are there', async t => {
+t.test('every path that the documentation mentions exists', async t => {
   t.strictSame(deadPaths(pages, [...sourceTops, 'docs', 'examples'], existsIn(root)), [])
 })
 
-t.test('the pages that messages and comments name are there', async t => {
+t.test('every documentation page that a message or comment mentions exists', async t => {
   t.strictSame(deadPaths(textsOf(root, sourceTops, /\.tsx?$/), ['docs'], existsIn(root)), [])
 })

@@ -1,4 +1,5 @@
-// Links: what a page points at and is not there. The rules take pages and files as values, so they serve a checkout and an unpacked package alike.
+// Finds dead links and paths in documentation. The functions take pages and files as arguments, so they work for both a
+// checkout and an unpacked package.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { posix } from 'node:path'
@@ -8,10 +9,10 @@ export interface Text {
   readonly text: string
 }
 
-/** Whether there is a file or folder, by its path from the root. */
+/** Returns true if a file or folder exists at a path relative to the root. */
 export type Exists = (path: string) => boolean
 
-/** The files of the root itself and below these folders, as far as their names match. */
+/** Reads the files whose paths match `name`, directly in the root and recursively in the given folders. */
 export function textsOf(root: string, folders: readonly string[], name: RegExp): Text[] {
   const below = (folder: string): string[] =>
     readdirSync(posix.join(root, folder), { recursive: true, encoding: 'utf8' }).map(path => posix.join(folder, path))
@@ -29,7 +30,7 @@ export const existsIn =
 
 const proseOf = (text: string): string => text.replace(/^```.*?^```/gms, '')
 
-/** Anchors are made as GitHub makes them. A heading that comes again gets a number. */
+/** Generates anchors as GitHub does. A repeated heading gets a numeric suffix. */
 function anchorsOf(text: string): string[] {
   const names = [...proseOf(text).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
     heading
@@ -43,7 +44,7 @@ function anchorsOf(text: string): string[] {
   })
 }
 
-/** One line for each relative link or picture whose file or heading is not there. */
+/** Returns a message for each relative link or image whose file or heading is missing. */
 export function deadLinks(pages: readonly Text[], exists: Exists): string[] {
   const anchors = new Map(pages.map(({ path, text }) => [path, anchorsOf(text)]))
   return pages.flatMap(({ path, text }) =>
@@ -56,7 +57,10 @@ export function deadLinks(pages: readonly Text[], exists: Exists): string[] {
   )
 }
 
-/** One line for each path below one of these top folders that a text names and that is not there. A compiled file stands for its source. */
+/**
+ * Returns a message for each missing path that a text mentions under the given top-level folders. A path to a compiled
+ * file is checked against its source.
+ */
 export function deadPaths(texts: readonly Text[], tops: readonly string[], exists: Exists): string[] {
   const paths = new RegExp(`(?<![\\w./-])(?:dist/)?((?:${tops.join('|')})/[\\w./*<-]*[\\w*<])`, 'g')
   return texts.flatMap(({ path, text }) =>

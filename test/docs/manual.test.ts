@@ -1,4 +1,4 @@
-// The manual stays short, its index is complete, and every kabuki command in it exists with the flags that it is given.
+// Checks that the manual stays short, that its index is complete, and that every kabuki command and flag in it exists.
 
 import type { Command } from 'commander'
 import t from 'tap'
@@ -10,15 +10,15 @@ const docs = pages.filter(({ path }) => path.startsWith('docs/'))
 const generated = ['docs/reference/commands.md', 'docs/contributing/zoo.md']
 const wordsOf = ({ text }): number => text.match(/\S+/g).length
 
-t.test('the word limits hold', async t => {
+t.test('the guides and the manual stay within their word limits', async t => {
   const guides = docs.filter(({ path }) => path.startsWith('docs/guides/'))
   t.ok(guides.length >= 6)
-  for (const guide of guides) t.ok(wordsOf(guide) <= 1_000, `${guide.path} has ${wordsOf(guide)} words`)
+  for (const guide of guides) t.ok(wordsOf(guide) <= 1_000, `${guide.path} has at most 1,000 words (${wordsOf(guide)})`)
   const written = docs.filter(({ path }) => !generated.includes(path) && !path.startsWith('docs/lessons/'))
   // The README counts too. Words are counted as by `wc -w`, which includes code blocks and table borders.
   const readme = pages.find(({ path }) => path === 'README.md')
   const words = [readme, ...written].reduce((sum, page) => sum + wordsOf(page), 0)
-  t.ok(words <= 60_000, `the manual has ${words} words`)
+  t.ok(words <= 60_000, `the manual has at most 60,000 words (${words})`)
 })
 
 t.test('the index links to every page', async t => {
@@ -41,7 +41,7 @@ function commandsIn(text: string): string[][] {
   )
   const spans = [...text.replace(block, '').matchAll(/`([^`\n]+)`/g)].map(([, span]) => span)
   return [...lines, ...spans]
-    .filter(line => !line.startsWith('kabuki volume ')) // The header of a volume's file.
+    .filter(line => !line.startsWith('kabuki volume ')) // This is the header of a volume's index file, and not a command.
     .map(line => line.replace(/'[^']*'|"[^"]*"/g, 'TEXT').replace(/ # .*/, ''))
     .flatMap(line => [...line.matchAll(/(?:^|npx |[(;&|] *)kabuki +([^;&|)>]+)/g)])
     .map(([, words]) => words.trim().split(/ +/))
@@ -56,7 +56,7 @@ function problemOf(command: Command, [word, ...rest]: string[]): string | undefi
     return isKnown ? problemOf(command, rest) : `no flag ${flag}`
   }
   if (command.commands.length === 0) return problemOf(command, rest)
-  if (/^([A-Z]+|…|help|\[.*|<.*)$/.test(word)) return undefined // A placeholder.
+  if (/^([A-Z]+|…|help|\[.*|<.*)$/.test(word)) return undefined // This argument is a placeholder.
   const inner = command.commands.find(one => [one.name(), ...one.aliases()].includes(word))
   return inner === undefined ? `no command ${word}` : problemOf(inner, rest)
 }
@@ -65,13 +65,13 @@ const kabuki = await program()
 const problemsIn = (text: string): string[] =>
   commandsIn(text).flatMap(words => (problemOf(kabuki, words) ? `kabuki ${words.join(' ')}: ${problemOf(kabuki, words)}` : []))
 
-t.test('a command is wrong if it or one of its flags does not exist', async t => {
+t.test('the checker reports unknown commands and flags', async t => {
   t.strictSame(problemsIn('`kabuki chaos kill leader --wait`\n```sh\nnpx kabuki up -o json -- go test --any\n```'), [])
   t.equal(problemsIn('`kabuki upp`, `kabuki image ad`\n```\nA=$(npx kabuki envtest --plane)\nkabuki sim \\\n --sed 1\n```').length, 4)
 })
 
-t.test('the commands in all pages exist', async t => {
+t.test('every kabuki command in the documentation exists', async t => {
   const count = pages.flatMap(({ text }) => commandsIn(text)).length
-  t.ok(count > 200, `${count} commands`)
+  t.ok(count > 200, `more than 200 commands were found (${count})`)
   for (const { path, text } of pages) t.strictSame(problemsIn(text), [], path)
 })

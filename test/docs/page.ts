@@ -1,11 +1,16 @@
-// Page: a lesson as blocks: what is typed, and what one then sees.
+// Parses a lesson or guide into command blocks and their expected output.
 //
-// A block of `sh` is either one `kabuki playground '#…'`, perhaps with a file of actors, or commands for a shell. A block of `text` is lines of what
-// the block of `sh` before it shows, exactly and in their order; others may stand between them, and `…` is anything. `<!-- long -->` before a block
-// leaves it to `npm run test:long`, and `<!-- fails -->` lets its commands fail.
-// Where a figure of the prose is from that no block shows, a comment says: a constant, `<!-- 15 s: leaseDurationMs in lib/…/elector.ts -->`, or
-// two moments of the blocks, `<!-- 5 ms: 10.593 s - 10.588 s -->`. `<!-- not measured: 404, a minute -->` names the others, and all times in words.
-// `<!-- never: Deployment web is created -->` says what the last `sh` before it does not show.
+// An `sh` block holds either shell commands or one `kabuki playground '#…'` link, optionally with a file of actors. A
+// `text` block lists lines that the preceding `sh` block must print, in order. Other lines may come in between, and `…`
+// matches anything.
+//
+// HTML comments add annotations:
+// - `<!-- long -->` before a block runs it only in `npm run test:long`.
+// - `<!-- fails -->` before a block allows its commands to fail.
+// - `<!-- 15 s: leaseDurationMs in lib/…/elector.ts -->` says that a number in the prose comes from a constant.
+// - `<!-- 5 ms: 10.593 s - 10.588 s -->` says that it is the difference between two timestamps in the output.
+// - `<!-- not measured: 404, a minute -->` lists all other numbers, and all durations that are written in words.
+// - `<!-- never: Deployment web is created -->` names a line that the preceding `sh` block must not print.
 
 import { duration } from '../../lib/dashboard/views/index.js'
 import { token } from './sighting.js'
@@ -31,16 +36,19 @@ export function readPage(text) {
   return { blocks, prose: proseOf(text), sources, others }
 }
 
-/** Without blocks, comments, where links lead and the numbers of lists. */
+/** Removes code blocks, comments, link targets and list numbers. */
 const proseOf = text => text.replace(fence, '').replace(/<!--[\s\S]*?-->|\]\([^)]*\)|^\d+\. /gm, '')
 
 const number = String.raw`(?<![\w.-])\d+(?:\.\d+)?\b`
 const amount = 'an?|one|two|three|four|five|six|seven|eight|nine|ten'
-/** Not `a second member`. */
+/** Matches a duration in words, but not a phrase such as "a second member". */
 const timeInWords = String.raw`\b(?:${amount}) (?:(?:micro|milli)seconds?|seconds|second(?= later|[.,:;])|minutes?)\b`
 const figure = new RegExp(`${token.source}|${number}|${timeInWords}`, 'gi')
 
-/** Times, names and numbers that the prose has, and neither a block nor a source. Whole seconds are where a reader is sent. */
+/**
+ * Returns the times, names and numbers in the prose that appear in no block or source comment. Whole seconds are
+ * exempt, because they only tell the reader where to look.
+ */
 export function unfounded({ blocks, prose, sources, others }) {
   const founded = blocks.flatMap(({ lines, shown }) => [...lines, ...shown.flatMap(text => text.lines)]).join('\n')
   const known = new Set([...sources.map(({ time }) => time), ...others])
@@ -48,7 +56,10 @@ export function unfounded({ blocks, prose, sources, others }) {
   return (prose.match(figure) ?? []).filter(name => !/\.000 s$/.test(name) && !known.has(name) && !stands(name))
 }
 
-/** What the source comes to, as a page writes it; undefined: it is not there. `read` gives the text of a file. */
+/**
+ * Returns the value of a source comment as a page would write it, or undefined if its constant is missing. `read`
+ * returns a file's text.
+ */
 export function figureOf({ name, path, until, since }, read) {
   if (name === undefined) return duration(Math.round((until - since) * 1e6))
   const value = new RegExp(`\\b${name}\\b\\W+(\\d[\\d_]*)`).exec(read(path))?.[1].replaceAll('_', '')

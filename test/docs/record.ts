@@ -1,10 +1,10 @@
-// Record: a page as runs are now. Its blocks say what was seen; what they say otherwise than before is carried into the prose around them, and
-// times that the prose reckons from two moments are reckoned anew. Commands and links stay as they are.
+// Updates a page to match the current runs. It rewrites the output blocks, copies changed values into the nearby prose,
+// and recomputes durations between two timestamps. Commands and links are not changed.
 
 import { figureOf, readPage } from './page.js'
 import { hashToken, token } from './sighting.js'
 
-/** `renewals`: of each block that was played its place, and its lines as `sight` found them. */
+/** Returns the updated page. `renewals` holds each output block's position, and the lines that `sight` matched for it. */
 export function recorded(text, renewals) {
   const { sources, others } = readPage(text)
   const constants = new Set([...others, ...sources.flatMap(({ name, time }) => (name === undefined ? [] : [time]))])
@@ -31,7 +31,7 @@ export function recorded(text, renewals) {
 
 const reckoning = /<!-- (.+?): ([\d.]+) s - ([\d.]+) s -->/g
 
-/** Each such time stands in the paragraph before its comment. */
+/** Recomputes each duration that has a source comment. The duration appears in the paragraph before that comment. */
 function reckoned(text) {
   for (const { 0: comment, 1: time, 2: until, 3: since, index } of [...text.matchAll(reckoning)].reverse()) {
     const now = figureOf({ until, since })

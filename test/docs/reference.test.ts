@@ -1,4 +1,4 @@
-// Reference: the pages for look-up say what the code has: commands and flags, the options of `startCluster`, annotations and variables.
+// Checks that the reference pages match the code's commands, flags, `startCluster` options, annotations and environment variables.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,14 +17,14 @@ const sorted = (names: Iterable<string>): string[] => [...new Set(names)].sort()
 const found = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(match => match[1])
 const codeIn = (text: string): string[] => found(text, /`([^`]+)`/g)
 
-/** The cells of the tables below that heading, in the rows that name something as code. */
+/** Returns the cells of each table row under a heading that contains a code span. */
 function rowsOf(page: string, heading: string): string[][] {
   const sections = page.split(/^## /m).filter(section => section.startsWith(heading))
   const rows = found(sections.join('\n'), /^\|(.*`.*)\|$/gm)
   return rows.map(row => row.split('|').map(cell => cell.trim()))
 }
 
-/** The sources below these folders, without the lines that are comments. */
+/** Returns the concatenated sources in these folders, without comment lines. */
 function sourcesOf(...folders: string[]): string {
   const files = folders.flatMap(folder => readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(name => join(folder, name)))
   return files
@@ -34,23 +34,23 @@ function sourcesOf(...folders: string[]): string {
     .replace(/^ *(\/\/|\/?\*\*? ).*$/gm, '')
 }
 
-t.test('docs/reference/commands.md is what the program says', async t => {
+t.test('docs/reference/commands.md matches the command definitions', async t => {
   const page = await commandsPage()
   if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/reference/commands.md', page)
-  t.equal(read('docs/reference/commands.md'), page, 'it is current; `npm run docs` writes it anew')
+  t.equal(read('docs/reference/commands.md'), page, 'the page is up to date; `npm run docs` regenerates it')
   for (const flag of ['--twice', '--history', '--oidc-ca-file'])
-    t.ok(page.includes(`| \`${flag} `), `${flag}, which is loaded late or hidden`)
+    t.ok(page.includes(`| \`${flag} `), `the lazily loaded or hidden flag ${flag} is documented`)
 })
 
 t.test('docs/contributing/zoo.md lists the planted bugs', async t => {
   if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/contributing/zoo.md', zooPage())
-  t.equal(read('docs/contributing/zoo.md'), zooPage(), 'it is current; `npm run docs` generates it')
+  t.equal(read('docs/contributing/zoo.md'), zooPage(), 'the page is up to date; `npm run docs` regenerates it')
 })
 
 t.test('docs/reference/faults.md shows the observed effects of faults', async t => {
   const page = read('docs/reference/faults.md').replace(/^\|Fault\|Target\|.*(\n\|.*)*/m, effectsTable)
   if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/reference/faults.md', page)
-  t.ok(read('docs/reference/faults.md').includes(effectsTable()), 'it is current; `npm run docs` generates it')
+  t.ok(read('docs/reference/faults.md').includes(effectsTable()), 'the page is up to date; `npm run docs` regenerates it')
 })
 
 // startCluster ---------------------------------------------------------------------------------------
@@ -61,7 +61,7 @@ t.test('docs/reference/start-cluster.md has every option of startCluster, with i
   const source = read('lib/testing/start-cluster.ts')
   const own = found(/^export interface StartOptions .*?^}/ms.exec(source)[0], /^ {2}readonly (\w+)/gm)
   const historyMs = Number(/historyDefaultMs = ([\d_]+)/.exec(source)[1].replaceAll('_', ''))
-  // Reading flags spells out settings that are off, which means the same as none.
+  // Parsing flags lists disabled settings explicitly, which is equivalent to omitting them.
   const usual = { ...defaultShape, ...(await readStartOptions({ historyMs })), settings: defaultShape.settings }
   const defaults = [...own, ...Object.keys(defaultShape)].map(name => [name, JSON.stringify(usual[name]) ?? '-'])
   const rows = rowsOf(inATest, 'Options').map(row => row.map(cell => cell.replaceAll('`', '')))
@@ -80,7 +80,7 @@ t.test('docs/reference/start-cluster.md has every member of the cluster and of i
     ['chaos', 'clock', 'images', 'nodes'].includes(name) ? Object.keys(cluster[name]).map(inner => `${name}.${inner}`) : name
   )
   const named = (heading: string) => sorted(rowsOf(inATest, heading).flatMap(([cell]) => found(cell, /`([\w.]+)[^`]*`/g)))
-  // One row stands for the methods of all faults.
+  // A single row documents the methods of all faults.
   const ofFaults = catalogue.map(({ name }) => `chaos.${camelCase(name)}`)
   const folded = (names: string[]) => sorted(names.map(name => (ofFaults.includes(name) ? 'chaos.FAULT' : name)))
   t.strictSame(folded(named('The cluster')), folded([...fields, ...methodsOf(cluster)]))
@@ -91,7 +91,7 @@ t.test('docs/reference/start-cluster.md has every member of the cluster and of i
 
 const annotations = read('docs/reference/annotations.md')
 
-/** Names of the same form that are no annotation or label of an object. */
+/** Names that look like annotations or labels of an object, but are not. */
 const others = {
   'API groups and their resources':
     /\/v\d|^(apiextensions|apiregistration|apiserver\.config|authentication|meta|metrics|registry)\.k8s\.io/,
@@ -112,16 +112,24 @@ t.test('docs/reference/annotations.md has the annotations and labels of the sour
     ...found(source, /['`]((?:\w[\w.-]*\.)?(?:kubernetes\.io|k8s\.io|kabuki\.dev|cert-manager\.io)\/[\w.-]*)/g),
     ...found(source, /(?:const \w*(?:[aA]nnotation|Label) = |(?:annotations|labels)\?\.\[)'([\w.-]+)'/g)
   ].filter(name => !Object.values(others).some(pattern => pattern.test(name)))
-  // Names stand in the first column; in a table that begins with where they are found, in the second.
+  // The names are in the first column, except in two-column tables, where they are in the second.
   const rows = ["kabuki's", "Kubernetes'"].flatMap(heading => rowsOf(annotations, heading))
   const onPage = rows.flatMap(row => codeIn(row.length === 2 ? row[1].split(': ')[0] : row[0]))
   const covers = (written: string, name: string) => (written.endsWith('*') ? name.startsWith(written.slice(0, -1)) : name === written)
-  t.strictSame(sorted(inSource.filter(name => !onPage.some(written => covers(written, name)))), [], 'missing on the page')
-  t.strictSame(sorted(onPage.filter(written => !inSource.some(name => covers(written, name)))), [], 'missing in the source')
+  t.strictSame(
+    sorted(inSource.filter(name => !onPage.some(written => covers(written, name)))),
+    [],
+    'every name in the source is documented'
+  )
+  t.strictSame(
+    sorted(onPage.filter(written => !inSource.some(name => covers(written, name)))),
+    [],
+    'every documented name is in the source'
+  )
 })
 
 t.test('docs/reference/annotations.md has the variables that the source reads, and no others', async t => {
-  // Not the stand-ins, whose `process.env` is their container's.
+  // The stand-ins are excluded, because their `process.env` is the container's environment.
   const source = sourcesOf(
     'bin',
     'lib/runtime',
@@ -136,7 +144,7 @@ t.test('docs/reference/annotations.md has the variables that the source reads, a
     ...found(source, /\b(?:env|environment)\.([A-Z]\w+|npm_\w+)/g),
     ...found(source, /\{([^{}]*)\} = \w+\.env(?:ironment)?\b/g).flatMap(names => found(names, /\b([A-Z][A-Z\d_]+)\b/g))
   ]
-  /** The system reads these for kabuki, or kabuki sets them for others. */
+  /** Variables that the system reads on kabuki's behalf, or that kabuki sets for other programs. */
   const indirect = {
     HOME: 'os.homedir()',
     TMPDIR: 'os.tmpdir()',

@@ -1,4 +1,5 @@
-// Run: what the page shows of a link, as lines: the sentences, the messages, what became of objects, and why a pod is where it is.
+// Runs a playground link, and returns what the dashboard would show as lines of text. They cover the story, messages,
+// object changes and scheduling decisions.
 
 import { supervisorOf } from '../../actors/supervisor.js'
 import { Chronicle } from '../../lib/dashboard/cluster-history/index.js'
@@ -13,9 +14,9 @@ import { workloads } from '../../lib/workloads/index.js'
 import { cast } from '../dashboard/playground/cast.js'
 
 const stepUs = 1_000_000
-const steppedUs = 2_500_000 // The view Raft opens before what it is about, and the reader steps on from there.
+const steppedUs = 2_500_000 // The Raft view opens before the events of interest, and the reader steps forward from there.
 
-/** Refuses a link that cannot be opened, or of which something came to nothing. `file`: the actors that play in place of a cluster. */
+/** Throws if the link is invalid or one of its actions is rejected. `file` names a user's actors to run instead of a cluster. */
 export async function linesOf(text, file) {
   const link = readLink(text)
   if (typeof link === 'string') throw new Error(link)
@@ -52,7 +53,7 @@ function* stepsAfter(chronicle, us) {
   for (let step = stepBeside(chronicle, us, 1); step !== undefined; step = stepBeside(chronicle, step.atUs, 1)) yield step
 }
 
-/** In words, and as it was sent. */
+/** Lists each message twice, as a description and in its raw form. */
 const messagesIn = (chronicle, untilUs) =>
   chronicle.messagesBetween(0, untilUs).flatMap(message =>
     [saying(message), message.text].map(text => ({

@@ -2,7 +2,7 @@
 // may differ, but a name must be the same in all lines. Everything else must match exactly.
 // If several lines match, it picks the one whose delay after the previous line is closest to the page's.
 
-const chance = '[bcdfghjklmnpqrstvwxz2456789]' // As Kubernetes names what it names by chance.
+const chance = '[bcdfghjklmnpqrstvwxz2456789]' // Kubernetes uses these characters in generated names.
 const time = String.raw`\d+(?:\.\d+)? (?:µs|ms|s|min)\b(?: \d+ s\b)?`
 const stamp = String.raw`\d{4}-\d\d-\d\dT[\d:.]+Z`
 const machine = String.raw`\b(?:control|worker)-\d\b`
@@ -10,16 +10,16 @@ const generated = String.raw`\b[a-z]+(?:-${chance}{8,10})?-${chance}{5,10}\b`
 const hash = String.raw`\b(?=\w*\d)[0-9a-f]{16}\b`
 const count = String.raw`(?<!status |[\w.])\d{2,}\b`
 
-/** What differs from run to run: in the order in which they are looked for. */
+/** The kinds of token that vary between runs, in the order in which they are matched. */
 const kinds = { time, stamp, machine, generated, hash, count }
 const named = ['machine', 'generated', 'hash']
 const anyOf = sources => new RegExp(sources.join('|'), 'g')
 
-/** All of it in a text. */
+/** Matches every variable token in a text. */
 export const token = anyOf(Object.values(kinds))
 export const hashToken = anyOf([hash])
 
-/** Columns are as wide as they need to be. */
+/** Converts text to a pattern in which any run of spaces matches, because column widths vary. */
 const escaped = text =>
   text
     .replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
@@ -39,9 +39,12 @@ const secondsOf = line => Number(/^[\d.]+(?= s )/.exec(line)?.[0] ?? 0)
 const triesMax = 20_000
 
 /**
- * For each line of the page the line that says it, in their order; `missing`: the first for which there is none. `known` names machines that are
- * the same in every run: those of a link. Who does what may also fall otherwise: then a machine is any. `before` is what was found of
- * the same run for other lines: what has a name there has it here too.
+ * Matches the expected lines against the output, in order. Returns the matches as `found`, or the first unmatched line
+ * as `missing`.
+ *
+ * `known` names the machines that are the same in every run, such as those in a link. If that gives no match, machines
+ * may have swapped roles, so any machine name is accepted. `before` holds earlier matches from the same run, whose
+ * generated names must stay consistent.
  */
 export function sight(wanted, lines, { free = token, known = '', before = [] } = {}) {
   const shapes = wanted.map(text => shapeOf(text, free))
@@ -78,7 +81,7 @@ function search(wanted, { shapes, candidates }, fixed) {
   return found === undefined ? { missing: wanted[furthest] } : { found }
 }
 
-/** What a name of the page is called in this run; undefined: it is called otherwise already, or somebody else is. */
+/** Extends the mapping from the page's names to this run's names. Returns undefined if it would no longer be one-to-one. */
 function withNames(names, { tokens, names: isName }, found) {
   const renamed = new Map(names)
   for (const [at, name] of tokens.entries()) {
@@ -90,6 +93,6 @@ function withNames(names, { tokens, names: isName }, found) {
   return renamed
 }
 
-/** The page's line as this run has it. What the page leaves out stays out. */
+/** Returns the page's line with this run's values. Parts that the page elides with `…` stay elided. */
 const renewed = (wanted, { parts, tokens }, { line, found }) =>
   wanted.includes('…') ? parts.map((part, at) => part + (found[at] ?? '')).join('') : tokens.length === 0 ? wanted : line

@@ -1,4 +1,4 @@
-// Terminal: types the commands of a page into one shell, in their order, and compares what they print with what the page shows.
+// Runs a page's commands in order in one shell, and compares their output with the page.
 
 import { spawn } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -12,10 +12,10 @@ const mark = '\x1e'
 const flaw = '\x1f'
 const shellMsMax = 500_000
 
-/** `free`: what may be otherwise than on the page. */
+/** `free` matches the tokens that may differ from the page. */
 export async function typeBlocks(t, blocks, free = hashToken) {
   const outputs = (await shell(t, blocks.map(({ lines }) => `printf '\\n${mark}\\n'\n${lines.join('\n')}`).join('\n'))).split(`\n${mark}\n`)
-  t.equal(outputs.length, blocks.length + 1, 'each had its turn')
+  t.equal(outputs.length, blocks.length + 1, 'every block was run')
   for (const [at, { name = 'README.md', line, shown, fails }] of blocks.entries()) {
     const lines = (outputs[at + 1] ?? '').split('\n')
     const wanted = shown.flatMap(text => text.lines)
@@ -27,11 +27,11 @@ export async function typeBlocks(t, blocks, free = hashToken) {
         `${name}:${line}: no command fails`
       )
     const { missing } = sight(wanted, lines, { free })
-    if (missing !== undefined) t.fail(`${name}:${line}: nobody reads "${missing}"`, { lines })
+    if (missing !== undefined) t.fail(`${name}:${line}: the output should contain "${missing}"`, { lines })
   }
 }
 
-/** Everything it prints. `kabuki` is the one that was built, on ports of this test's own. */
+/** Runs a script and returns all its output. The kabuki on its PATH is the current build, with this test's own ports. */
 async function shell(t, script) {
   const directory = mkdtempSync(join(tmpdir(), 'kabuki-lessons-'))
   const kabuki = join(directory, 'kabuki')
@@ -45,7 +45,8 @@ async function shell(t, script) {
     const script = `exec 2>&1\nset -E\ntrap 'echo "${flaw}$BASH_COMMAND"' ERR\n${text}`
     const stdio = ['ignore', 'pipe', 'inherit']
     const child = spawn('bash', ['-c', script], { cwd: directory, env: { ...env, ...kubectlEnv(directory), PATH }, stdio, detached: true })
-    const timer = setTimeout(() => process.kill(-child.pid), shellMsMax) // With the command that hangs.
+    // Kill the whole process group, including the command that hangs.
+    const timer = setTimeout(() => process.kill(-child.pid), shellMsMax)
     let output = ''
     child.stdout.setEncoding('utf8').on('data', chunk => {
       output += chunk

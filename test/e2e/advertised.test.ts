@@ -1,4 +1,5 @@
-// Advertised: two kabukis on machines of a lab, before and after their routes, and what the network gets from them. This process is on the LAN too.
+// Tests two kabuki processes with --advertise-address on separate lab machines, before and after routes are added, and
+// what they expose to the network. The test process is on the same LAN.
 
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
@@ -45,13 +46,13 @@ const addressOf = (name: string): Promise<string> =>
     const found = await get('pod', name)
     return isReady(found) && found.status.podIP
   })
-/** Each shell is asked through the kabuki that it runs in. */
+/** Fetches a URL from a machine's shell pod, through the API of the kabuki that runs that pod. */
 const fetchFrom = (machine: Machine, host: string): Promise<string> =>
   machine.run(['kubectl', `--kubeconfig=${dataOf(machine)}/kubeconfig`, 'exec', `shell-${machine.name}`, '--', 'wget', '-T3', '-qO-', host])
 const seenAs = (answer: string): string | undefined => /^RemoteAddr: ([\d.]+)/m.exec(answer)?.[1]
 const curl = async (...args: string[]): Promise<string> => (await run('curl', ['-sSm5', ...args], {})).stdout
 
-t.test('an address that will not do is refused', { timeout }, async t => {
+t.test('an unusable --advertise-address is rejected', { timeout }, async t => {
   for (const [why, ...args] of [
     [/does not have that address/, b.address],
     [/unspecified/, '0.0.0.0'],
@@ -66,7 +67,7 @@ t.test('an address that will not do is refused', { timeout }, async t => {
   t.match(await a.attempt([...old, '--advertise-address', a.address]), { status: 1, stderr: /have permanent loopback addresses/ })
 })
 
-t.test('two start without a route, and each works by itself', { timeout }, async t => {
+t.test('two members start without routes, and each serves its own pods', { timeout }, async t => {
   const etcd = `http://${a.address}:2379`
   a.start(['etcd', '--data-dir=etcd', `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`])
   await soon('etcd answers', async () => (await curl(`${etcd}/health`)).includes('true'))
@@ -74,7 +75,7 @@ t.test('two start without a route, and each works by itself', { timeout }, async
   fs.writeFileSync(tokens, `${token},tester,1,system:masters\n`)
   const up = (machine: Machine, ...more: string[]) => {
     const flags = ['--etcd-servers', etcd, '--advertise-address', machine.address, '--nodes', '1', '--token-auth-file', tokens]
-    // As an ordinary user, who has no ports below 1024.
+    // Drop the capability to bind ports below 1024, like an ordinary user.
     const plain = machine === a ? ['setpriv', '--bounding-set=-net_bind_service'] : []
     return machine.start([...plain, ...words(machine, 'up', ...flags, '--node-grace', '10s', ...more)]).printed(/kabuki is up/)
   }
@@ -97,13 +98,17 @@ t.test('two start without a route, and each works by itself', { timeout }, async
     t.equal(seenAs(await soon('its own Service answers', () => fetchFrom(machine, who))), client)
     t.match(await kabuki(machine, 'status'), new RegExp(`^missing +the local route ${range}.0.0/16`, 'm'))
     const trust = ['--cacert', path.join(dataOf(a), 'pki/ca.crt')]
-    t.match(await curl(...trust, `https://${machine.address}:${port}/version`), /gitVersion/, 'its certificate names its address')
+    t.match(
+      await curl(...trust, `https://${machine.address}:${port}/version`),
+      /gitVersion/,
+      "the API's certificate covers the advertised address"
+    )
   }
   await t.rejects(fetchFrom(a, await addressOf('who-b')), /route to host|unreachable/i)
   t.match((await get('-n', 'kube-public', 'configmap', 'cluster-info')).data.kubeconfig, `server: https://${a.address}:${port}`)
 })
 
-t.test('with the printed routes their pods reach each other, without a restart', { timeout }, async t => {
+t.test('pods of both members reach each other once the printed routes are added, without a restart', { timeout }, async t => {
   await a.run((await kabuki(a, 'node', 'routes', a.address)).replace(/^sysctl.*/m, ''))
   await soon('status asks for low ports', async () => /^missing +the right to ports below 1024/m.test(await kabuki(a, 'status')))
   for (const machine of [a, b]) await machine.run(await kabuki(a, 'node', 'routes', machine.address))
@@ -122,31 +127,35 @@ t.test('with the printed routes their pods reach each other, without a restart',
   for (const host of [await addressOf('who-a'), `10.208.1.1:${nodePort}`]) t.equal(seenAs(await curl(`http://${host}/`)), self, host)
 })
 
-t.test('other machines get names of the cluster, and those of the world from the host’s server', { timeout }, async t => {
-  // It knows no name, and so answers unlike the cluster.
-  const world = createSocket('udp4').on('message', (query, { address, port }) => {
-    query.writeUInt16BE(0x8185, 2) // REFUSED
-    world.send(query, port, address)
-  })
-  await once(world.bind(53, self), 'listening')
-  t.teardown(() => void world.close())
-  const resolver = new Resolver()
-  resolver.setServers(['10.208.0.5'])
-  t.strictSame(await resolver.resolve4('kubernetes.default.svc.cluster.local'), ['10.96.0.1'])
-  await t.rejects(resolver.resolve4('shop.example'), { code: 'EREFUSED' })
-})
+t.test(
+  "the cluster's DNS resolves cluster names for other machines, and forwards other names to the host's server",
+  { timeout },
+  async t => {
+    // This server refuses every query, so its responses can be told apart from the cluster's.
+    const world = createSocket('udp4').on('message', (query, { address, port }) => {
+      query.writeUInt16BE(0x8185, 2) // Set the response code to REFUSED.
+      world.send(query, port, address)
+    })
+    await once(world.bind(53, self), 'listening')
+    t.teardown(() => void world.close())
+    const resolver = new Resolver()
+    resolver.setServers(['10.208.0.5'])
+    t.strictSame(await resolver.resolve4('kubernetes.default.svc.cluster.local'), ['10.96.0.1'])
+    await t.rejects(resolver.resolve4('shop.example'), { code: 'EREFUSED' })
+  }
+)
 
-t.test('a network policy holds for clients of other machines', { timeout }, async t => {
+t.test('a NetworkPolicy applies to clients on other machines', { timeout }, async t => {
   const from = [{ podSelector: { matchLabels: { app: 'shell-a' } } }]
   const spec = { podSelector: { matchLabels: { app: 'who-b' } }, ingress: [{ from }] }
   await apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'only' }, spec })
-  // The address of `a` ends in .1, as those of nodes do.
+  // The address of machine `a` ends in .1 like a node's, but it must not be exempt from the policy.
   const direct = ['curl', '-sSm2', `http://${await addressOf('who-b')}/`]
-  t.ok(await soon('the machine is kept out', async () => (await a.attempt(direct)).status !== 0))
+  t.ok(await soon('the policy blocks the machine', async () => (await a.attempt(direct)).status !== 0))
   t.match(await fetchFrom(a, 'who-b'), /Hostname: who-b/)
 })
 
-t.test('only the API listens at the address, and only pods, nodes and DNS in their range', { timeout }, async t => {
+t.test('only the API listens on the advertised address, and only pods, nodes and DNS listen in the pod range', { timeout }, async t => {
   const listeners = (await b.run('ss -Hlntu')).split('\n').map(line => line.split(/\s+/)[4] ?? '')
   const nodePorts = (await get('services')).items.flatMap(({ spec }: any) => spec.ports[0].nodePort ?? [])
   const onNode = [10249, 10250, 10256, ...nodePorts].map(one => `10.209.1.1:${one}`)
@@ -171,33 +180,33 @@ function statusOf(session: http2.ClientHttp2Session, url: string, headers = {}):
   })
 }
 
-t.test('strangers hold up nobody, and are sent away', { timeout }, async t => {
+t.test('unauthenticated connections are limited and closed, and do not block authenticated clients', { timeout }, async t => {
   const bearer = { authorization: `Bearer ${token}` }
   const visits = [a, b].map(async machine => {
     const known = await connect(machine)
     t.equal(await statusOf(known, '/api/v1/secrets', bearer), 200)
     const silent = Array.from({ length: strangerLimits.connectionsOfOneMax + 64 }, () => net.connect(port, machine.address))
     for (const socket of silent) socket.on('error', () => undefined).resume()
-    await soon('the oldest are ended', async () => silent.filter(({ closed }) => closed).length >= 64)
+    await soon('the oldest connections are closed', async () => silent.filter(({ closed }) => closed).length >= 64)
     const [anonymous, greedy, late] = [await connect(machine), await connect(machine), await connect(machine)]
-    t.equal(await statusOf(late, '/api/v1/secrets', bearer), 200, 'a client at the same address gets in')
+    t.equal(await statusOf(late, '/api/v1/secrets', bearer), 200, 'an authenticated client from the same address is served')
     t.equal(await statusOf(anonymous, '/api/v1/secrets'), 403)
     const askOften = async (session: http2.ClientHttp2Session, headers = {}) => {
       for (let count = 0; count < 400; count++) await statusOf(session, '/version', headers)
     }
     await t.rejects(askOften(greedy), 'what one stranger may ask is bounded')
     await askOften(late, bearer)
-    await soon('all strangers are gone', async () => anonymous.destroyed && silent.every(({ closed }) => closed))
-    t.equal(await statusOf(known, '/api/v1/secrets', bearer), 200, 'who has shown a token stays')
+    await soon('all unauthenticated connections are closed', async () => anonymous.destroyed && silent.every(({ closed }) => closed))
+    t.equal(await statusOf(known, '/api/v1/secrets', bearer), 200, 'an authenticated connection stays open')
     for (const session of [known, late]) session.destroy()
   })
   await Promise.all(visits)
 })
 
-t.test('the name servers of a kabuki that is gone are no longer ready', { timeout }, async t => {
+t.test('the DNS endpoints of a member that has died become not ready', { timeout }, async t => {
   const isServing = async (name: string) => (await get('-n', 'kube-system', 'endpointslice', name)).endpoints[0].conditions.ready
   t.strictSame([await isServing('kube-dns'), await isServing('kube-dns-m1')], [true, true])
   await b.kill()
-  await soon('it is noticed', async () => !(await isServing('kube-dns-m1')))
+  await soon("the dead member's DNS endpoint is not ready", async () => !(await isServing('kube-dns-m1')))
   t.ok(await isServing('kube-dns'))
 })

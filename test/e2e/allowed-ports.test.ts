@@ -27,7 +27,7 @@ async function serve(t: Test, port = 0): Promise<{ server: Server; port: number 
   return { server, port: (server.address() as AddressInfo).port }
 }
 
-/** `pods`: the image and further spec of each pod, by its name. */
+/** `pods` maps each pod's name to its image and any extra spec fields. */
 async function check(t: Test, runtime: string, pods: Record<string, readonly [string, object?]>): Promise<void> {
   const [listed, late, unlisted] = [await serve(t), await serve(t), await serve(t)]
   late.server.close()
@@ -79,9 +79,9 @@ async function check(t: Test, runtime: string, pods: Record<string, readonly [st
   await prints(get(late.port), /hello/)
 }
 
-t.test('stand-ins', { timeout }, t => check(t, 'stand-in', { 'stand-in': ['busybox'] }))
+t.test('stand-in pods reach only the allowed host ports', { timeout }, t => check(t, 'stand-in', { 'stand-in': ['busybox'] }))
 
-t.test('real containers', { timeout, skip: whyNoContainers() ?? false }, async t => {
+t.test('real containers reach only the allowed host ports', { timeout, skip: whyNoContainers() ?? false }, async t => {
   const registry = await startRegistry(['busybox'])
   t.teardown(() => registry.stop())
   const image = registry.image('busybox')
@@ -92,7 +92,7 @@ t.test('real containers', { timeout, skip: whyNoContainers() ?? false }, async t
   })
 })
 
-t.test('bad values are rejected', { timeout }, async t => {
+t.test('invalid allowHostPorts options are rejected', { timeout }, async t => {
   for (const port of [0, 65_536, '53/udp'])
     await t.rejects(startCluster({ allowHostPorts: [80, port as number] }), /TCP ports from 1 to 65535/)
   await t.rejects(startCluster({ allowHostPorts: [80], runtime: 'simulated' }), /no effect with --runtime simulated/)

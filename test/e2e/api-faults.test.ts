@@ -1,4 +1,4 @@
-// Rules of the API on a cluster with two apiservers: what kubectl and the library see, and that counts outlast the servers.
+// Tests API fault rules on a cluster with two API servers, through both kubectl and the library.
 
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { unlessLong } from '../long.js'
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const skip = unlessLong || noKubectl
 
-t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
+t.test('API fault rules work on a cluster with two API servers', { skip, timeout: 300_000 }, async t => {
   const cluster = await startCluster({ apiservers: 2 })
   t.teardown(() => cluster.stop())
   const { chaos, client } = cluster
@@ -26,7 +26,7 @@ t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
   const exists = (name: string): Promise<boolean> => client.read(configMap(name)).then(Boolean, () => false)
   const creates = { user: 'kubernetes-admin', verb: 'create', resource: 'configmaps' }
 
-  await t.test('kubectl sees each effect', async t => {
+  await t.test('kubectl observes each kind of API fault', async t => {
     for (const [name, effect, said, isStored] of [
       ['failed', { fail: 500 }, /Internal error occurred/, false],
       ['retried', { fail: 429 }, /configmap\/retried created/, true],
@@ -43,7 +43,7 @@ t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
     await expired.heal()
   })
 
-  await t.test('kabuki status uses up no rule', async t => {
+  await t.test('kabuki status does not trigger API fault rules', async t => {
     const rules = [
       await chaos.api({ user: 'kubernetes-admin', fail: 500, times: 1 }),
       await chaos.api({ verb: 'list', resource: 'cronjobs', group: 'system:masters', fail: 500 })
@@ -53,13 +53,13 @@ t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
     for (const rule of rules) t.match(await rule.heal(), /never fired/)
   })
 
-  await t.test('the example of docs/reference/api-faults.md', async t => {
+  await t.test('the example in docs/reference/api-faults.md works', async t => {
     const [, code = ''] = /```js\n(.*?)```/s.exec(readFileSync('docs/reference/api-faults.md', 'utf8')) ?? []
     await new Function('cluster', 'assert', `return (async () => { ${code} })()`)(cluster, t)
     t.ok(await exists('once'))
   })
 
-  await t.test('a rule and its count outlast the apiservers', async t => {
+  await t.test('a rule and its hit count survive API server restarts', async t => {
     const rule = await chaos.api({ ...creates, fail: 403, nth: 2, times: 2 })
     const outcomes: string[] = []
     for (const name of ['a', 'b', 'c', 'd']) {
@@ -76,7 +76,7 @@ t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
     await client.until(configMap('d'), Boolean)
   })
 
-  await t.test('a component is hit, and a rule that never fired says so', async t => {
+  await t.test('a rule can target a component, and a rule that never fired reports that', async t => {
     const idle = await chaos.api({ user: 'nobody', hold: 'before' })
     await t.rejects(idle.held(1, { timeoutMs: 50 }), /it never fired/)
     t.match(await idle.heal(), /never fired/)

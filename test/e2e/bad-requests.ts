@@ -1,4 +1,4 @@
-// Requests that are refused, and what they are told.
+// Invalid API requests, each with its expected error response.
 
 import type { Sent } from './requests.js'
 
@@ -22,7 +22,7 @@ interface BadRequest extends Sent {
 
 export const badRequests: BadRequest[] = [
   {
-    name: 'cut JSON',
+    name: 'truncated JSON',
     method: 'POST',
     path: configMaps,
     headers: json,
@@ -31,7 +31,7 @@ export const badRequests: BadRequest[] = [
     says: /JSON|unexpected end/
   },
   {
-    name: 'no JSON at all',
+    name: 'a body that is not JSON',
     method: 'POST',
     path: configMaps,
     headers: json,
@@ -40,9 +40,9 @@ export const badRequests: BadRequest[] = [
     says: /invalid character|JSON/
   },
   { name: 'an empty body', method: 'POST', path: configMaps, headers: json, body: '', status: 400, says: /./ },
-  { name: 'a list for an object', method: 'POST', path: configMaps, headers: json, body: '[]', status: 400, says: /./ },
+  { name: 'a list instead of an object', method: 'POST', path: configMaps, headers: json, body: '[]', status: 400, says: /./ },
   {
-    name: 'cut YAML',
+    name: 'truncated YAML',
     method: 'POST',
     path: configMaps,
     headers: yaml,
@@ -51,7 +51,7 @@ export const badRequests: BadRequest[] = [
     says: /must be of type ConfigMap/
   },
   {
-    name: 'bytes that are no UTF-8',
+    name: 'invalid UTF-8',
     method: 'POST',
     path: configMaps,
     headers: json,
@@ -60,7 +60,7 @@ export const badRequests: BadRequest[] = [
     says: /./
   },
   {
-    name: 'a nest of 100,000 lists',
+    name: '100,000 nested lists',
     method: 'POST',
     path: configMaps,
     headers: json,
@@ -69,7 +69,7 @@ export const badRequests: BadRequest[] = [
     says: /./
   },
   {
-    name: 'another kind',
+    name: 'a mismatched kind',
     method: 'POST',
     path: configMaps,
     headers: json,
@@ -79,7 +79,7 @@ export const badRequests: BadRequest[] = [
     says: /does not match|Secret/
   },
   {
-    name: 'another namespace',
+    name: 'a mismatched namespace',
     method: 'POST',
     path: configMaps,
     headers: json,
@@ -89,7 +89,7 @@ export const badRequests: BadRequest[] = [
     says: /namespace of the provided object does not match the namespace sent on the request/
   },
   {
-    name: 'a number for a text',
+    name: 'a number instead of a string',
     method: 'POST',
     path: configMaps,
     headers: json,
@@ -98,7 +98,7 @@ export const badRequests: BadRequest[] = [
     says: /cannot unmarshal number into Go struct field .*data of type string/
   },
   {
-    name: 'a text for a number',
+    name: 'a string instead of a number',
     method: 'POST',
     path: deployments,
     headers: json,
@@ -237,7 +237,7 @@ export const badRequests: BadRequest[] = [
     says: /the ResourceVersion in the precondition \(1\) does not match/
   },
   {
-    name: 'a method nobody has',
+    name: 'an unsupported method',
     method: 'POST',
     path: `${configMaps}/kept`,
     headers: json,
@@ -247,7 +247,7 @@ export const badRequests: BadRequest[] = [
     says: /not allow|not supported/
   },
   {
-    name: 'an answer as a picture',
+    name: 'an unsupported Accept type',
     path: configMaps,
     headers: { accept: 'image/png' },
     status: 406,
@@ -255,7 +255,7 @@ export const badRequests: BadRequest[] = [
     says: /media types/
   },
   {
-    name: 'a body as a picture',
+    name: 'an unsupported Content-Type',
     method: 'POST',
     path: configMaps,
     headers: { 'content-type': 'image/png' },
@@ -274,7 +274,7 @@ export const badRequests: BadRequest[] = [
     says: /media type/
   },
   {
-    name: 'a merge patch of garbage',
+    name: 'a malformed merge patch',
     method: 'PATCH',
     path: `${configMaps}/kept`,
     headers: { 'content-type': 'application/merge-patch+json' },
@@ -283,7 +283,7 @@ export const badRequests: BadRequest[] = [
     says: /./
   },
   {
-    name: 'a JSON patch that does not fit',
+    name: 'a JSON patch whose test fails',
     method: 'PATCH',
     path: `${configMaps}/kept`,
     headers: { 'content-type': 'application/json-patch+json' },

@@ -1,5 +1,7 @@
-// Checked chaos on real threads: users and watchers over HTTPS while the cluster is broken at random, then the verdict of the checkers.
-// `test:long` runs it. KABUKI_CHAOS_SECONDS sets the duration, and KABUKI_CHAOS_SEED the seed.
+// Runs `kabuki chaos run --check` on real threads. Clients and watchers use the API over HTTPS during random faults,
+// and the checkers then verify the history.
+//
+// It runs in `test:long`. KABUKI_CHAOS_SECONDS sets the duration, and KABUKI_CHAOS_SEED the seed.
 
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -24,15 +26,17 @@ interface Said {
   readonly violations: readonly { readonly guarantee: string; readonly excerpt: string }[]
 }
 
-t.test('wrong use: what is wrong', async t => {
+t.test('chaos run rejects an unknown fault and lists the valid ones', async t => {
   const { code, stderr } = await runNode([command, 'chaos', 'run', '--faults', 'kill,meteor'])
   t.equal(code, 1)
   t.match(stderr, /there is no fault "meteor"\. Use a list of kill, 'kill --power', pause, cut, partition, slow/)
 })
 
 const rarely = { timeout: timeoutMs + 120_000, skip: unlessLong }
-t.test(`${seconds} s of chaos break no promise`, rarely, t => survivesChaos(t, []))
-t.test('the same holds with a thread for each controller', rarely, t => survivesChaos(t, ['--controller-threads', 'each']))
+t.test(`${seconds} s of chaos violate no guarantee`, rarely, t => survivesChaos(t, []))
+t.test('chaos violates no guarantee when each controller has its own thread', rarely, t =>
+  survivesChaos(t, ['--controller-threads', 'each'])
+)
 
 async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   const twice = ['--apiservers', '2', '--controller-managers', '2', '--schedulers', '2']
@@ -40,15 +44,15 @@ async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   t.teardown(() => cluster.end('SIGKILL'))
   const args = ['chaos', 'run', '--check', '--for', `${seconds}s`, '--seed', String(seed), '--data-dir', cluster.dataDir, '-o', 'json']
   const { code, stdout, stderr } = await runNode([command, ...args], {}, timeoutMs)
-  t.equal(code, 0, `seed ${seed}: ${stderr}${stdout.slice(0, 10_000)}`)
+  t.equal(code, 0, `chaos run succeeds with seed ${seed}: ${stderr}${stdout.slice(0, 10_000)}`)
   const said = JSON.parse(stdout) as Said
   t.ok(said.ok)
   t.equal(said.seed, seed)
-  t.ok(said.acknowledged > 20, `${said.acknowledged} writes of ${said.operations} operations`)
+  t.ok(said.acknowledged > 20, `more than 20 writes were acknowledged (${said.acknowledged} of ${said.operations} operations)`)
   t.ok(Object.values(said.faults).reduce((sum, count) => sum + count, 0) >= 3, JSON.stringify(said.faults))
   t.comment(JSON.stringify({ ...said, violations: undefined }))
   const { cuts, actors, timeScale } = await cluster.status()
-  t.strictSame(cuts, [], 'all is healed')
+  t.strictSame(cuts, [], 'all cuts are healed')
   t.equal(timeScale, 1)
   t.strictSame(
     actors.filter(({ state }) => state === 'paused' || state === 'held'),
@@ -59,7 +63,7 @@ async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   await cluster.end('SIGKILL') // tap removes the data directory before it runs the teardown.
 }
 
-t.test('interrupted, it heals before it leaves, and leaves no namespace', { timeout: 120_000, skip: unlessLong }, async t => {
+t.test('an interrupted chaos run heals its faults and deletes its namespace', { timeout: 120_000, skip: unlessLong }, async t => {
   const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--zones', 'a,b', '--node-grace', '3s'] })
   t.teardown(() => cluster.end('SIGKILL'))
   t.match(await cluster.kabukiOk('chaos', 'slow', 'worker-1', '--by', '20ms'), /slowed worker-1 and all others by 20ms/)
@@ -104,5 +108,5 @@ t.test('interrupted, it heals before it leaves, and leaves no namespace', { time
     (await cluster.kubectl('get', 'node', 'worker-2')).stderr.includes('NotFound')
   )
   await cluster.kabukiOk('chaos', 'resume', 'worker-2')
-  await until('another instance is in its place', async () => (await zone()) === 'b')
+  await until('a new instance replaces the node', async () => (await zone()) === 'b')
 })

@@ -1,4 +1,4 @@
-// Claims as their users see them: through stops, kills and damage, in a cluster that does not run as root. It runs in `test:long`.
+// Tests persistent volume claims through stops, kills and disk damage, in a cluster that does not run as root. It runs in `test:long`.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -26,7 +26,7 @@ const pod = (name: string, claimName: string, container: object = { image: 'busy
   }
 })
 
-t.test('claims', { timeout: 900_000, skip: unlessLong }, async t => {
+t.test('persistent volume claims keep their data and report damage', { timeout: 900_000, skip: unlessLong }, async t => {
   const folder = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-claims-'))
   const [dataDir, module] = [path.join(folder, 'data'), path.join(folder, 'waits.mjs')]
   fs.writeFileSync(module, 'export default ({ signal }) => new Promise(end => signal.addEventListener("abort", end))')
@@ -62,12 +62,12 @@ t.test('claims', { timeout: 900_000, skip: unlessLong }, async t => {
   await said('db', 'cd /data; echo 1 >a; chown 7:8 a; chmod 4040 a; mkdir -m 0 d; echo 2 >d/b; ln -s /etc/shadow l; sync')
   const [directory = '', index = ''] = [...partsOf(/^pvc-/), ...partsOf(/^volume-/)]
 
-  await t.test('what was written is there after a kill', async t => {
+  await t.test('written data survives killing the cluster', async t => {
     await restart(() => undefined, 'SIGKILL')
     t.equal(await said('db', 'cd /data; stat -c "%a %u:%g" a d; cat a d/b; cat l || echo none'), '4040 7:8\n0 0:0\n1\n2\nnone\n')
   })
 
-  await t.test('a container with a thread of its own has the same files, and its mounts go with the cluster', async t => {
+  await t.test("a module container shares the claim's files, and its scratch mounts are removed when the cluster stops", async t => {
     await apply(pod('module', 'd', { image: 'example.com/waits' }))
     t.equal(await said('module', 'cat /data/d/b; echo 3 >/data/c'), '2\n')
     t.equal(await said('db', 'cat /data/c'), '3\n')
@@ -76,7 +76,7 @@ t.test('claims', { timeout: 900_000, skip: unlessLong }, async t => {
     t.notOk(fs.existsSync(path.join(dataDir, 'scratch.tmp')))
   })
 
-  await t.test('a damaged claim is not mounted until it is mended; missing files are told', async t => {
+  await t.test('a damaged claim is not mounted until it is repaired, and missing files are reported', async t => {
     const whole = fs.readFileSync(index)
     await restart(() => fs.truncateSync(index, 1000))
     await told(/FailedMount .* is damaged: it has 1000 bytes instead of/)
@@ -88,7 +88,7 @@ t.test('claims', { timeout: 900_000, skip: unlessLong }, async t => {
     await told(/VolumeDataMissing .* missing on the disk of worker-1: \/d\/b/)
   })
 
-  await t.test('files go with their volume, unless it is retained', async t => {
+  await t.test("a volume's files are deleted with it, unless its reclaim policy is Retain", async t => {
     await apply(claim('kept'), pod('keeper', 'kept'))
     await said('keeper', 'echo precious >/data/a')
     const { volumeName } = (await cluster.get('pvc', 'kept')).spec
@@ -96,7 +96,7 @@ t.test('claims', { timeout: 900_000, skip: unlessLong }, async t => {
     const { claimRef: _, ...spec } = (await cluster.get('pv', volumeName)).spec
     await cluster.kubectlOk('delete', 'pod/keeper', 'pvc/kept', `pv/${volumeName}`)
     await cluster.kubectlOk('delete', 'pod/db', 'pod/module', 'pvc/d')
-    await until('the files of the other are gone', async () => !fs.existsSync(directory) && !fs.existsSync(index))
+    await until('the files of the unretained volume are deleted', async () => !fs.existsSync(directory) && !fs.existsSync(index))
     const again = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'again' }, spec }
     await apply(again, claim('again', { volumeName: 'again' }), pod('heir', 'again'))
     t.equal(await said('heir', 'cat /data/a'), 'precious\n')

@@ -60,13 +60,13 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
   t.strictSame(
     await logOf(program, 'tick 12'),
     [`year ${metadata.creationTimestamp?.slice(0, 4)}`, 'computed true 60', 'fetched true 60', 'tick 660', 'tick 1260'],
-    'its timers fire on time, and no time is skipped while it computes or waits for a response'
+    "the program's timers fire on time, and no time is skipped while it computes or waits for a response"
   )
   await t.rejects(cluster.clock.scale(2), /a program follows the clock/)
   program.pause()
   await cluster.advance(8 * hourMs)
   program.resume()
-  t.match((await logOf(program, 'tick 19')).at(-1), /^tick 192\d$/, 'a paused program finds that the time has passed')
+  t.match((await logOf(program, 'tick 19')).at(-1), /^tick 192\d$/, 'a resumed program sees the time that passed while it was paused')
 }
 
 t.test('a Go program follows the clock, and runs normally without a cluster', withGo, async t => {
@@ -87,7 +87,7 @@ t.test('a Node program follows the clock', long, t =>
   followsTheClock(t, [process.execPath, '--input-type=module', '-e', inJavaScript], { clock: true })
 )
 
-t.test('a socket of a Node program times out by the clock, and a reset sets its date back', long, async t => {
+t.test("a Node program's socket timeouts follow the clock, and a reset sets its date back", long, async t => {
   const cluster = await clusterFor(t)
   const source = `
     const server = require('node:net').createServer().listen(0, '127.0.0.1', () =>
@@ -104,7 +104,7 @@ t.test('a socket of a Node program times out by the clock, and a reset sets its 
   t.strictSame(await logOf(program, 'days'), ['days 0'])
 })
 
-t.test('a leader keeps its Lease against a standby', long, async t => {
+t.test('a leader keeps its Lease against a standby while the clock advances', long, async t => {
   const cluster = await clusterFor(t)
   const leader = await cluster.run(commandOf(plantedOf('deposed-leader'), { isMended: true }), { crds, clock: true })
   const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'databases', namespace: 'default' } }
@@ -116,14 +116,14 @@ t.test('a leader keeps its Lease against a standby', long, async t => {
   t.ok(Date.parse(after.spec.renewTime) - Date.parse(before?.spec.renewTime) > 100_000)
 })
 
-t.test('a program that cannot follow is reported if the clock was asked for', long, async t => {
+t.test('explore with the clock option reports a program that does not follow the clock', long, async t => {
   const operator = plantedOf('second-secret')
   const command = ['env', '-u', 'NODE_OPTIONS', ...commandOf(operator)]
   const { error } = await explore({ steps: stepsOf(operator), crds, command, clock: true })
   t.match(error?.message, /program-1 does not follow the cluster's clock.*kabuki clock go-flag/)
 })
 
-t.test('a dropped connection answers no ping, and client-go gets over it', withGo, async t => {
+t.test('a dropped connection ignores pings, and client-go recovers from it', withGo, async t => {
   const cluster = await clusterFor(t)
   const { ca, cert, key } = readKubeconfig(cluster.kubeconfig)
   const session = connect(cluster.api, { ca, cert, key })
@@ -143,7 +143,7 @@ t.test('a dropped connection answers no ping, and client-go gets over it', withG
   t.strictSame([report.ok, report.plans.map(({ outcome }) => outcome)], [true, ['passed']], report.text)
 })
 
-t.test('a Go test lets a day pass under envtest', withGo, async t => {
+t.test('a Go test can advance the clock by a day under envtest', withGo, async t => {
   const env = { ...process.env, KUBEBUILDER_ASSETS: kabuki('envtest', '--clock') }
   const words = ['test', kabuki('clock', 'go-flag'), '-vet=off', '-count=1', '-tags=clock', '-run=ADay', '.']
   const { status, stdout, stderr } = spawnSync('go', words, { cwd: 'examples/envtest-go', env, encoding: 'utf8' })

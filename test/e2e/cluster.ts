@@ -1,4 +1,4 @@
-// A cluster as a user has it: the command in a process of its own, driven by the real kubectl.
+// Runs the `kabuki` command in its own process, and drives it with the real kubectl, as a user would.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -12,7 +12,7 @@ import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 
 export const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 
-/** Where this test process begins to look for a free port. The hundred from there on is its own among those that run beside it. */
+/** The first port that this test process tries. The 100 ports from here do not overlap with those of concurrent tests. */
 export const portStart = 20_000 + (Number(process.env.TAP_JOB_ID ?? 0) % 9) * 1_000 + (process.pid % 9) * 100
 
 export interface Output {
@@ -23,23 +23,23 @@ export interface Output {
 
 export interface UpOptions {
   readonly args?: readonly string[]
-  /** Another user to run it as; needs root. */
+  /** Runs the cluster as another user, which requires root. */
   readonly uid?: number
   readonly dataDir?: string
   readonly port?: number
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** Node without what the test runner loads into every Node it starts: not every user may read it, and it takes its time. */
+/** Runs Node without the test runner's preloaded modules, which are slow to load and not readable by every user. */
 export const node = ['/usr/bin/env', '-u', 'NODE_OPTIONS', process.execPath] as const
 
 const caches = mkdtempSync(path.join(tmpdir(), 'kabuki-kubectl-'))
 process.once('exit', () => rmSync(caches, { recursive: true, force: true }))
 
-/** For the kubectl of one cluster: in a cache that it shared, it would find the kinds of whoever had this address before. */
+/** The environment for one cluster's kubectl. A shared discovery cache could hold the kinds of an earlier cluster on the same port. */
 export const kubectlEnv = (dataDir: string): Record<string, string> => ({
   KUBECACHEDIR: path.join(caches, dataDir),
-  GOGC: 'off' // It ends before its garbage is worth a third of its processor time.
+  GOGC: 'off' // kubectl is short-lived, and garbage collection would take a third of its CPU time.
 })
 
 const running = new Set<ChildProcess>()
@@ -47,7 +47,7 @@ const endAll = (): void => {
   for (const child of running) child.kill('SIGKILL')
 }
 process.once('exit', endAll)
-// SIGALRM: from the test runner, for who takes too long.
+// The test runner sends SIGALRM to a test that times out.
 for (const signal of ['SIGALRM', 'SIGHUP', 'SIGTERM'] as const)
   process.once(signal, () => {
     endAll()
@@ -107,29 +107,30 @@ export class TestCluster {
     return path.join(this.dataDir, 'kubeconfig')
   }
 
-  /** As a flag: where the file of a variable is missing, kubectl asks whoever listens on localhost:8080. */
+  /** Pass the kubeconfig as a flag. If the file in KUBECONFIG were missing, kubectl would fall back to localhost:8080. */
   #config(): string {
     return `--kubeconfig=${this.kubeconfig}`
   }
 
-  /** Never rejects for what the command says: its exit code is part of the answer. */
+  /** Runs kubectl, and returns its output and exit code. It does not reject if the command fails. */
   async kubectl(...args: string[]): Promise<Output> {
-    const patience = verbOf(args) === 'wait' ? [`--timeout=${waitS}s`] : [] // kubectl's own is half a minute.
+    const patience = verbOf(args) === 'wait' ? [`--timeout=${waitS}s`] : [] // The default timeout of `kubectl wait` is only 30 seconds.
     for (let tries = 1; ; tries++) {
       const output = await run(kubectlPath(), [this.#config(), ...patience, ...args], kubectlEnv(this.dataDir))
-      // It gives a connection ten seconds to begin, no flag gives more, and on a busy machine they may be over. Nothing was asked by then.
+      // kubectl has a fixed ten-second TLS handshake timeout, which a busy machine can exceed. Retrying is safe,
+      // because no request was sent.
       if (tries === triesMax || !output.stderr.includes('TLS handshake timeout')) return output
     }
   }
 
-  /** The standard output of a kubectl that must succeed. */
+  /** Runs kubectl and returns its stdout. Throws if it fails. */
   async kubectlOk(...args: string[]): Promise<string> {
     const { code, stdout, stderr } = await this.kubectl(...args)
     if (code !== 0) throw new Error(`kubectl ${args.join(' ')} ended with ${code}: ${stderr}${stdout}${await this.#situation(args)}`)
     return stdout
   }
 
-  /** What there was to see when a wait was in vain. */
+  /** Collects the pods, Events and cluster status after a failed `wait` or `rollout`. */
   async #situation(args: readonly string[]): Promise<string> {
     if (!['wait', 'rollout'].includes(verbOf(args))) return ''
     const views = [
@@ -159,7 +160,7 @@ export class TestCluster {
     return stdout
   }
 
-  /** What `kabuki status -o json` prints, without a process for each look. */
+  /** Returns the same data as `kabuki status -o json`, without starting a process. */
   async status(): Promise<ClusterStatus> {
     return (await callControl(controlSocketPath(this.dataDir), { method: 'status', params: {} }, runTimeoutMs)) as ClusterStatus
   }
@@ -180,7 +181,7 @@ export class TestCluster {
 const runTimeoutMs = 330_000
 const waitS = 300
 const triesMax = 10
-const overdue = 124 // As timeout(1) says it.
+const overdue = 124 // This is the exit code that timeout(1) uses.
 
 export function run(file: string, args: readonly string[], env: Record<string, string>, timeoutMs = runTimeoutMs): Promise<Output> {
   return new Promise(resolve => {

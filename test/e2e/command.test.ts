@@ -1,5 +1,5 @@
-// The command, as a user types it: what it says of wrong input, two clusters side by side, chaos, the clock, starting and
-// stopping in every way, names and a module of the user's, and all of it for somebody who is not root.
+// Tests the `kabuki` command end to end. It covers invalid input, two clusters side by side, faults, the clock,
+// starting and stopping, DNS names, a user's module, and running without root.
 
 import { spawnSync } from 'node:child_process'
 import { chownSync, mkdirSync, readdirSync } from 'node:fs'
@@ -29,7 +29,7 @@ const ready = async (cluster: TestCluster, node: string): Promise<boolean> =>
 const actorOf = async (cluster: TestCluster, address: string): Promise<ActorLine | undefined> =>
   (await cluster.status()).actors.find(actor => actor.address === address)
 
-t.test('wrong use: what is wrong, and what to do', async t => {
+t.test('invalid usage fails with an explanation and advice', async t => {
   const nowhere = '/tmp/kabuki/nowhere'
   const mistakes: [args: string[], says: RegExp][] = [
     [['up', 'nodes'], /unexpected argument nodes: to run a program, put it after --/],
@@ -79,18 +79,18 @@ t.test('wrong use: what is wrong, and what to do', async t => {
     t.equal(code, 1, args.join(' '))
     t.match(stderr, says)
     if (!says.source.startsWith('kubeconfig')) t.equal(stdout, '')
-    t.notMatch(stderr, /\n\s+at /, 'no stack')
+    t.notMatch(stderr, /\n\s+at /, 'the error has no stack trace')
   }
 })
 
-/** With when it was asked and when it was answered: what it tells is of some time between. */
+/** Returns a result with the times at which the call started and ended. The result reflects some moment in between. */
 async function timed<T>(ask: () => Promise<T>): Promise<{ readonly value: T; readonly beganMs: number; readonly endedMs: number }> {
   const beganMs = performance.now()
   const value = await ask()
   return { value, beganMs, endedMs: performance.now() }
 }
 
-t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 600_000 }, async t => {
+t.test('the kabuki commands work on two clusters that run side by side', { timeout: 600_000 }, async t => {
   const dataDir = t.testdir({
     'hello.mjs': `export default async ({ args, env, pod, http, log, signal }) => {
       await http(8080, request => {
@@ -103,12 +103,12 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     }`
   })
   const module = path.join(dataDir, 'hello.mjs')
-  const ranges = '10.96.0.0/16,fd00:10:96::/112' // None of them is the host's.
+  const ranges = '10.96.0.0/16,fd00:10:96::/112' // The host has no address in these ranges.
   const args = ['--node-grace', `${graceMs}ms`, '--image', `example.com/hello=${module}`, '--service-cluster-ip-range', ranges]
   const cluster = await TestCluster.up({ dataDir: path.join(dataDir, 'one'), args })
   t.teardown(() => cluster.end('SIGKILL'))
 
-  await t.test('status says who runs where', async t => {
+  await t.test('status lists the leaders and the actors on each machine', async t => {
     const said = await until('nothing is wrong', async () => {
       const text = await cluster.kabukiOk('status')
       return /^problems +none$/m.test(text) && text
@@ -124,24 +124,24 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.match(await cluster.kabukiOk('status', '--all'), /control-0\/store +running/)
   })
 
-  await t.test('a second start on the same directory is refused, and does no harm', async t => {
+  await t.test('a second start in the same data directory is rejected without affecting the first', async t => {
     const second = await cluster.kabuki('up')
     t.equal(second.code, 1)
     t.match(second.stderr, /a cluster already runs on .* \(pid \d+\): `kabuki status --data-dir/)
     await until('its nodes are ready', () => ready(cluster, 'worker-1'))
   })
 
-  await t.test('kabuki kubectl is the kubectl on PATH', async t => {
+  await t.test('kabuki kubectl runs the kubectl on the PATH', async t => {
     const env = { PATH: `${path.dirname(kubectlPath())}:${process.env.PATH}` }
     const inner = (...args: string[]) => runNode([command, 'kubectl', '--data-dir', cluster.dataDir, ...args], env)
     t.match(await inner('get', 'nodes', '-o', 'name'), { code: 0, stdout: /node\/worker-1\nnode\/worker-2\nnode\/worker-3\n/ })
     t.match(await inner('config', 'current-context'), { code: 0, stdout: /kabuki/ })
-    t.match(await inner('get', 'pod', 'nobody'), { code: 1, stderr: /NotFound/ }, 'its exit code and words')
+    t.match(await inner('get', 'pod', 'nobody'), { code: 1, stderr: /NotFound/ }, "kubectl's exit code and stderr are passed through")
     const without = await runNode([command, 'kubectl', '--data-dir', cluster.dataDir, 'version'], { PATH: '/nowhere' })
     t.match(without, { code: 1, stderr: /kubectl was not found on PATH.*KUBECONFIG=/ })
   })
 
-  await t.test('a module of the user’s is an image; pods find services by name', async t => {
+  await t.test("a user's module runs as an image, and pods resolve Services by name", async t => {
     const bothFamilies = '--overrides={"spec":{"ipFamilyPolicy":"RequireDualStack"}}'
     await cluster.kubectlOk('run', 'hello', '--image=example.com/hello:v1', '--env=GREETING=hi', '--port=8080', '--', 'there')
     await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/hello')
@@ -153,7 +153,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     const names = ['hello', 'hello.default', 'hello.default.svc', 'hello.default.svc.cluster.local']
     const [four, six] = service.spec.clusterIPs as string[]
     const urls = [`http://${four}`, `http://[${six}]`, ...names.map(name => `http://${name}`), 'http://peers:8080']
-    // The module, too, finds pods by name, whatever port of the host they are behind.
+    // The module also reaches pods by name, even if their ports are remapped on the host.
     urls.push('http://hello/?to=http://peers:8080')
     const lines = [
       ...['hello', `[${six}]`].map(host => `until wget -qO- http://${host}/up; do sleep 0.1; done; echo`),
@@ -175,15 +175,15 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     await cluster.kubectlOk('delete', 'pod', 'hello', 'caller')
   })
 
-  await t.test('the apiserver stays down: status works; resume brings it back', async t => {
+  await t.test('status works while the API server is held down, and resume restarts it', async t => {
     await cluster.kabukiOk('chaos', 'kill', 'control-0/apiserver', '--stay-down')
     t.not((await cluster.kubectl('get', 'nodes', '--request-timeout=1s')).code, 0)
     t.equal((await actorOf(cluster, 'control-0/apiserver'))?.state, 'held')
     await cluster.kabukiOk('chaos', 'resume', 'control-0/apiserver')
-    await until('it answers', async () => (await cluster.kubectl('get', 'nodes', '--request-timeout=2s')).code === 0)
+    await until('the API server responds', async () => (await cluster.kubectl('get', 'nodes', '--request-timeout=2s')).code === 0)
   })
 
-  await t.test('the store’s leader is paused: writes go on; resumed, it follows', async t => {
+  await t.test("writes continue while the store's leader is paused, and it resumes as a follower", async t => {
     const { store: leader } = (await cluster.status()).leaders as { store: string }
     await cluster.kabukiOk('chaos', 'pause', leader)
     const startedMs = performance.now()
@@ -194,10 +194,10 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.comment(`writes went on ${Math.round(performance.now() - startedMs)} ms after the pause (kubectl's own time included)`)
     t.equal((await actorOf(cluster, leader))?.state, 'paused')
     await cluster.kabukiOk('chaos', 'resume', leader)
-    await until('it follows', async () => (await actorOf(cluster, leader))?.role === 'follower')
+    await until('the old leader is a follower', async () => (await actorOf(cluster, leader))?.role === 'follower')
   })
 
-  await t.test('members of the store come and go, on machines that are started for them', async t => {
+  await t.test('store members can be added on new machines, promoted and removed', async t => {
     const members = async (...args: string[]) => {
       const { members } = JSON.parse(await cluster.kabukiOk('store', ...args, '-o', 'json')) as {
         members: { address: string; isLearner: boolean }[]
@@ -216,15 +216,15 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     await until('its store has stopped', async () => (await actorOf(cluster, 'control-3/store')) === undefined)
     const { code, stderr } = await cluster.kabuki('store', 'add', 'control-3/store')
     t.match([code, stderr], [1, /an address that was removed is never used again/])
-    t.strictSame(await members('add', '--learner'), [...three, 'control-4/store (learner)'], 'whoever comes next has an address of its own')
-    t.strictSame(await members('remove', 'control-4'), three, 'named by its machine')
+    t.strictSame(await members('add', '--learner'), [...three, 'control-4/store (learner)'], 'the next member gets an unused address')
+    t.strictSame(await members('remove', 'control-4'), three, "a member can be removed by its machine's name")
     t.match(await cluster.kabuki('store', 'remove', 'control-9'), {
       code: 1,
       stderr: /member not found: .*`kabuki store members --data-dir [^`]+` lists them/
     })
   })
 
-  await t.test('the apiserver is paused: a request waits; resumed, it is answered', async t => {
+  await t.test('a request waits while the API server is paused, and completes after resume', async t => {
     await cluster.kabukiOk('chaos', 'pause', 'control-0/apiserver')
     const waiting = cluster.kubectl('get', 'nodes')
     t.equal(await Promise.race([waiting, sleep(700, 'silence')]), 'silence')
@@ -232,16 +232,16 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.match(await waiting, { code: 0, stdout: /worker-1/ })
   })
 
-  await t.test('kill --for, pause --for, an actor that is not a thread', async t => {
+  await t.test('kill --for and pause --for end by themselves, and an actor in a shared thread can be paused', async t => {
     let heldS = 1
-    await until('it is seen to be away, for as long as this machine takes to look', async () => {
+    await until('kube-proxy is reported as held down', async () => {
       heldS *= 2
       await cluster.kabukiOk('chaos', 'kill', 'worker-3/kube-proxy', '--for', `${heldS}s`)
       return (await actorOf(cluster, 'worker-3/kube-proxy'))?.state === 'held'
     })
-    await until('it is back', async () => (await actorOf(cluster, 'worker-3/kube-proxy'))?.state === 'running')
+    await until('kube-proxy is running again', async () => (await actorOf(cluster, 'worker-3/kube-proxy'))?.state === 'running')
     await cluster.kabukiOk('chaos', 'pause', 'worker-3', '--for', '500ms')
-    await until('the machine goes on', async () => (await cluster.status()).machines.every(({ state }) => state === 'up'))
+    await until('the machine resumes', async () => (await cluster.status()).machines.every(({ state }) => state === 'up'))
     await cluster.kabukiOk('chaos', 'pause', 'root/worker-3')
     t.equal((await actorOf(cluster, 'root/worker-3'))?.state, 'paused')
     await cluster.kabukiOk('chaos', 'resume', 'root/worker-3')
@@ -259,7 +259,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
   let second = two
   t.teardown(() => second.end('SIGKILL'))
 
-  await t.test('two clusters side by side: each its own port, addresses and objects', async t => {
+  await t.test('two clusters have separate ports, addresses and objects', async t => {
     t.match(two.output, new RegExp(`port ${portOf(cluster)} is taken: the API is on ${portOf(two)}`))
     await two.kubectlOk('create', 'configmap', 'of-two', '--from-literal=a=b')
     t.equal((await cluster.kubectl('get', 'configmap', 'of-two')).code, 1)
@@ -267,7 +267,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.not(one.items[0].status.addresses[0].address, other.items[0].status.addresses[0].address)
   })
 
-  await t.test('a machine that is cut off: NotReady, and Ready when healed', async t => {
+  await t.test('a node that is cut off becomes NotReady, and Ready again after heal', async t => {
     await cut
     await until('NotReady', async () => !(await ready(cluster, 'worker-2')))
     t.ok((await cluster.status()).cuts.includes('worker-2>control-0'))
@@ -276,21 +276,22 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.strictSame((await cluster.status()).cuts, [])
   })
 
-  await t.test('a node without memory says so; one that is shut down ends its pods first, and comes back', async t => {
+  await t.test('exhaust causes MemoryPressure, and a node that was shut down comes back on resume', async t => {
     t.match(await cluster.kabuki('chaos', 'exhaust', 'control-0', 'memory'), { code: 1, stderr: /control-0 is not a node/ })
     await cluster.kabukiOk('chaos', 'exhaust', 'worker-2', 'memory')
     await cluster.kubectlOk('wait', 'node/worker-2', '--for=condition=MemoryPressure')
     await cluster.kabukiOk('chaos', 'heal', 'worker-2')
     t.match(await cluster.kabukiOk('chaos', 'shutdown', 'worker-2', '--grace', '0=5s'), /its pods have 5 s to terminate/)
-    await until('it is off', async () =>
+    await until('the node is down', async () =>
       (await cluster.status()).machines.some(({ name, state }) => name === 'worker-2' && state === 'down')
     )
     await cluster.kabukiOk('chaos', 'resume', 'worker-2')
     await until('Ready', () => ready(cluster, 'worker-2'))
   })
 
-  await t.test('the clock is advanced: what is due happens, nodes stay Ready', async t => {
-    const tolerations = [{ key: 'test', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 60 }] // A slow machine may use up some of them.
+  await t.test('advancing the clock triggers due evictions while nodes stay Ready', async t => {
+    // A slow machine may use up some of these seconds in real time.
+    const tolerations = [{ key: 'test', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 60 }]
     const overrides = JSON.stringify({ spec: { nodeName: 'worker-1', tolerations } })
     await two.kubectlOk('run', 'patient', '--image=pause', `--overrides=${overrides}`)
     await two.kubectlOk('run', 'calm', '--image=pause', '--overrides={"spec":{"nodeName":"worker-2"}}')
@@ -298,26 +299,29 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     await two.kubectlOk('taint', 'node', 'worker-1', 'test=x:NoExecute')
     const [startedMs, before] = [performance.now(), Date.parse((await two.status()).clusterTime)]
     await two.kabukiOk('clock', 'advance', '10s')
-    t.equal((await two.kubectl('get', 'pod', 'patient')).code, 0, 'tolerated for a minute')
+    t.equal((await two.kubectl('get', 'pod', 'patient')).code, 0, 'the pod tolerates the taint for a minute')
     await two.kabukiOk('clock', 'advance', '50s')
     const elapsedMs = Date.parse((await two.status()).clusterTime) - before
-    t.ok(elapsedMs >= 60_000 && elapsedMs <= 60_000 + performance.now() - startedMs, `${elapsedMs}`)
-    await until('it is evicted', async () => (await two.kubectl('get', 'pod', 'patient')).code === 1)
+    t.ok(
+      elapsedMs >= 60_000 && elapsedMs <= 60_000 + performance.now() - startedMs,
+      `the clock advanced by a minute plus the real time (${elapsedMs} ms)`
+    )
+    await until('the pod is evicted', async () => (await two.kubectl('get', 'pod', 'patient')).code === 1)
     t.equal((await two.kubectl('get', 'pod', 'calm')).code, 0)
     for (const node of ['worker-1', 'worker-2', 'worker-3']) t.ok(await ready(two, node), node)
     const { items } = await two.get('events', '--field-selector=reason=NodeNotReady')
     t.strictSame(
       items.map(({ message }: any) => message),
       [],
-      'no node was silent'
+      'no node became NotReady'
     )
     t.match(await two.kabuki('clock', 'advance', `${days}d`), { code: 0, stdout: /cluster time is/ })
     t.ok(Date.parse((await two.status()).clusterTime) - before >= days * dayMs)
-    for (const node of ['worker-1', 'worker-2', 'worker-3']) t.ok(await ready(two, node), `${node} after ${days} days`)
+    for (const node of ['worker-1', 'worker-2', 'worker-3']) t.ok(await ready(two, node), `${node} is Ready after ${days} days`)
   })
 
-  let scaledMs = 0 // An upper bound, in real time.
-  await t.test('the clock is scaled', async t => {
+  let scaledMs = 0 // An upper bound on the real time for which the clock was scaled.
+  await t.test('clock scale makes cluster time run faster', async t => {
     scaledMs = performance.now()
     await two.kabukiOk('clock', 'scale', '20')
     const before = await timed(() => two.status())
@@ -326,12 +330,15 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.equal(after.value.timeScale, 20)
     const passedMs = Date.parse(after.value.clusterTime) - Date.parse(before.value.clusterTime)
     const [leastMs, mostMs] = [after.beganMs - before.endedMs, after.endedMs - before.beganMs]
-    t.ok(passedMs >= 20 * leastMs - 100 && passedMs <= 20 * mostMs + 100, `${passedMs} ms in ${leastMs} to ${mostMs}`)
+    t.ok(
+      passedMs >= 20 * leastMs - 100 && passedMs <= 20 * mostMs + 100,
+      `cluster time runs 20 times as fast (${passedMs} ms in ${leastMs} to ${mostMs} ms of real time)`
+    )
     await two.kabukiOk('clock', 'scale', '1')
     scaledMs = performance.now() - scaledMs
   })
 
-  await t.test('Ctrl-C stops it cleanly; --detach starts it again, with its objects and its time; down ends it', async t => {
+  await t.test('Ctrl-C stops a cluster, --detach restarts it with its objects and clock, and down stops it', async t => {
     t.equal(await two.end('SIGINT'), 0)
     t.match(await two.kabuki('status'), { code: 1, stderr: /no cluster is running in/ })
     t.match(await runNode([command, 'kubectl', '--data-dir', two.dataDir, 'get', 'pods']), {
@@ -345,7 +352,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.equal((await two.kubectl('get', 'configmap', 'of-two')).code, 0)
     const aheadMs = Date.parse((await two.status()).clusterTime) - Date.now()
     const advancedMs = 60_000 + days * dayMs
-    t.ok(aheadMs > advancedMs && aheadMs < advancedMs + 1_000 + 20 * scaledMs, `${aheadMs}`)
+    t.ok(aheadMs > advancedMs && aheadMs < advancedMs + 1_000 + 20 * scaledMs, `the clock offset is preserved (${aheadMs} ms)`)
     second = cluster
     t.match(await two.kabuki('down'), { code: 0, stdout: /stopped/ })
     await until('its process is gone', async () => isGone(pid))
@@ -354,7 +361,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
   t.equal(await cluster.end('SIGINT'), 0)
 })
 
-t.test('the demo and --ephemeral leave nothing', { timeout: 600_000 }, async t => {
+t.test('kabuki demo and --ephemeral leave no files behind', { timeout: 600_000 }, async t => {
   const directory = t.testdir({ demo: {}, ephemeral: {} })
   const demo = runNode([command, 'demo'], { TMPDIR: path.join(directory, 'demo') })
   const temporary = path.join(directory, 'ephemeral')
@@ -371,7 +378,7 @@ t.test('the demo and --ephemeral leave nothing', { timeout: 600_000 }, async t =
 })
 
 const skip = unprivilegedSkip()
-t.test('somebody who is not root', { skip, timeout: 600_000 }, async t => {
+t.test('a cluster of a non-root user serves privileged pod ports', { skip, timeout: 600_000 }, async t => {
   const dataDir = path.join(t.testdir(), 'data')
   mkdirSync(dataDir, { mode: 0o700 })
   const root = process.getuid?.() === 0
@@ -401,7 +408,10 @@ function portOf(cluster: TestCluster): number {
   return Number(/api +https:\/\/127\.0\.0\.1:(\d+)/.exec(cluster.output)?.[1])
 }
 
-/** As root it is tried as nobody, who must be able to read this checkout and to find its directory. */
+/**
+ * Returns a reason to skip the non-root test, or false. Under root the test runs as the user "nobody", who must be able
+ * to read this checkout.
+ */
 function unprivilegedSkip(): string | false {
   if (process.platform !== 'linux') return 'privileged ports are of Linux'
   if (process.getuid?.() !== 0) return false

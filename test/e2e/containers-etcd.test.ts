@@ -1,4 +1,5 @@
-// The example of a real etcd whose leader is partitioned. With `cut` in its place no client hangs, so the experiment must fail.
+// Runs the example that partitions the leader of a real etcd. If the fault is changed to `cut`, no client hangs, so the
+// experiment must fail.
 
 import { execSync } from 'node:child_process'
 import * as fs from 'node:fs'

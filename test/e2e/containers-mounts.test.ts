@@ -1,4 +1,4 @@
-// `--mount` with real containers, in a project that also holds the data directory and the image cache.
+// Tests `--mount` with real containers, in a project that also holds the data directory and the image cache.
 
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -19,7 +19,7 @@ const registry = await startRegistry(['busybox'])
 t.teardown(() => registry.stop())
 t.setTimeout(900_000)
 
-/** `volumes` has the source and further fields of the mount, by the name of the directory in the container. */
+/** `volumes` maps each directory name in the container to its volume source and any extra mount fields. */
 function pod(name: string, volumes: Record<string, readonly [source: string | object, mount?: object]>, spec = {}) {
   const entries = Object.entries(volumes)
   const volumeMounts = entries.map(([name, [, more]]) => ({ name, mountPath: `/${name}`, ...more }))
@@ -56,7 +56,7 @@ const mounts = [
 ]
 
 for (const uid of new Set([process.getuid(), userWithRange() ?? process.getuid()]))
-  await t.test(`as user ${uid}`, { timeout: 400_000 }, async t => {
+  await t.test(`--mount exposes only the mounted host directories for user ${uid}`, { timeout: 400_000 }, async t => {
     const home = fs.realpathSync(fs.mkdtempSync(`${tmpdir()}/kabuki-mounts-`))
     const user = uid === process.getuid() ? {} : { uid, gid: uid }
     fs.chownSync(home, uid, -1)
@@ -137,6 +137,6 @@ for (const uid of new Set([process.getuid(), userWithRange() ?? process.getuid()
     t.equal(await inPod('built', 'cat /v/file'), 'again')
     await cluster.kabukiOk('down')
     cluster = await up()
-    t.equal(await inPod('built', 'ls /v'), '', 'the data directory grants nothing')
+    t.equal(await inPod('built', 'ls /v'), '', 'mounts are not remembered after a restart without --mount')
     t.equal(untouched(), before)
   })

@@ -22,7 +22,7 @@ async function start(t: Test, args: readonly string[], env = {}): Promise<TestCl
   return cluster
 }
 
-/** Each server listens on port 8080. The first one also runs as the neighbour. */
+/** Each server listens on port 8080. A copy of the first runs as the pod "neighbour", which pod faults do not target. */
 async function checkPauses(t: Test, cluster: TestCluster, busybox: string, servers: Readonly<Record<string, object>>): Promise<void> {
   const chaos = (...words: string[]) => cluster.kabukiOk('chaos', ...words)
   const run = (name: string, app: string, nodeName: string, container: object = {}) => {
@@ -57,17 +57,17 @@ async function checkPauses(t: Test, cluster: TestCluster, busybox: string, serve
   await untilResponding(all)
 
   await chaos('pause', 'worker-1')
-  t.strictSame(await responding(), [], 'the pause of a node freezes its pods')
+  t.strictSame(await responding(), [], 'pausing a node freezes its pods')
   await chaos('resume')
   await untilResponding(all)
 
   await chaos('pause', 'pod/app=victim')
-  t.strictSame(await victims(), [], 'the pause of a label freezes its pods')
+  t.strictSame(await victims(), [], 'pausing by label freezes the matching pods')
   await untilResponding(['neighbour'])
   t.match((await cluster.kubectl('exec', Object.keys(servers)[0], '--', 'true')).stderr, /the container is paused/)
   await chaos('pause', 'worker-1')
   await chaos('resume', 'worker-1')
-  t.strictSame(await victims(), [], 'they stay paused when their node resumes')
+  t.strictSame(await victims(), [], 'paused pods stay paused when their node resumes')
   await chaos('kill', 'worker-1/kubelet', '--stay-down')
   await chaos('resume', 'pod/app=victim')
   await chaos('resume', 'worker-1/kubelet')
@@ -86,7 +86,7 @@ async function checkPauses(t: Test, cluster: TestCluster, busybox: string, serve
   await cluster.kubectlOk('delete', 'pods', '--selector=app=victim', '--grace-period=1')
 }
 
-t.test('stand-ins, shells, modules and programs', { skip: unlessLong }, async t => {
+t.test('stand-ins, shells, modules and programs can be paused and resumed', { skip: unlessLong }, async t => {
   const cluster = await start(t, [`--image=plain=${examples}/plain.mjs`])
   await runNode([command, 'image', 'add', 'app:1', '--data-dir', cluster.dataDir, '--cwd', examples, '--', process.execPath, 'server.mjs'])
   await checkPauses(t, cluster, 'busybox:1', {
@@ -98,7 +98,7 @@ t.test('stand-ins, shells, modules and programs', { skip: unlessLong }, async t 
   })
 })
 
-t.test('real containers', { skip: unlessLong || (whyNoContainers() ?? false) }, async t => {
+t.test('real containers can be paused and resumed', { skip: unlessLong || (whyNoContainers() ?? false) }, async t => {
   const registry = await startRegistry(['busybox'])
   const cache = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-paused-'))
   t.teardown(async () => {

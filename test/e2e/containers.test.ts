@@ -1,4 +1,5 @@
-// Real containers, as a user has them: `kabuki up --runtime runc`, images from a registry, kubectl. Root runs the cluster as an ordinary user.
+// Tests real containers end to end with `kabuki up --runtime runc`, a registry and kubectl. When root runs the long
+// tests, the cluster runs as an ordinary user.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -62,17 +63,20 @@ t.test('a real pod and a stand-in reach each other by their Services', async t =
   await ready('real', 'played')
   t.equal(await cluster.kubectlOk('logs', 'real'), 'first 1\n')
   const kernel = fs.readFileSync('/proc/sys/kernel/osrelease', 'utf8').trim()
-  t.equal(await until('the stand-in asks', () => inPod('played', 'curl', '-sf', 'real:8080')), kernel)
-  t.match(await until('the real pod asks', () => inPod('real', 'wget', '-qO-', 'played')), /Welcome to nginx/)
+  t.equal(await until('the stand-in reaches the real pod', () => inPod('played', 'curl', '-sf', 'real:8080')), kernel)
+  t.match(await until('the real pod reaches the stand-in', () => inPod('real', 'wget', '-qO-', 'played')), /Welcome to nginx/)
 })
 
-t.test('nginx behind an Ingress', { skip }, async t => {
+t.test('a real nginx serves requests through an Ingress', { skip }, async t => {
   const backend = { service: { name: 'web', port: { number: 80 } } }
   const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'web' }, spec: { defaultBackend: backend } }
   await apply(pod('web', { image: registry.image('nginx') }), service('web', 80), ingress)
   await ready('web')
-  const address = await until('an address', async () => (await cluster.get('ingress', 'web')).status.loadBalancer?.ingress?.[0].ip)
-  const answer = await until('an answer', () => fetch(`http://${address}:50080`).then(one => one.ok && one.text()))
+  const address = await until(
+    'the Ingress has an address',
+    async () => (await cluster.get('ingress', 'web')).status.loadBalancer?.ingress?.[0].ip
+  )
+  const answer = await until('the Ingress responds', () => fetch(`http://${address}:50080`).then(one => one.ok && one.text()))
   t.match(answer, /^real web sees /)
   t.match(await inPod('web', 'ps', '-o', 'user,args'), /^nginx +nginx: worker/m)
 })
@@ -100,7 +104,7 @@ t.test('a cut separates Redis from its replica, and heal brings it back', { skip
   t.ok(await replicated('after'))
 })
 
-t.test('rows that PostgreSQL has committed survive its pod and the cluster', { skip }, async t => {
+t.test('committed PostgreSQL rows survive deleting the pod and killing the cluster', { skip }, async t => {
   const container = { image: registry.image('postgres'), volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql' }] }
   const { metadata, spec } = pod('db', container)
   const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } }
@@ -123,7 +127,7 @@ t.test('rows that PostgreSQL has committed survive its pod and the cluster', { s
   t.equal(await rows(), '12')
 })
 
-t.test('SIGKILL leaves no process', async t => {
+t.test('killing the cluster with SIGKILL leaves no process or mount behind', async t => {
   const mark = String(1e9 + process.pid)
   const commandOf = (pid: string): string => {
     try {
@@ -141,6 +145,6 @@ t.test('SIGKILL leaves no process', async t => {
   await ready('sleeper')
   t.ok(left().includes(`sleep\0${mark}\0`))
   await cluster.end('SIGKILL')
-  await until('all have ended', async () => left().length === 0)
+  await until('all processes have exited', async () => left().length === 0)
   t.notMatch(fs.readFileSync('/proc/self/mountinfo', 'utf8'), home)
 })

@@ -1,4 +1,4 @@
-// With `controllerThreads: 'each'`, every controller has its own thread, and still shares the fate of its manager.
+// Tests that with `controllerThreads: 'each'` every controller has its own thread, but is still paused and stopped with its manager.
 
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
@@ -26,101 +26,105 @@ const web = (replicas: number): KubernetesObject => ({
 
 t.setTimeout(4 * timeoutMs)
 for (const threads of ['each', 'one'] as const) {
-  await t.test(`with threads: '${threads}'`, { timeout: 2 * timeoutMs, skip: threads === 'one' && unlessLong }, async t => {
-    const cluster = await startCluster({ controllerThreads: 'each', threads, runtime: 'simulated' })
-    t.teardown(() => cluster.stop())
-    const { client, chaos, dataDir } = cluster
-    const status = () => callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, timeoutMs) as Promise<ClusterStatus>
-    const controllers = async (state: string) => (await status()).actors.filter(one => one.actor === 'controller' && one.state === state)
-    const threadIdOf = async (name: string) => (await status()).threads.find(one => one.name === name)?.threadId
-    const settled = () => cluster.settled({ timeoutMs })
-    const pods = async () => (await client.list('v1', 'Pod', { namespace: 'default' })).length
-    const hasReady = (count: number) => client.until(web(0), now => now?.status?.readyReplicas === count, { timeoutMs })
-    let replicas = 0
-    const scaleUp = () => client.apply(web(++replicas))
+  await t.test(
+    `controllers run in their own threads with threads: '${threads}'`,
+    { timeout: 2 * timeoutMs, skip: threads === 'one' && unlessLong },
+    async t => {
+      const cluster = await startCluster({ controllerThreads: 'each', threads, runtime: 'simulated' })
+      t.teardown(() => cluster.stop())
+      const { client, chaos, dataDir } = cluster
+      const status = () => callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, timeoutMs) as Promise<ClusterStatus>
+      const controllers = async (state: string) => (await status()).actors.filter(one => one.actor === 'controller' && one.state === state)
+      const threadIdOf = async (name: string) => (await status()).threads.find(one => one.name === name)?.threadId
+      const settled = () => cluster.settled({ timeoutMs })
+      const pods = async () => (await client.list('v1', 'Pod', { namespace: 'default' })).length
+      const hasReady = (count: number) => client.until(web(0), now => now?.status?.readyReplicas === count, { timeoutMs })
+      let replicas = 0
+      const scaleUp = () => client.apply(web(++replicas))
 
-    await t.test('settled() waits for controllers whose threads are starting', { timeout: timeoutMs }, async t => {
-      await scaleUp()
-      await settled()
-      t.equal((await client.read(web(0))).status.readyReplicas, 1)
-      const names = [(await status()).actors.find(one => one.address === manager), ...(await controllers('running'))].map(
-        one => one?.thread
-      )
-      const ids = (await status()).threads.filter(({ name }) => names.includes(name)).map(({ threadId }) => threadId)
-      t.ok(names.includes(deployments))
-      t.equal(new Set(ids).size, names.length, 'no two share a thread')
-    })
+      await t.test('settled() waits for controllers whose threads are starting', { timeout: timeoutMs }, async t => {
+        await scaleUp()
+        await settled()
+        t.equal((await client.read(web(0))).status.readyReplicas, 1)
+        const names = [(await status()).actors.find(one => one.address === manager), ...(await controllers('running'))].map(
+          one => one?.thread
+        )
+        const ids = (await status()).threads.filter(({ name }) => names.includes(name)).map(({ threadId }) => threadId)
+        t.ok(names.includes(deployments))
+        t.equal(new Set(ids).size, names.length, 'no two controllers share a thread')
+      })
 
-    const faults = {
-      'a pause': () => chaos.pause(manager),
-      'a kill': () => chaos.kill(manager, { stayDown: true }),
-      'a power loss': () => chaos.kill(manager, { stayDown: true, power: true })
-    }
-    for (const [name, inject] of Object.entries(faults)) {
-      await t.test(`${name} of the manager stops its controllers`, name === 'a pause' ? { timeout: timeoutMs } : rarely, async t => {
-        await inject()
-        t.strictSame(await controllers('running'), [])
+      const faults = {
+        'a pause': () => chaos.pause(manager),
+        'a kill': () => chaos.kill(manager, { stayDown: true }),
+        'a power loss': () => chaos.kill(manager, { stayDown: true, power: true })
+      }
+      for (const [name, inject] of Object.entries(faults)) {
+        await t.test(`${name} of the manager stops its controllers`, name === 'a pause' ? { timeout: timeoutMs } : rarely, async t => {
+          await inject()
+          t.strictSame(await controllers('running'), [])
+          await scaleUp()
+          await settled()
+          t.equal(await pods(), replicas - 1)
+          await chaos.resume(manager)
+          await hasReady(replicas)
+          await settled()
+        })
+      }
+
+      await t.test('a fault on one controller does not affect the others', rarely, async t => {
+        const other = 'control-0/replicaset-controller'
+        const before = [await threadIdOf(deployments), await threadIdOf(other)]
+        await chaos.kill(deployments)
+        await scaleUp()
+        await hasReady(replicas)
+        t.not(await threadIdOf(deployments), before[0])
+        t.equal(await threadIdOf(other), before[1] ?? 'a thread')
+        await chaos.pause('job-controller') // This controller has not been started yet.
+        const paused = (await controllers('paused')).map(({ thread }) => thread)
+        t.strictSame(paused, ['control-0/job-controller'])
+        await chaos.resume()
+      })
+
+      await t.test('controller threads exit when the manager loses its Lease', rarely, async t => {
+        const lease = {
+          apiVersion: 'coordination.k8s.io/v1',
+          kind: 'Lease',
+          metadata: { namespace: 'kube-system', name: 'kube-controller-manager' }
+        }
+        await chaos.pause(deployments)
+        await client.patch({ ...lease, spec: { holderIdentity: 'another', leaseDurationSeconds: 3600 } })
+        await until('the controllers stop', async () => (await controllers('running')).length === 0, timeoutMs)
+        await chaos.resume()
+        await until('the paused one exits too', async () => (await threadIdOf(deployments)) === undefined, timeoutMs)
         await scaleUp()
         await settled()
         t.equal(await pods(), replicas - 1)
-        await chaos.resume(manager)
+        await client.delete(lease)
         await hasReady(replicas)
-        await settled()
+      })
+
+      await t.test('controllers in their own threads follow clock advances and resets', rarely, async t => {
+        const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'busybox' }] } }
+        const spec = { schedule: '@every 2m', jobTemplate: { spec: { template } } }
+        for (let round = 0; round < 2; round++) {
+          await cluster.reset({ clock: true })
+          await client.apply({ apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name: 'often' }, spec })
+          await settled()
+          t.equal(await pods(), 0)
+          await cluster.advance(125_000)
+          await settled()
+          t.equal(await pods(), 1)
+        }
+      })
+
+      await t.test("a user's controller works alongside the built-in controller threads", rarely, async t => {
+        const file = fileURLToPath(new URL('../../../examples/actors/budgets.ts', import.meta.url))
+        t.hasStrict(await runNode([command, 'controller', 'add', file, '--data-dir', dataDir]), { code: 0 })
+        await client.apply(web(2))
+        const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata: { name: 'web-one-at-a-time' } }
+        await client.until(budget, now => now?.status?.disruptionsAllowed === 1, { timeoutMs })
       })
     }
-
-    await t.test('a fault on one controller spares the others', rarely, async t => {
-      const other = 'control-0/replicaset-controller'
-      const before = [await threadIdOf(deployments), await threadIdOf(other)]
-      await chaos.kill(deployments)
-      await scaleUp()
-      await hasReady(replicas)
-      t.not(await threadIdOf(deployments), before[0])
-      t.equal(await threadIdOf(other), before[1] ?? 'a thread')
-      await chaos.pause('job-controller') // Nothing has needed it yet.
-      const paused = (await controllers('paused')).map(({ thread }) => thread)
-      t.strictSame(paused, ['control-0/job-controller'])
-      await chaos.resume()
-    })
-
-    await t.test('their threads exit when the manager loses its Lease', rarely, async t => {
-      const lease = {
-        apiVersion: 'coordination.k8s.io/v1',
-        kind: 'Lease',
-        metadata: { namespace: 'kube-system', name: 'kube-controller-manager' }
-      }
-      await chaos.pause(deployments)
-      await client.patch({ ...lease, spec: { holderIdentity: 'another', leaseDurationSeconds: 3600 } })
-      await until('the controllers stop', async () => (await controllers('running')).length === 0, timeoutMs)
-      await chaos.resume()
-      await until('the paused one exits too', async () => (await threadIdOf(deployments)) === undefined, timeoutMs)
-      await scaleUp()
-      await settled()
-      t.equal(await pods(), replicas - 1)
-      await client.delete(lease)
-      await hasReady(replicas)
-    })
-
-    await t.test('they follow the clock, and a reset', rarely, async t => {
-      const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'busybox' }] } }
-      const spec = { schedule: '@every 2m', jobTemplate: { spec: { template } } }
-      for (let round = 0; round < 2; round++) {
-        await cluster.reset({ clock: true })
-        await client.apply({ apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name: 'often' }, spec })
-        await settled()
-        t.equal(await pods(), 0)
-        await cluster.advance(125_000)
-        await settled()
-        t.equal(await pods(), 1)
-      }
-    })
-
-    await t.test('a controller that a user adds works beside them', rarely, async t => {
-      const file = fileURLToPath(new URL('../../../examples/actors/budgets.ts', import.meta.url))
-      t.hasStrict(await runNode([command, 'controller', 'add', file, '--data-dir', dataDir]), { code: 0 })
-      await client.apply(web(2))
-      const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata: { name: 'web-one-at-a-time' } }
-      await client.until(budget, now => now?.status?.disruptionsAllowed === 1, { timeoutMs })
-    })
-  })
+  )
 }

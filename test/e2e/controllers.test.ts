@@ -1,4 +1,4 @@
-// Controllers of users in a running cluster, judged by what they do to its objects.
+// Tests user-written controllers in a running cluster, by their effects on its objects.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -39,7 +39,7 @@ function fileOf(text: string): string {
   return file
 }
 
-t.test('the example makes what is missing, mends what is changed, and deletes what is too much', async t => {
+t.test('the example controller creates missing budgets, reverts changes and deletes unneeded budgets', async t => {
   await client.apply(deployment('before', 2))
   t.match(await cluster.kabukiOk('controller', 'add', example), /^added budgets: it runs on controller-budgets/)
   const made = await hasBudget('before')
@@ -50,7 +50,7 @@ t.test('the example makes what is missing, mends what is changed, and deletes wh
   await lacksBudget('before')
 })
 
-t.test('chaos hits it, and it catches up', { skip }, async t => {
+t.test("a user's controller catches up after a pause, a cut and a kill", { skip }, async t => {
   for (const [fault, mending] of [
     ['pause', 'resume'],
     ['cut', 'heal']
@@ -60,7 +60,7 @@ t.test('chaos hits it, and it catches up', { skip }, async t => {
     t.match((await cluster.kabuki('status')).stdout, /controller-budgets (is paused|are cut off)/)
     await t.rejects(client.read(budget(fault)), { reason: 'NotFound' })
     await cluster.kabukiOk('chaos', mending, 'controller-budgets')
-    await client.apply(deployment(`after-${fault}`, 1)) // A watch finds out what it has lost when the next event comes.
+    await client.apply(deployment(`after-${fault}`, 1)) // A watch only detects lost events when the next event arrives.
     await hasBudget(fault)
   }
   await cluster.kabukiOk('chaos', 'kill', 'controller-budgets')
@@ -71,7 +71,7 @@ t.test('chaos hits it, and it catches up', { skip }, async t => {
   await lacksBudget('kill')
 })
 
-t.test('what is refused says why, and changes nothing', { skip }, async t => {
+t.test('an invalid controller is rejected with a reason, and the existing one keeps running', { skip }, async t => {
   const [name, pods, flow] = ["name: 'budgets'", "for: { apiVersion: 'v1', kind: 'Pod' }", '*reconcile() {}']
   const rows: readonly (readonly [string, RegExp])[] = [
     [`name: 'My own', ${pods}, ${flow}`, /"My own" is not a valid controller name/],
@@ -122,7 +122,7 @@ const widgets = (word: string) => `
     }
   })`
 
-t.test('a custom kind; a broken rule ends one call, with its reason; to add it again replaces it', { skip }, async t => {
+t.test('a controller of a custom kind logs why a reconcile failed, keeps running, and is replaced when added again', { skip }, async t => {
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
   const versions = [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }]
   const spec = { group: 'example.com', scope: 'Namespaced', names: { plural: 'widgets', kind: 'Widget' }, versions }
@@ -163,7 +163,7 @@ t.test('a custom kind; a broken rule ends one call, with its reason; to add it a
   await client.until({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'good' } }, found => found?.data.hour === '1')
 })
 
-t.test('it outlasts a restart; one that is removed is gone with its rights', { skip }, async t => {
+t.test("a user's controller survives a cluster restart, and removing one also removes its RBAC objects", { skip }, async t => {
   t.match(await cluster.kabukiOk('controller', 'remove', 'widgets'), /^removed widgets/)
   t.equal(await reconciler('widgets'), undefined)
   const trace = `${cluster.dataDir}/removed.trace`
@@ -171,7 +171,11 @@ t.test('it outlasts a restart; one that is removed is gone with its rights', { s
   const chronicle = new Chronicle()
   chronicle.add(new TraceReader().take(readFileSync(trace, 'utf8')))
   const onStage = stageAt(chronicle, chronicle.untilUs).control.map(({ name }) => name)
-  t.strictSame([onStage.includes('controller-budgets'), onStage.includes('controller-widgets')], [true, false], 'the page does not miss it')
+  t.strictSame(
+    [onStage.includes('controller-budgets'), onStage.includes('controller-widgets')],
+    [true, false],
+    'the dashboard does not show the removed controller as missing'
+  )
   t.notMatch(await cluster.kubectlOk('get', 'clusterroles,clusterrolebindings', '-o', 'name'), /controller-widgets/)
   client.close()
   await cluster.end()

@@ -1,4 +1,5 @@
-// Cluster DNS as stand-ins, a module and the host see it: under faults, behind network policies, and replaced by a user's server.
+// Tests cluster DNS from stand-ins, from a module pod and from the host. It covers injected faults, network policies,
+// and replacing the built-in DNS server with a user's own.
 
 import { Resolver } from 'node:dns/promises'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -22,7 +23,7 @@ const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-dns-'))
 const name = 'kubernetes.default.svc.cluster.local.'
 const mine = '192.0.2.7'
 const sources = {
-  // Answers every query with one A record.
+  // This DNS server responds to every query with one A record.
   'server.mjs': `import { createSocket } from 'node:dgram'
     const socket = createSocket('udp4').on('message', (query, { address, port }) => {
       const question = query.subarray(12, query.indexOf(0, 12) + 5)
@@ -65,17 +66,17 @@ async function fromPods(): Promise<string> {
   const answers = [kubectl(`exec shell -- dig +short ${name}`), kubectl('get --raw /api/v1/namespaces/default/pods/module:80/proxy/')]
   return (await Promise.all(answers)).join()
 }
-const hostGets = (wanted: string) => until(`the host gets ${wanted}`, async () => (await fromHost()) === wanted, limitMs)
-/** Several times in a row, so that two servers cannot take turns unnoticed. */
+const hostGets = (wanted: string) => until(`the host resolves the name to ${wanted}`, async () => (await fromHost()) === wanted, limitMs)
+/** Requires the expected address three times in a row, so that the test notices if two DNS servers are alternating. */
 const podsGet = (wanted: string) =>
   until(
-    `pods get ${wanted}`,
+    `pods resolve the name to ${wanted}`,
     async () => [await fromPods(), await fromPods(), await fromPods()].every(got => got === `${wanted},${wanted}`),
     limitMs
   )
 const podsFail = () => until('lookups fail', async () => (await fromPods()) === ',EAI_AGAIN', limitMs)
 
-t.test('chaos hits it before its first use, and a lookup starts it', { timeout }, async t => {
+t.test('DNS can be killed or paused before its first use, and a lookup starts it after it is resumed', { timeout }, async t => {
   await cluster.chaos.kill('dns', { stayDown: true })
   t.equal(await fromHost(), 'nothing')
   await cluster.chaos.resume('dns')
@@ -88,7 +89,7 @@ t.test('chaos hits it before its first use, and a lookup starts it', { timeout }
   t.ok(await hostGets(api))
 })
 
-t.test('lookups depend on it, and on no other component', { timeout }, async t => {
+t.test('lookups depend on the DNS component, and on no other component', { timeout }, async t => {
   await pod('shell', 'default', { image: 'tutum/dnsutils', command: ['sleep', 'infinity'] })
   await pod('module', 'default', { image: 'module' })
   await pod('server', 'kube-system', { image: 'server:1', ports: [{ containerPort: 53, protocol: 'UDP' }] })
@@ -106,7 +107,7 @@ t.test('lookups depend on it, and on no other component', { timeout }, async t =
   t.ok(await podsGet(api))
 })
 
-t.test('answered lookups do not use up the sessions of the fabric', { timeout }, async t => {
+t.test("completed lookups do not exhaust the fabric's sessions", { timeout }, async t => {
   for (let count = 0; count < 12_000; count++) {
     const resolver = new Resolver({ timeout: 5_000, tries: 1 })
     resolver.setServers(host.getServers())
@@ -115,16 +116,22 @@ t.test('answered lookups do not use up the sessions of the fabric', { timeout },
   t.pass()
 })
 
-t.test('a stand-in gets a long answer over TCP', { timeout }, async t => {
+t.test('a stand-in receives a large DNS response over TCP', { timeout }, async t => {
   const head = { apiVersion: 'v1', metadata: { name: 'many', namespace: 'default' } }
   const addresses = Array.from({ length: 100 }, (_, at) => ({ ip: `192.0.2.${at + 1}` }))
   await cluster.client.apply({ ...head, kind: 'Service', spec: { clusterIP: 'None' } })
   await cluster.client.apply({ ...head, kind: 'Endpoints', subsets: [{ addresses, ports: [{ port: 80 }] }] })
-  t.ok(await until('all are found', async () => (await kubectl('exec shell -- getent hosts many')).split('\n').length === 100, limitMs))
+  t.ok(
+    await until(
+      'all 100 addresses are resolved',
+      async () => (await kubectl('exec shell -- getent hosts many')).split('\n').length === 100,
+      limitMs
+    )
+  )
   await kubectl('delete service many')
 })
 
-t.test('it may read only what it serves', { timeout }, async t => {
+t.test('the DNS component may only read the resources that it needs', { timeout }, async t => {
   const wishes = ['watch endpointslices', 'list pods', 'update services']
   t.strictSame(await Promise.all(wishes.map(wish => kubectl(`auth can-i --as kabuki:dns ${wish}`))), ['yes', 'no', 'no'])
 })
@@ -139,7 +146,7 @@ t.test('egress policies apply to lookups', { timeout }, async t => {
   await kubectl('delete networkpolicy out')
 })
 
-t.test('a selector replaces it, also across a restart', { timeout }, async t => {
+t.test('a selector on the kube-dns Service replaces the built-in DNS server, even across a restart', { timeout }, async t => {
   await cluster.chaos.kill('controller-manager', { stayDown: true })
   await patch('service kube-dns', { spec: { selector: { app: 'server' } } })
   await cluster.stop()
@@ -149,7 +156,7 @@ t.test('a selector replaces it, also across a restart', { timeout }, async t => 
   t.ok(await podsGet(api))
 })
 
-t.test('so do Endpoints, an EndpointSlice, and an edit of the built-in one', { timeout }, async t => {
+t.test('Endpoints, a new EndpointSlice or an edit of the built-in slice each replace the built-in DNS server', { timeout }, async t => {
   const ip = await fieldOf('-n kube-system pod server', '.status.podIP')
   const ports = [{ name: 'dns', port: 53, protocol: 'UDP' }]
   const metadata = { name: 'kube-dns', namespace: 'kube-system', labels: { 'kubernetes.io/service-name': 'kube-dns' } }
@@ -166,11 +173,11 @@ t.test('so do Endpoints, an EndpointSlice, and an edit of the built-in one', { t
     await cluster.chaos.kill('apiserver')
     t.ok(await podsGet(mine), object)
     await kubectl(`-n kube-system delete ${object}`)
-    t.ok(await podsGet(api), `without ${object}`)
+    t.ok(await podsGet(api), `the built-in DNS server is used again after deleting ${object}`)
   }
 })
 
-t.test('it follows a change of the Service range', { timeout }, async t => {
+t.test('DNS still works after the Service IP range changes', { timeout }, async t => {
   await cluster.stop()
   cluster = await start('--service-cluster-ip-range=10.97.0.0/16')
   t.ok(await podsGet(api))

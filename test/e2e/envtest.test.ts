@@ -1,5 +1,8 @@
-// Envtest: etcd and kube-apiserver as their callers start, ask and stop them (docs/reference/envtest.md): controller-runtime with flags after `=`, an
-// authority of its own and SIGTERM to the group; fabric8 with flags after a space, keys of RSA and SIGKILL to one process.
+// Starts, queries and stops the `etcd` and `kube-apiserver` executables the way envtest libraries do
+// (docs/reference/envtest.md).
+// - controller-runtime passes `--flag=value`, uses its own certificate authority, and sends SIGTERM to the process
+//   group.
+// - fabric8 passes `--flag value`, uses RSA keys, and sends SIGKILL to a single process.
 
 import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -47,88 +50,93 @@ const kubectl = ({ port, cert, key }: Client, ...args: string[]): Promise<string
     execFile(kubectlPath(), [...who, ...args], { env: its }, (_error, out, errors) => resolve(out + errors))
   })
 
-t.test('controller-runtime: probes, users of a second authority, the same state after a restart, and an end with its parent', async t => {
-  const directory = t.testdir({ certs: {}, etcd: {} })
-  const file = (name: string): string => path.join(directory, 'certs', name)
-  const authority = makeAuthority(period)
-  const issue = async (name: string, organizations: string[], hosts: string[] = []): Promise<void> => {
-    const { certPem, keyPem } = makeLeaf(authority, { commonName: name, organizations, hosts }, period)
-    writeFileSync(file(`${name}.crt`), certPem)
-    writeFileSync(file(`${name}.key`), keyPem)
+t.test(
+  'started as by controller-runtime, the binaries serve probes, trust the client CA, keep state across a restart and exit with their parent',
+  async t => {
+    const directory = t.testdir({ certs: {}, etcd: {} })
+    const file = (name: string): string => path.join(directory, 'certs', name)
+    const authority = makeAuthority(period)
+    const issue = async (name: string, organizations: string[], hosts: string[] = []): Promise<void> => {
+      const { certPem, keyPem } = makeLeaf(authority, { commonName: name, organizations, hosts }, period)
+      writeFileSync(file(`${name}.crt`), certPem)
+      writeFileSync(file(`${name}.key`), keyPem)
+    }
+    await issue('apiserver', [], ['127.0.0.1', 'localhost'])
+    await issue('admin', ['system:masters'])
+    await issue('sa-signer', [])
+    writeFileSync(file('client-cert-auth-ca.crt'), authority.certPem)
+    const etcdPort = await freePort('127.0.0.1', portStart)
+    const port = await freePort('127.0.0.1', etcdPort + 1)
+    const etcdFlags = [
+      `--listen-client-urls=http://127.0.0.1:${etcdPort}`,
+      `--data-dir=${path.join(directory, 'etcd')}`,
+      '--unsafe-no-fsync=true',
+      '--election-timeout=5000', // Test suites commonly set these tuning flags. They have no effect in kabuki.
+      '--quota-backend-bytes=8589934592'
+    ]
+    const flags = [
+      '--allow-privileged=true',
+      '--authorization-mode=RBAC',
+      '--bind-address=127.0.0.1',
+      `--cert-dir=${path.join(directory, 'certs')}`,
+      `--client-ca-file=${file('client-cert-auth-ca.crt')}`,
+      '--disable-admission-plugins=ServiceAccount',
+      `--etcd-servers=http://127.0.0.1:${etcdPort}`,
+      `--secure-port=${port}`,
+      `--service-account-issuer=https://127.0.0.1:${port}/`,
+      `--service-account-key-file=${file('sa-signer.crt')}`,
+      `--service-account-signing-key-file=${file('sa-signer.key')}`,
+      '--service-cluster-ip-range=10.0.0.0/24',
+      `--audit-policy-file=${file('policy.yaml')}`,
+      `--audit-log-path=${file('audit.log')}`,
+      '--feature-gates=MutatingAdmissionPolicy=true',
+      '--runtime-config=admissionregistration.k8s.io/v1beta1=true'
+    ]
+    writeFileSync(file('policy.yaml'), '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata, users: [jane]}]}')
+    // The shell plays the role of an interrupted test process. It starts etcd and is killed later.
+    const shell = spawn('sh', ['-c', '"$0" "$@" & read line', path.join(assets, 'etcd'), ...etcdFlags], {
+      env,
+      stdio: ['pipe', 'ignore', 'ignore']
+    })
+    await healthy(etcdPort)
+    const first = start('kube-apiserver', ...flags)
+    t.teardown(() => first.kill('SIGKILL'))
+    await until('the apiserver is healthy', async () => (await statusOf(port, '/healthz')) === 200)
+    const admin = { port, cert: file('admin.crt'), key: file('admin.key') }
+    t.match(await kubectl(admin, 'get', 'ns', 'default', '-o', 'name'), /^namespace\/default$/m)
+    t.match(await kubectl(admin, 'get', 'svc', 'kubernetes', '-o', 'jsonpath={.spec.clusterIP}'), /^10\.0\.0\.1$/)
+    t.match(await kubectl(admin, 'run', 'a', '--image=nginx'), /created/, 'a pod needs no service account')
+    await issue('jane', ['testers'])
+    const jane = { port, cert: file('jane.crt'), key: file('jane.key') }
+    t.match(await kubectl(jane, 'get', 'pods'), /User "jane" cannot list resource "pods"/)
+    await kubectl(admin, 'create', 'clusterrolebinding', 'testers', '--clusterrole=cluster-admin', '--group=testers')
+    await until('jane may list pods', async () => (await kubectl(jane, 'get', 'pods', '-o', 'name')).includes('pod/a'))
+    t.match(readFileSync(file('audit.log'), 'utf8'), /"username":"jane".*"code":403/)
+    t.match(await kubectl(admin, 'get', 'mutatingadmissionpolicies'), /No resources found/)
+    const owner = await kubectl(admin, 'get', 'pod', 'a', '-o', 'jsonpath={.metadata.uid}')
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'a', uid: owner }]
+    await kubectl(admin, 'create', 'configmap', 'owned')
+    await kubectl(admin, 'patch', 'configmap', 'owned', '-p', JSON.stringify({ metadata: { ownerReferences } }))
+
+    process.kill(-(first.pid as number), 'SIGTERM')
+    await exitOf(first)
+    const second = start('kube-apiserver', ...flags)
+    t.teardown(() => second.kill('SIGKILL'))
+    await until('the pod is there again', async () => (await kubectl(jane, 'get', 'pods', '-o', 'name')).includes('pod/a'))
+    await kubectl(admin, 'delete', 'pod', 'a', '--force')
+    await until('the ConfigMap that the pod owned is garbage collected', async () =>
+      /NotFound/.test(await kubectl(admin, 'get', 'configmap', 'owned'))
+    )
+
+    shell.kill('SIGKILL')
+    await until(
+      'etcd ended with its parent',
+      async () => (await fetch(`http://127.0.0.1:${etcdPort}/health`).catch(() => undefined)) === undefined
+    )
   }
-  await issue('apiserver', [], ['127.0.0.1', 'localhost'])
-  await issue('admin', ['system:masters'])
-  await issue('sa-signer', [])
-  writeFileSync(file('client-cert-auth-ca.crt'), authority.certPem)
-  const etcdPort = await freePort('127.0.0.1', portStart)
-  const port = await freePort('127.0.0.1', etcdPort + 1)
-  const etcdFlags = [
-    `--listen-client-urls=http://127.0.0.1:${etcdPort}`,
-    `--data-dir=${path.join(directory, 'etcd')}`,
-    '--unsafe-no-fsync=true',
-    '--election-timeout=5000', // Suites set them, and here they make no difference.
-    '--quota-backend-bytes=8589934592'
-  ]
-  const flags = [
-    '--allow-privileged=true',
-    '--authorization-mode=RBAC',
-    '--bind-address=127.0.0.1',
-    `--cert-dir=${path.join(directory, 'certs')}`,
-    `--client-ca-file=${file('client-cert-auth-ca.crt')}`,
-    '--disable-admission-plugins=ServiceAccount',
-    `--etcd-servers=http://127.0.0.1:${etcdPort}`,
-    `--secure-port=${port}`,
-    `--service-account-issuer=https://127.0.0.1:${port}/`,
-    `--service-account-key-file=${file('sa-signer.crt')}`,
-    `--service-account-signing-key-file=${file('sa-signer.key')}`,
-    '--service-cluster-ip-range=10.0.0.0/24',
-    `--audit-policy-file=${file('policy.yaml')}`,
-    `--audit-log-path=${file('audit.log')}`,
-    '--feature-gates=MutatingAdmissionPolicy=true',
-    '--runtime-config=admissionregistration.k8s.io/v1beta1=true'
-  ]
-  writeFileSync(file('policy.yaml'), '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata, users: [jane]}]}')
-  // A shell stands for the test that is interrupted: it starts both, and is killed.
-  const shell = spawn('sh', ['-c', '"$0" "$@" & read line', path.join(assets, 'etcd'), ...etcdFlags], {
-    env,
-    stdio: ['pipe', 'ignore', 'ignore']
-  })
-  await healthy(etcdPort)
-  const first = start('kube-apiserver', ...flags)
-  t.teardown(() => first.kill('SIGKILL'))
-  await until('the apiserver is healthy', async () => (await statusOf(port, '/healthz')) === 200)
-  const admin = { port, cert: file('admin.crt'), key: file('admin.key') }
-  t.match(await kubectl(admin, 'get', 'ns', 'default', '-o', 'name'), /^namespace\/default$/m)
-  t.match(await kubectl(admin, 'get', 'svc', 'kubernetes', '-o', 'jsonpath={.spec.clusterIP}'), /^10\.0\.0\.1$/)
-  t.match(await kubectl(admin, 'run', 'a', '--image=nginx'), /created/, 'a pod needs no account')
-  await issue('jane', ['testers'])
-  const jane = { port, cert: file('jane.crt'), key: file('jane.key') }
-  t.match(await kubectl(jane, 'get', 'pods'), /User "jane" cannot list resource "pods"/)
-  await kubectl(admin, 'create', 'clusterrolebinding', 'testers', '--clusterrole=cluster-admin', '--group=testers')
-  await until('jane may list pods', async () => (await kubectl(jane, 'get', 'pods', '-o', 'name')).includes('pod/a'))
-  t.match(readFileSync(file('audit.log'), 'utf8'), /"username":"jane".*"code":403/)
-  t.match(await kubectl(admin, 'get', 'mutatingadmissionpolicies'), /No resources found/)
-  const owner = await kubectl(admin, 'get', 'pod', 'a', '-o', 'jsonpath={.metadata.uid}')
-  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'a', uid: owner }]
-  await kubectl(admin, 'create', 'configmap', 'owned')
-  await kubectl(admin, 'patch', 'configmap', 'owned', '-p', JSON.stringify({ metadata: { ownerReferences } }))
+)
 
-  process.kill(-(first.pid as number), 'SIGTERM')
-  await exitOf(first)
-  const second = start('kube-apiserver', ...flags)
-  t.teardown(() => second.kill('SIGKILL'))
-  await until('the pod is there again', async () => (await kubectl(jane, 'get', 'pods', '-o', 'name')).includes('pod/a'))
-  await kubectl(admin, 'delete', 'pod', 'a', '--force')
-  await until('what it owned is collected', async () => /NotFound/.test(await kubectl(admin, 'get', 'configmap', 'owned')))
-
-  shell.kill('SIGKILL')
-  await until(
-    'etcd ended with its parent',
-    async () => (await fetch(`http://127.0.0.1:${etcdPort}/health`).catch(() => undefined)) === undefined
-  )
-})
-
-t.test('fabric8: the client’s own certificate is its authority; killed, it leaves no process', async t => {
+t.test('started as by fabric8, the binaries accept a self-signed client certificate and leave no process after SIGKILL', async t => {
   const directory = t.testdir({ certs: {}, etcd: {} })
   const file = (name: string): string => path.join(directory, 'certs', name)
   for (const [name, hosts] of [
@@ -167,7 +175,11 @@ t.test('fabric8: the client’s own certificate is its authority; killed, it lea
   await until('the apiserver is ready', async () => (await statusOf(port, '/readyz')) === 200)
   const client = { port, cert: file('client.crt'), key: file('client.key') }
   t.match(await kubectl(client, 'get', 'ns', 'default', '-o', 'name'), /^namespace\/default$/m)
-  t.equal(await kubectl(client, 'get', 'serviceaccounts', '-o', 'name'), '', 'as with upstream’s binaries')
+  t.equal(
+    await kubectl(client, 'get', 'serviceaccounts', '-o', 'name'),
+    '',
+    'no default service account is created, as with the upstream binaries'
+  )
   await kubectl(client, 'create', 'serviceaccount', 'own')
   t.match(Buffer.from((await kubectl(client, 'create', 'token', 'own')).split('.')[0] ?? '', 'base64').toString(), /"alg":"RS256"/)
   for (const child of [server, etcd]) {
@@ -177,7 +189,7 @@ t.test('fabric8: the client’s own certificate is its authority; killed, it lea
   }
 })
 
-t.test('--plain: nothing is collected, no namespace goes, and nobody leads', async t => {
+t.test('with --plain there is no garbage collection, namespace finalization or leader election', async t => {
   const plain = execFileSync(process.execPath, [command, 'envtest', '--plain'], { encoding: 'utf8' }).trim()
   const directory = t.testdir({ etcd: {} })
   const file = (name: string): string => path.join(directory, name)
@@ -204,7 +216,8 @@ t.test('--plain: nothing is collected, no namespace goes, and nobody leads', asy
   await server.send({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name: 'a' } } })
   await server.send({ method: 'POST', path: '/api/v1/namespaces/a/configmaps', body: { metadata: { name: 'owned', ownerReferences } } })
   await server.send({ method: 'DELETE', path: '/api/v1/namespaces/a' })
-  await new Promise(resolve => setTimeout(resolve, 2000)) // By default both are gone long before.
+  // Without --plain, the ConfigMap and the namespace would be deleted well within this time.
+  await new Promise(resolve => setTimeout(resolve, 2000))
   t.equal((await read('/api/v1/namespaces/a/configmaps/owned')).kind, 'ConfigMap')
   t.equal((await read('/api/v1/namespaces/a')).status.phase, 'Terminating')
   t.strictSame((await read('/apis/coordination.k8s.io/v1/leases')).items, [])
@@ -214,11 +227,11 @@ t.test('--plain: nothing is collected, no namespace goes, and nobody leads', asy
   t.match(refused.stderr, /--plain runs no controllers and no nodes/)
 })
 
-t.test('the folder is made once, and wrong flags are named', async t => {
+t.test('the assets folder holds the three executables, and errors name the invalid flag', async t => {
   t.strictSame(readdirSync(assets).sort(), ['etcd', 'kube-apiserver', 'kubectl'])
   const run = (...flags: string[]): Promise<string> =>
     new Promise(resolve => execFile(path.join(assets, 'kube-apiserver'), flags, { env }, (_error, out, errors) => resolve(out + errors)))
-  // Also if the folder is on PATH.
+  // The kubectl wrapper must also work when the assets folder itself is on PATH.
   const PATH = [assets, path.dirname(kubectlPath()), env.PATH].join(':')
   t.match(
     execFileSync(path.join(assets, 'kubectl'), ['version', '--client'], { env: { ...env, PATH }, encoding: 'utf8' }),
@@ -243,18 +256,22 @@ t.test('the folder is made once, and wrong flags are named', async t => {
 
 const noGo = unlessLong || (spawnSync('go', ['version']).status !== 0 && 'there is no Go')
 const setupEnvtest = 'sigs.k8s.io/controller-runtime/tools/setup-envtest@v0.25.3'
-t.test('an operator in Go, by controller-runtime, unchanged; from where setup-envtest keeps what it was given', { skip: noGo }, async t => {
-  const folder = t.testdir()
-  execFileSync('go', ['install', setupEnvtest], { env: { ...env, GOBIN: folder } })
-  const setup = (input: Buffer | undefined, ...args: string[]): string =>
-    execFileSync(path.join(folder, 'setup-envtest'), [...args, '--bin-dir', folder], { encoding: 'utf8', ...(input && { input }) })
-  setup(execFileSync(process.execPath, [command, 'envtest', '--tar', '-']), 'sideload', '1.34.0')
-  const sideloaded = setup(undefined, 'use', '--installed-only', '1.34.0', '--print', 'path')
-  const example = fileURLToPath(new URL('../../../examples/envtest-go', import.meta.url))
-  const { status, stdout, stderr } = spawnSync('go', ['test', '-vet=off', '-count=1', './...'], {
-    cwd: example,
-    env: { ...env, KUBEBUILDER_ASSETS: sideloaded },
-    encoding: 'utf8'
-  })
-  t.equal(status, 0, stdout + stderr)
-})
+t.test(
+  'an unmodified controller-runtime operator passes its tests with assets sideloaded through setup-envtest',
+  { skip: noGo },
+  async t => {
+    const folder = t.testdir()
+    execFileSync('go', ['install', setupEnvtest], { env: { ...env, GOBIN: folder } })
+    const setup = (input: Buffer | undefined, ...args: string[]): string =>
+      execFileSync(path.join(folder, 'setup-envtest'), [...args, '--bin-dir', folder], { encoding: 'utf8', ...(input && { input }) })
+    setup(execFileSync(process.execPath, [command, 'envtest', '--tar', '-']), 'sideload', '1.34.0')
+    const sideloaded = setup(undefined, 'use', '--installed-only', '1.34.0', '--print', 'path')
+    const example = fileURLToPath(new URL('../../../examples/envtest-go', import.meta.url))
+    const { status, stdout, stderr } = spawnSync('go', ['test', '-vet=off', '-count=1', './...'], {
+      cwd: example,
+      env: { ...env, KUBEBUILDER_ASSETS: sideloaded },
+      encoding: 'utf8'
+    })
+    t.equal(status, 0, stdout + stderr)
+  }
+)

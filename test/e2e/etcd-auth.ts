@@ -1,5 +1,5 @@
-// Users and roles as etcdctl and the npm client have them: what a person types, and what etcd 3.4 answers to the same (its texts were taken
-// from Debian's etcd, but for what later patches of 3.5 refuse).
+// Tests etcd users and roles through etcdctl and the npm client. The expected output was taken from Debian's etcd 3.4,
+// except for requests that later patch releases of 3.5 reject.
 
 import { readFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -13,7 +13,7 @@ const denied = 'etcdserver: permission denied'
 const wrong = 'etcdserver: authentication failed, invalid user ID or password'
 const management = 'etcdserver: invalid auth management'
 
-/** A command, and a part of what it says; of one that fails its error begins with a `!`. */
+/** An etcdctl command and a substring of its expected output. A leading `!` means that the command must fail with that error. */
 type Line = readonly [command: string, says: string]
 
 const before: readonly Line[] = [
@@ -24,7 +24,7 @@ const before: readonly Line[] = [
   ['user add u:pw', 'User u created'],
   ['user add nopw --no-password', 'User nopw created'],
   ['user list', 'nopw\nroot\nu'],
-  ['--user u:pw get /u/seed', '/u/seed\n1'], // Auth is off: nobody minds.
+  ['--user u:pw get /u/seed', '/u/seed\n1'], // Auth is still disabled, so permissions are not checked.
   ['role add r', 'Role r created'],
   ['role add r', '!etcdserver: role name already exists'],
   ['role grant-permission r readwrite /u/ --prefix', 'Role r updated'],
@@ -104,10 +104,10 @@ async function type(t: Test, etcd: Etcdctl, lines: readonly Line[]): Promise<voi
   }
 }
 
-/** Where nobody needs a certificate: who has no token has no name. */
+/** Tests auth on endpoints that do not require client certificates. There, a client without a token has no user name. */
 export async function usersAndRoles(t: Test, etcd: Etcdctl): Promise<void> {
   await type(t, etcd, before)
-  t.match(await etcd.ok('auth', 'enable'), 'Authentication Enabled') // etcdctl itself gives root its role.
+  t.match(await etcd.ok('auth', 'enable'), 'Authentication Enabled') // etcdctl grants the root role to the root user automatically.
   await type(t, etcd, during)
   const root = ['--user', 'root:rootpw']
   t.match(await etcd.input('new\n', ...root, 'user', 'passwd', 'root', '--interactive=false'), 'Password updated')
@@ -116,25 +116,28 @@ export async function usersAndRoles(t: Test, etcd: Etcdctl): Promise<void> {
   t.equal(await etcd.ok('get', '/secret', '--print-value-only'), '1')
 }
 
-/** Where each client has a certificate: without a token its name counts. And the cluster's own parts go on as they were. */
+/**
+ * Tests auth on endpoints that require client certificates. Without a token, the name in the certificate identifies the
+ * user. Enabling auth must not affect the cluster's own components.
+ */
 export async function certificatesAndTokens(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<void> {
   const root = ['--user', 'root:rootpw']
   await etcd.ok('user', 'add', 'root:rootpw')
   t.equal(await etcd.ok('auth', 'enable'), 'Authentication Enabled')
-  t.match(await etcd.error('get', 'flag'), denied, 'kubernetes-admin is no user')
+  t.match(await etcd.error('get', 'flag'), denied, 'kubernetes-admin is denied because it is not an etcd user')
   for (const endpoint of etcd.endpoints) t.match(await etcd.okAt([endpoint], ...root, 'get', 'flag', '--print-value-only'), /^\d$/)
-  t.equal((await cluster.kubectl('create', 'namespace', 'beside-auth')).code, 0, 'the apiserver is asked for nothing')
+  t.equal((await cluster.kubectl('create', 'namespace', 'beside-auth')).code, 0, 'the apiserver needs no etcd credentials')
   await etcd.ok(...root, 'user', 'add', 'kubernetes-admin', '--no-password')
-  t.match(await etcd.error('get', 'flag'), denied, 'it has no role')
+  t.match(await etcd.error('get', 'flag'), denied, 'a user without a role is denied')
   await etcd.ok(...root, 'user', 'grant-role', 'kubernetes-admin', 'root')
-  t.match(await etcd.ok('get', 'flag', '--print-value-only'), /^\d$/, 'now the certificate is enough')
+  t.match(await etcd.ok('get', 'flag', '--print-value-only'), /^\d$/, 'the certificate is sufficient once its user has a role')
 
   const pki = (file: string): Buffer => readFileSync(path.join(cluster.dataDir, 'pki', file))
   const credentials = { rootCertificate: pki('ca.crt'), certChain: pki('admin.crt'), privateKey: pki('admin.key') }
   const hosts = etcd.endpoints.map(url => url.replace('127.0.0.1', 'localhost'))
   const client = new Etcd3({ hosts, credentials, auth: { username: 'u', password: 'pw' } })
   await etcd.ok('user', 'add', 'u:pw')
-  await t.rejects(client.put('a/1').value('one').exec(), /permission denied/, 'a token goes before the certificate')
+  await t.rejects(client.put('a/1').value('one').exec(), /permission denied/, 'a token takes precedence over the certificate')
   for (const line of ['role add r', 'role grant-permission r readwrite a/ --prefix', 'user grant-role u r'])
     await etcd.ok(...line.split(' '))
   await client.put('a/1').value('one')
@@ -142,18 +145,18 @@ export async function certificatesAndTokens(t: Test, cluster: TestCluster, etcd:
   const seen: string[] = []
   watcher.on('put', ({ key, value }) => seen.push(`${key}=${value}`))
   await client.put('a/2').value('two')
-  await until('the event', async () => seen.includes('a/2=two'))
+  await until('the watch event arrives', async () => seen.includes('a/2=two'))
   await watcher.cancel()
   await t.rejects(client.get('flag').string(), /permission denied/)
   for (const member of [0, 1, 2]) await cluster.kabukiOk('chaos', 'kill', `control-${member}/store`)
-  await until('tokens of a life that is over are none: it logs in again', async () => {
+  await until('the client logs in again after the restart invalidated its token', async () => {
     const value = await client
       .get('a/1')
       .string()
       .catch(() => null)
     return value === 'one'
   })
-  t.equal(await etcd.ok('user', 'list'), 'kubernetes-admin\nroot\nu', 'users outlive the members')
+  t.equal(await etcd.ok('user', 'list'), 'kubernetes-admin\nroot\nu', 'users survive a restart of all members')
   client.close()
   t.equal(await etcd.ok(...root, 'auth', 'disable'), 'Authentication Disabled')
 }

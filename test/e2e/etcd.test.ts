@@ -1,4 +1,4 @@
-// etcd's API as its clients have it: the real etcdctl and the npm client etcd3, against a whole cluster with client certificates.
+// Tests the etcd API with real clients (etcdctl and the npm package etcd3) against a full cluster that requires client certificates.
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -15,28 +15,28 @@ import { Etcdctl, etcdctlMissing, freePorts } from './etcdctl.js'
 const missing = etcdctlMissing()
 
 const noSpace = 'etcdserver: mvcc: database space exceeded'
-const aHundredKilobytes = 'x'.repeat(100_000) // An argument may have 128 KiB.
+const aHundredKilobytes = 'x'.repeat(100_000) // A command-line argument is limited to 128 KiB.
 
-/** What a person does whose etcd is full: https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota */
+/** Fills the store, then follows etcd's documented recovery procedure: https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota */
 async function quotaOf(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<void> {
   const put = (key: string): Promise<Output> => etcd.run(['put', key, aHundredKilobytes])
   let count = 0
   let last = await put('q/0')
   while (last.code === 0 && count < 50) last = await put(`q/${++count}`)
-  t.match(last.stderr, noSpace, `after ${count}`)
-  t.ok(count > 5, `${count} had room`)
+  t.match(last.stderr, noSpace, `the quota is exceeded after ${count} writes`)
+  t.ok(count > 5, `more than 5 writes fit within the quota (${count} did)`)
   const alarm = /^memberID:\d+ alarm:NOSPACE/
   t.match(await etcd.ok('alarm', 'list'), alarm)
   t.match((await etcd.json('endpoint', 'status'))[0].Status.errors[0], alarm)
   t.match(await cluster.kabukiOk('status'), /problems +control-0\/store has raised the alarm NOSPACE/)
   t.match(await cluster.kabukiOk('status', '--all'), /role=leader .*alarms=NOSPACE/)
-  t.equal((await etcd.json('get', 'q/', '--prefix', '--keys-only')).count, count, 'reads go on')
+  t.equal((await etcd.json('get', 'q/', '--prefix', '--keys-only')).count, count, 'reads still work over the quota')
   t.match((await cluster.kubectl('create', 'namespace', 'refused')).stderr, 'database space exceeded')
-  t.equal(await etcd.ok('del', 'q/', '--prefix'), String(count), 'and what makes room')
+  t.equal(await etcd.ok('del', 'q/', '--prefix'), String(count), 'deletes still work over the quota')
   const { header } = await etcd.json('get', 'flag')
   await etcd.ok('compact', String(header.revision))
   t.match(await etcd.ok('defrag'), 'Finished defragmenting')
-  t.match((await put('q/again')).stderr, noSpace, 'there is room, but the alarm is on')
+  t.match((await put('q/again')).stderr, noSpace, 'writes fail while the alarm is active, even after space was freed')
   t.match(await etcd.ok('alarm', 'disarm'), alarm)
   t.equal(await etcd.ok('alarm', 'list'), '')
   t.equal((await put('q/again')).code, 0)
@@ -45,7 +45,7 @@ async function quotaOf(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<vo
 
 const lines = (text: string): string[] => text.split('\n')
 
-t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => {
+t.test('the etcd API works with real clients', { skip: missing ?? false, timeout: 600_000 }, async t => {
   const first = await freePorts(4)
   const endpoints = [0, 1, 2].map(at => `https://127.0.0.1:${first + at}`)
   const cluster = await TestCluster.up({ args: ['--nodes', '0', '--etcd-port', String(first)] })
@@ -55,7 +55,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
   })
   const etcd = new Etcdctl(cluster, endpoints)
 
-  t.test('up and status say where it is', async t => {
+  t.test('kabuki up and kabuki status print the etcd endpoints', async t => {
     t.match(cluster.output, `etcdctl --endpoints ${endpoints.join(',')} --cacert ${path.join(cluster.dataDir, 'pki', 'ca.crt')}`)
     const status = await cluster.status()
     t.strictSame(status.etcd, endpoints)
@@ -67,7 +67,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     })
   })
 
-  t.test('keys: put, get, ranges, order, revisions, delete', async t => {
+  t.test('put, get and delete support ranges, sorting and revisions', async t => {
     for (const [key, value] of ['a1', 'a2', 'a3', 'b1'].map((key, at) => [key, `v${9 - at}`] as const)) await etcd.ok('put', key, value)
     t.strictSame(lines(await etcd.ok('get', 'a', '--prefix')), ['a1', 'v9', 'a2', 'v8', 'a3', 'v7'])
     t.strictSame(lines(await etcd.ok('get', 'a2', 'b9', '--keys-only')), ['a2', '', 'a3', '', 'b1'])
@@ -76,7 +76,10 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const { header, kvs, count } = await etcd.json('get', 'a1')
     t.hasStrict(kvs, [{ key: Buffer.from('a1').toString('base64'), version: 1 }])
     t.equal(count, 1)
-    t.ok(header.cluster_id > 0 && header.member_id > 0 && header.raft_term > 0 && header.revision >= kvs[0].mod_revision, 'a whole header')
+    t.ok(
+      header.cluster_id > 0 && header.member_id > 0 && header.raft_term > 0 && header.revision >= kvs[0].mod_revision,
+      'the response header has all of its fields'
+    )
     t.strictSame(lines(await etcd.ok('put', 'a1', 'new', '--prev-kv')), ['OK', 'a1', 'v9'])
     t.strictSame(lines(await etcd.ok('get', 'a', '--prefix', '--sort-by', 'MODIFY', '--order', 'DESCEND', '--limit', '2', '--keys-only')), [
       'a1',
@@ -97,7 +100,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     t.equal(large.code, 0)
   })
 
-  t.test('watches: from a revision, prefixes, previous values, several a stream, compaction', async t => {
+  t.test('watches support start revisions, prefixes, previous values, shared streams and compaction', async t => {
     const { header } = await etcd.json('put', 'w/0', 'zero')
     const watch = etcd.start('watch', 'w/', '--prefix', '--prev-kv', '--rev', String(header.revision))
     const interactive = etcd.start('watch', '-i')
@@ -109,16 +112,16 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const first = ['PUT', 'w/0', 'zero', 'PUT', 'w/1', 'one']
     const second = ['PUT', 'w/1', 'one', 'w/1', 'two', 'DELETE', 'w/1', 'two', 'w/1', '']
     await until('all events', async () => watch.lines().length >= first.length + second.length)
-    t.strictSame(watch.lines(), [...first, ...second], 'a previous value only where there was one')
+    t.strictSame(watch.lines(), [...first, ...second], 'an event has a previous value only if the key existed')
     watch.process.kill()
-    await until('one stream, two watches', async () => {
+    await until('both watches on one stream receive events', async () => {
       await etcd.ok('put', 'w/1', 'again')
       await etcd.ok('put', 'w/2', 'other')
       const seen = interactive.lines().join(' ')
       return seen.includes('w/1 again') && seen.includes('w/2 other')
     })
     const known = (await etcd.json('get', 'w/1')).header.revision as number
-    await until('how far it is, as asked for', async () => {
+    await until('a progress request returns the current revision', async () => {
       interactive.process.stdin?.write('progress\n')
       return interactive.lines().some(line => Number(/^progress notify: (\d+)$/.exec(line)?.[1]) >= known)
     })
@@ -130,7 +133,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     t.match(await etcd.error('watch', 'w/0', '--rev', String(header.revision)), 'required revision has been compacted')
   })
 
-  t.test('transactions, and leases', async t => {
+  t.test('transactions, leases, locks and elections work through etcdctl', async t => {
     const txn = (text: string) => etcd.input(text, 'txn')
     await etcd.ok('put', 'flag', '1')
     t.strictSame(lines(await txn('value("flag") = "1"\n\nput flag 2\nget flag\n\nget flag\n\n')), ['SUCCESS', '', 'OK', '', 'flag', '2'])
@@ -148,15 +151,18 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     t.match(await etcd.error('put', 'leased', 'x', '--lease', id), 'etcdserver: requested lease not found')
     t.equal(await etcd.ok('lock', 'mutex', 'echo', 'mine'), 'mine')
     const elected = etcd.start('elect', 'office', 'me')
-    await until('somebody is elected', async () => elected.lines().includes('me'))
+    await until('the candidate is elected', async () => elected.lines().includes('me'))
     elected.process.kill()
   })
 
-  t.test('maintenance: a snapshot, alarms, who leads; what there is not says so', async t => {
+  t.test('etcdctl saves a snapshot, lists alarms, defragments and transfers leadership', async t => {
     const file = path.join(cluster.dataDir, 'saved.db')
     await etcd.okAt([endpoints[0] as string], 'snapshot', 'save', file)
     const saved = readFileSync(file)
-    t.ok(createHash('sha256').update(saved.subarray(0, -32)).digest().equals(saved.subarray(-32)), 'with the hash that etcdctl looks for')
+    t.ok(
+      createHash('sha256').update(saved.subarray(0, -32)).digest().equals(saved.subarray(-32)),
+      'the snapshot ends with the hash that etcdctl expects'
+    )
     t.equal(await etcd.ok('alarm', 'list'), '')
     t.equal(await etcd.ok('alarm', 'disarm'), '')
     t.match(await etcd.ok('defrag'), 'Finished defragmenting')
@@ -170,10 +176,10 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const before = await leads()
     const next = list.find(line => !line.includes(before.Endpoint)) as string
     t.match(await etcd.ok('move-leader', next.split(',')[0] as string), 'Leadership transferred')
-    await until('the other leads', async () => next.includes((await leads()).Endpoint))
+    await until('the chosen member becomes the leader', async () => next.includes((await leads()).Endpoint))
   })
 
-  t.test('what etcdctl saved becomes another cluster', async t => {
+  t.test('a snapshot saved by etcdctl can be restored as a new cluster', async t => {
     const saved = await etcd.json('get', 'flag')
     const dataDir = path.join(t.testdir({}), 'restored')
     const restored = await runNode([
@@ -196,35 +202,35 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const copy = new Etcdctl(undefined, [printed])
     t.match(await copy.ok('endpoint', 'status'), '3.5.0+kabuki')
     const found = await copy.json('get', 'flag')
-    t.strictSame(found.kvs, saved.kvs, 'its revisions, too')
-    t.not(found.header.cluster_id, saved.header.cluster_id, 'it is another cluster')
+    t.strictSame(found.kvs, saved.kvs, 'restored keys keep their revisions')
+    t.not(found.header.cluster_id, saved.header.cluster_id, 'the restored cluster has a different cluster ID')
     const skip = unlessLong
-    await t.test('which has users and roles', { skip }, t => usersAndRoles(t, copy))
-    await t.test('which has a quota: over it nothing grows, until there is room and the alarm is lowered', { skip }, t =>
+    await t.test('the restored cluster enforces users and roles', { skip }, t => usersAndRoles(t, copy))
+    await t.test('a store over its quota rejects puts until space is freed and the alarm is disarmed', { skip }, t =>
       quotaOf(t, other, copy)
     )
   })
 
   t.test('members are added, promoted and removed, each with an endpoint of its own', async t => {
     const added = await etcd.ok('member', 'add', 'control-3', '--learner', '--peer-urls', 'http://control-3:2380')
-    // etcdctl pads an ID to 16 places with spaces, and one in sixteen has fewer digits.
+    // etcdctl pads a member ID to 16 characters with spaces, and one ID in sixteen has fewer than 16 digits.
     const id = /Member +(\w+) added/.exec(added)?.[1] as string
     const own = `https://127.0.0.1:${first + 3}`
     let listed = ''
-    await until('it is started', async () => {
+    await until('the new member is started', async () => {
       listed = await etcd.ok('member', 'list')
       return listed.includes(`${id}, started, control-3, http://control-3:2380, ${own}, true`)
     }).catch(async error => {
       throw new Error(`${error.message}: it is\n${listed}\n${await cluster.kabukiOk('status')}`)
     })
-    await until('it is in sync', async () => (await etcd.run(['member', 'promote', id])).code === 0)
-    await until('it votes', async () => (await etcd.run(['put', 'by', 'the fourth'], [own])).code === 0)
+    await until('the learner catches up and is promoted', async () => (await etcd.run(['member', 'promote', id])).code === 0)
+    await until('the promoted member accepts a write', async () => (await etcd.run(['put', 'by', 'the fourth'], [own])).code === 0)
     t.match(await etcd.ok('member', 'remove', id), `${id} removed`)
     t.equal(lines(await etcd.ok('member', 'list')).length, 3)
     t.match(await etcd.error('member', 'remove', id), 'etcdserver: member not found')
     t.match(await etcd.error('member', 'add', 'control-3', '--peer-urls', 'http://control-3:2380'), 'etcdserver: member ID already exist')
     t.match(await etcd.error('member', 'add', 'x', '--peer-urls', 'http://x:2380'), 'etcdserver: given member URLs are invalid')
-    await until('its endpoint is gone', () => canListen('127.0.0.1', first + 3))
+    await until('the endpoint of the removed member is closed', () => canListen('127.0.0.1', first + 3))
   })
 
   const npmClient = (hosts: readonly string[]): Etcd3 => {
@@ -233,7 +239,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const grpcOptions = { 'grpc.max_receive_message_length': -1 }
     return new Etcd3({ hosts: hosts.map(url => url.replace('127.0.0.1', 'localhost')), credentials, grpcOptions })
   }
-  t.test('the npm client etcd3', async t => {
+  t.test('the npm client etcd3 can use keys, watches, transactions, leases and locks', async t => {
     const client = npmClient(endpoints)
     await client.put('n/1').value('one')
     t.strictSame(await client.getAll().prefix('n/').strings(), { 'n/1': 'one' })
@@ -241,7 +247,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const seen: string[] = []
     watcher.on('put', ({ key, value }) => seen.push(`${key}=${value}`))
     await client.put('n/2').value('two')
-    await until('the event', async () => seen.includes('n/2=two'))
+    await until('the watch event arrives', async () => seen.includes('n/2=two'))
     await watcher.cancel()
     const swapped = await client.if('n/2', 'Value', '==', 'two').then(client.put('n/2').value('three')).else(client.get('n/2')).commit()
     t.ok(swapped.succeeded)
@@ -264,12 +270,12 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     client.close()
   })
 
-  t.test('endpoints: status, health, equal hashes', async t => {
+  t.test('all endpoints report their status, are healthy and have equal hashes', async t => {
     const statuses: any[] = await etcd.json('endpoint', 'status')
     t.equal(statuses.length, 3)
-    t.equal(new Set(statuses.map(({ Status }) => Status.header.member_id)).size, 3, 'each its own member')
+    t.equal(new Set(statuses.map(({ Status }) => Status.header.member_id)).size, 3, 'each endpoint has a different member ID')
     t.equal(new Set(statuses.map(({ Status }) => Status.header.cluster_id)).size, 1)
-    t.equal(statuses.filter(({ Status }) => Status.leader === Status.header.member_id).length, 1, 'one leads')
+    t.equal(statuses.filter(({ Status }) => Status.leader === Status.header.member_id).length, 1, 'exactly one member is the leader')
     const health = await etcd.run(['endpoint', 'health'])
     t.equal((health.stdout + health.stderr).match(/is healthy/g)?.length, 3)
     await until('equal hashes', async () => {
@@ -279,9 +285,9 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     })
   })
 
-  t.test('auth: certificates, tokens, and the cluster itself', t => certificatesAndTokens(t, cluster, etcd))
+  t.test('auth accepts certificates and tokens, and does not affect the apiserver', t => certificatesAndTokens(t, cluster, etcd))
 
-  t.test('only clients with a certificate come in, and garbage harms nobody', async t => {
+  t.test('a TLS endpoint closes a plaintext connection and keeps serving other clients', async t => {
     const [endpoint = ''] = endpoints
     const pki = (file: string): string => path.join(cluster.dataDir, 'pki', file)
     t.ok(readFileSync(pki('ca.crt')).length > 0)
@@ -292,7 +298,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     t.equal(await etcd.okAt([endpoint], 'get', 'w/0', '--print-value-only'), 'last')
   })
 
-  t.test('the leader dies, clients go on', async t => {
+  t.test('clients keep working when the leader is killed', async t => {
     const leaderOf = async (): Promise<string> => (await cluster.status()).leaders.store as string
     const leader = await leaderOf()
     const at = Number(/control-(\d)/.exec(leader)?.[1])
@@ -300,7 +306,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const watch = new Etcdctl(cluster, [endpoints[at] as string]).start('watch', 'after')
     t.teardown(() => watch.process.kill())
     const seen = (): string => watch.lines().join(' ')
-    await until('it watches', async () => {
+    await until('the watch is established', async () => {
       await etcd.ok('put', 'after', 'nothing')
       return seen().includes('PUT after nothing')
     })
@@ -309,11 +315,11 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     t.equal(
       await etcd.okAt([endpoints[at] as string, ...rest], 'get', 'after', '--print-value-only'),
       'death',
-      'nobody listens where the dead member did: a client that knows others asks them'
+      'the client fails over from the dead member to its other endpoints'
     )
-    await until('a watch outlives its member', async () => seen().includes('PUT after death'))
+    await until('the watch survives the restart of its member', async () => seen().includes('PUT after death'))
     await cluster.kabukiOk('chaos', 'kill', `control-${at}/etcd`)
-    await until('and its gateway', async () => {
+    await until('the watch survives the restart of its gateway', async () => {
       await etcd.okAt(rest, 'put', 'after', 'that')
       return seen().includes('PUT after that')
     })
@@ -321,7 +327,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     await until('the gateway is back', async () => (await etcd.run(['get', 'after'], [endpoints[at] as string])).code === 0)
   })
 
-  t.test('without a majority writes fail in etcd’s words, and what rests on none is answered', async t => {
+  t.test('without a quorum, writes fail with etcd’s timeout error and serializable reads succeed', async t => {
     for (const member of ['control-1/store', 'control-2/store']) await cluster.kabukiOk('chaos', 'kill', member, '--stay-down')
     const { code, stderr } = await etcd.run(['put', 'nobody', 'agrees', '--command-timeout', '60s'], [endpoints[0] as string])
     t.equal(code, 1)
@@ -329,17 +335,17 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     t.equal(
       (await etcd.run(['get', 'after', '--consistency', 's'], [endpoints[0] as string])).stdout,
       'after\ndeath\n',
-      'what rests on no majority is answered'
+      'a serializable read needs no quorum'
     )
     for (const member of ['control-1/store', 'control-2/store']) await cluster.kabukiOk('chaos', 'resume', member)
-    await until('writes again', async () => (await etcd.run(['put', 'all', 'agree'])).code === 0)
+    await until('writes succeed again', async () => (await etcd.run(['put', 'all', 'agree'])).code === 0)
   })
 
-  t.test('etcdctl check perf', { skip: unlessLong }, async t => {
+  t.test('etcdctl check perf passes', { skip: unlessLong }, async t => {
     const { stdout, stderr } = await etcd.run(['check', 'perf', '--load', 's'])
     t.match(stdout, 'PASS', stderr)
   })
-  t.test('clients that read more at once than its thread may hold', { skip: unlessLong }, async t => {
+  t.test('concurrent reads succeed even if together they exceed the memory limit of the serving thread', { skip: unlessLong }, async t => {
     const client = npmClient(endpoints.slice(1, 2))
     const value = Buffer.alloc(1 << 20, 'x')
     for (let at = 0; at < 40; at++) await client.put(`large/${at}`).value(value)
@@ -350,9 +356,9 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
         .prefix('large/')
         .exec()
         .then(({ kvs }) => kvs.length)
-    const counts = await Promise.all(Array.from({ length: 24 }, read)) // 960 MiB.
+    const counts = await Promise.all(Array.from({ length: 24 }, read)) // The responses total 960 MiB.
     t.strictSame(new Set(counts), new Set([40]))
-    t.equal((await etcd.json('endpoint', 'status'))[0].Status.raftTerm, term, 'nobody died of it')
+    t.equal((await etcd.json('endpoint', 'status'))[0].Status.raftTerm, term, 'the reads cause no leader election')
     client.close()
   })
 })

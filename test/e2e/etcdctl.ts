@@ -1,4 +1,4 @@
-// The real etcdctl, pointed at a cluster.
+// Runs the real etcdctl against a test cluster.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import * as path from 'node:path'
@@ -8,7 +8,7 @@ import { type Output, run, type TestCluster } from './cluster.js'
 
 let program = 'etcdctl'
 
-/** Undefined: it is there. Otherwise the reason why not, which a test is skipped with. */
+/** Returns the reason to skip a test if etcdctl is not available. Returns undefined if it is. */
 export function etcdctlMissing(): string | undefined {
   const found = findProgram('etcdctl')
   if ('missing' in found) return found.missing
@@ -16,7 +16,10 @@ export function etcdctlMissing(): string | undefined {
   return undefined
 }
 
-/** The first of so many ports beside each other that are free. Clusters have theirs from 20,000 on, their Services from 30,000 on. */
+/**
+ * Finds `count` consecutive free ports and returns the first. The search starts below the ports that clusters use (from
+ * 20,000) and that their Services use (from 30,000).
+ */
 export async function freePorts(count: number, from = 19_000 + (process.pid % 90) * 10): Promise<number> {
   for (let first = from; first < 65_000; first += 10) {
     const free = await Promise.all(Array.from({ length: count }, (_, at) => canListen('127.0.0.1', first + at)))
@@ -36,19 +39,19 @@ export class Etcdctl {
   readonly endpoints: readonly string[]
   readonly #flags: readonly string[]
 
-  /** Without a cluster: of one that asks for no certificates. */
+  /** Pass undefined as `cluster` if the endpoints do not require client certificates. */
   constructor(cluster: TestCluster | undefined, endpoints: readonly string[]) {
     const pki = (file: string): string => path.join(cluster?.dataDir ?? '', 'pki', file)
     this.endpoints = endpoints
     this.#flags = cluster === undefined ? [] : ['--cacert', pki('ca.crt'), '--cert', pki('admin.crt'), '--key', pki('admin.key')]
   }
 
-  /** Never rejects for what the command says. */
+  /** Runs etcdctl and returns its output and exit code. The promise does not reject if the command fails. */
   run(args: readonly string[], endpoints = this.endpoints): Promise<Output> {
     return run(program, ['--endpoints', endpoints.join(','), ...this.#flags, ...args], { ETCDCTL_API: '3' })
   }
 
-  /** The standard output, without its last line's end, of what must succeed. */
+  /** Runs a command that must succeed, and returns its stdout without the trailing newline. */
   async ok(...args: string[]): Promise<string> {
     return this.okAt(this.endpoints, ...args)
   }
@@ -63,7 +66,7 @@ export class Etcdctl {
     return JSON.parse(await this.ok(...args, '-w', 'json'))
   }
 
-  /** As `ok`, of a command that reads its standard input. */
+  /** Like `ok`, but writes `text` to the command's stdin. */
   async input(text: string, ...args: string[]): Promise<string> {
     const { process: child, output, ended } = this.start(...args)
     child.stdin?.end(text)
@@ -71,14 +74,14 @@ export class Etcdctl {
     return output().trimEnd()
   }
 
-  /** What it says in vain: its error. */
+  /** Runs a command that must fail, and returns its stderr. */
   async error(...args: string[]): Promise<string> {
     const { code, stderr, stdout } = await this.run(args)
     if (code === 0) throw new Error(`etcdctl ${args.join(' ')} succeeded: ${stdout}`)
     return stderr
   }
 
-  /** One that goes on; `lines` grows. */
+  /** Starts a long-running command. `lines` returns the output so far. */
   start(...args: string[]): Started {
     const child = spawn(program, ['--endpoints', this.endpoints.join(','), ...this.#flags, ...args], {
       env: { ...process.env, ETCDCTL_API: '3' },

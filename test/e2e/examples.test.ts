@@ -1,5 +1,5 @@
-// Examples: each in its own language, as its reader would run it; skipped loudly where that is not at hand. Only `npm run test:long` installs
-// packages of other languages, and gives the operator its bad days.
+// Runs each example the way a reader would. An example is skipped, with a reason, if the toolchain for its language is
+// missing. Only `npm run test:long` installs packages for other languages and runs the operator's fault tests.
 
 import { spawnSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
@@ -18,7 +18,7 @@ function succeeds(t: Test, program: string, args: readonly string[], cwd: string
   t.equal(status, 0, `${program} ${args.join(' ')}`, { output: `${stdout}${stderr}`.slice(-4_000) })
 }
 
-/** With a cluster that is found by KUBECONFIG. */
+/** Runs the program under `kabuki up`, which passes it a cluster through KUBECONFIG. */
 const withCluster = (t: Test, cwd: string, ...program: readonly string[]): void =>
   succeeds(t, process.execPath, [command, 'up', '--nodes', '1', '--stores', '1', '--', ...program], cwd)
 
@@ -27,15 +27,17 @@ const unless = (...program: readonly [string, ...string[]]): string | false => {
   return spawnSync(program[0], program.slice(1)).status === 0 ? false : `there is no ${program[0]}`
 }
 
-t.test('Node: manifests', async t => succeeds(t, process.execPath, ['--test', path.join(examples, 'node/shop.test.mjs')], examples))
+t.test('the Node example that tests manifests passes', async t =>
+  succeeds(t, process.execPath, ['--test', path.join(examples, 'node/shop.test.mjs')], examples)
+)
 
-t.test('TypeScript: an operator', async t => {
+t.test('the TypeScript operator example passes', async t => {
   cpSync(path.join(examples, 'operator/previews.yaml'), path.join(built, 'examples/operator/previews.yaml'))
   const few = isLong ? [] : ['--test-name-pattern=what the API knows']
   succeeds(t, process.execPath, ['--test', ...few, path.join(built, 'examples/operator/operator.test.js')], built)
 })
 
-t.test('any program: it finds its cluster by KUBECONFIG, and its exit code is passed on', async t => {
+t.test('kabuki up passes KUBECONFIG to a program and exits with its exit code', async t => {
   const program = ['-e', 'process.exit(JSON.parse(fs.readFileSync(process.env.KUBECONFIG)).users.length === 1 ? 7 : 1)']
   const { status, stderr } = spawnSync(
     process.execPath,
@@ -48,14 +50,14 @@ t.test('any program: it finds its cluster by KUBECONFIG, and its exit code is pa
   t.equal(status, 7, stderr)
 })
 
-t.test('Python: by kubeconfig', { skip: unless('python3', '-m', 'venv', '--help') }, async t => {
+t.test('the Python example passes, connecting through the kubeconfig', { skip: unless('python3', '-m', 'venv', '--help') }, async t => {
   const folder = t.testdir()
   succeeds(t, 'python3', ['-m', 'venv', 'venv'], folder)
   succeeds(t, 'venv/bin/pip', ['install', '--quiet', 'kubernetes', 'pytest'], folder)
   withCluster(t, folder, 'venv/bin/pytest', '-p', 'no:cacheprovider', path.join(examples, 'python'))
 })
 
-t.test('Java: by kubeconfig', { skip: unless('mvn', '--version') }, async t => {
+t.test('the Java example passes, connecting through the kubeconfig', { skip: unless('mvn', '--version') }, async t => {
   const folder = t.testdir()
   cpSync(path.join(examples, 'java'), path.join(folder, 'java'), { recursive: true })
   cpSync(path.join(examples, 'shop.yaml'), path.join(folder, 'shop.yaml'))

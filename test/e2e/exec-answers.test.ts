@@ -1,4 +1,4 @@
-// Answers to commands in pods, as kubectl hears them over both of its protocols.
+// Tests canned responses to `kubectl exec` (exec answers), over both WebSocket and SPDY.
 
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
@@ -31,41 +31,45 @@ async function withPod(cluster: RunningCluster): Promise<(line: string, isSpdy?:
   }
 }
 
-t.test('on a node without a server', { skip, timeout: 120_000 }, async t => {
-  const cluster = await startCluster({ runtime: 'simulated', loopbackPods: true })
-  t.teardown(() => cluster.stop())
-  const { client } = cluster
-  const exec = await withPod(cluster)
-  t.match((await client.read(pod)).status.podIP, /^127\./)
-  await cluster.remember()
-  t.match((await exec('db-0 -c main -- ctl status'))[2], /are simulated/, 'without an answer')
+t.test(
+  'kubectl exec returns the configured responses on a simulated node that has no kubelet server',
+  { skip, timeout: 120_000 },
+  async t => {
+    const cluster = await startCluster({ runtime: 'simulated', loopbackPods: true })
+    t.teardown(() => cluster.stop())
+    const { client } = cluster
+    const exec = await withPod(cluster)
+    t.match((await client.read(pod)).status.podIP, /^127\./)
+    await cluster.remember()
+    t.match((await exec('db-0 -c main -- ctl status'))[2], /are simulated/, 'exec fails if no response is configured')
 
-  const failure = { command: 'ctl stop', stdout: 'stopping\n', stderr: 'busy\n', exitCode: 3 }
-  await cluster.answerExec([failure, { container: 'side', stdout: 'yes' }, {}])
-  for (const isSpdy of [false, true]) {
-    t.strictSame(await exec('db-0 -c main -- ctl stop now', isSpdy), [3, 'stopping\n', 'busy\ncommand terminated with exit code 3\n'])
-    t.strictSame(await exec('db-0 -i -c main -- ctl status', isSpdy), [0, '', ''])
+    const failure = { command: 'ctl stop', stdout: 'stopping\n', stderr: 'busy\n', exitCode: 3 }
+    await cluster.answerExec([failure, { container: 'side', stdout: 'yes' }, {}])
+    for (const isSpdy of [false, true]) {
+      t.strictSame(await exec('db-0 -c main -- ctl stop now', isSpdy), [3, 'stopping\n', 'busy\ncommand terminated with exit code 3\n'])
+      t.strictSame(await exec('db-0 -i -c main -- ctl status', isSpdy), [0, '', ''])
+    }
+    t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'yes', ''])
+
+    await client.patch(annotated(set, '- { command: status, stdout: of the owner }'))
+    t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'of the owner', ''])
+    await client.patch(annotated(pod, '- { command: status, stdout: of the pod }'))
+    t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'of the pod', ''])
+    await client.patch(annotated(pod, '- { output: x }'))
+    t.match((await exec('db-0 -c side -- ctl status'))[2], /exec-answers of Pod db-0: answer 1: unknown field "output"/)
+    await t.rejects(cluster.answerExec([{ exitCode: 256 }]), /answerExec: answer 1: exitCode must be/)
+
+    const initContainers = [{ name: 'first', image: 'example.com/db' }]
+    const begun = await client.create({ ...pod, metadata: { name: 'begun' }, spec: { initContainers, containers } })
+    await client.until(begun, now => now?.status?.phase === 'Running')
+    t.match((await exec('begun -c first -- ctl status'))[2], /container not found \("first"\)/, 'exec fails in a container that has exited')
+
+    await cluster.reset()
+    t.match((await exec('db-0 -c main -- ctl status'))[2], /are simulated/, 'reset removes the configured responses')
   }
-  t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'yes', ''])
+)
 
-  await client.patch(annotated(set, '- { command: status, stdout: of the owner }'))
-  t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'of the owner', ''])
-  await client.patch(annotated(pod, '- { command: status, stdout: of the pod }'))
-  t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'of the pod', ''])
-  await client.patch(annotated(pod, '- { output: x }'))
-  t.match((await exec('db-0 -c side -- ctl status'))[2], /exec-answers of Pod db-0: answer 1: unknown field "output"/)
-  await t.rejects(cluster.answerExec([{ exitCode: 256 }]), /answerExec: answer 1: exitCode must be/)
-
-  const initContainers = [{ name: 'first', image: 'example.com/db' }]
-  const begun = await client.create({ ...pod, metadata: { name: 'begun' }, spec: { initContainers, containers } })
-  await client.until(begun, now => now?.status?.phase === 'Running')
-  t.match((await exec('begun -c first -- ctl status'))[2], /container not found \("first"\)/, 'a container that has ended')
-
-  await cluster.reset()
-  t.match((await exec('db-0 -c main -- ctl status'))[2], /are simulated/, 'reset takes the answers back')
-})
-
-t.test('a command without an answer runs', { skip, timeout: 120_000 }, async t => {
+t.test('a command that has no configured response is executed', { skip, timeout: 120_000 }, async t => {
   const cluster = await startCluster({ unknownImages: 'simulate' })
   t.teardown(() => cluster.stop())
   const exec = await withPod(cluster)

@@ -1,4 +1,5 @@
-// Experiments on threads, by the command: the ten examples, commands as steps, reports, and a run that is interrupted. Only in `npm run test:long`.
+// Tests `kabuki chaos run` on the threaded runtime. It covers the ten example experiments, steps that run commands,
+// reports, and an interrupted run. These tests only run in `npm run test:long`.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -42,7 +43,7 @@ steps:
   t.equal((await kabuki('chaos', 'run', path.join(directory, 'none.yaml'))).code, 2)
 })
 
-t.test('the cluster has the options of the file, and reaches the host only with consent', options, async t => {
+t.test('the cluster uses the options in the experiment file, and host access requires --allow-host-access', options, async t => {
   const directory = t.testdir({
     'app.mjs': 'export default () => 0',
     'x.yaml': `cluster: { nodes: 1, stores: 1, images: [{ name: app, url: app.mjs }] }
@@ -55,7 +56,7 @@ steps: [{ wait: { get: pod/app, where: { status.phase: Succeeded } } }]`
   t.equal((await kabuki('chaos', 'run', `${directory}/x.yaml`, '--allow-host-access')).code, 0)
 })
 
-t.test('interrupted, it heals what it broke and nothing else', options, async t => {
+t.test('an interrupted experiment heals its own faults and leaves other faults active', options, async t => {
   const cluster = await startCluster({ nodes: 2 })
   t.teardown(() => cluster.stop())
   const directory = t.testdir({
@@ -84,5 +85,5 @@ t.test('interrupted, it heals what it broke and nothing else', options, async t 
 for (const name of readdirSync(folder).filter(name => name.endsWith('.yaml')))
   t.test(name, options, async t => {
     const { code, stdout, stderr } = await kabuki('chaos', 'run', path.join(folder, name))
-    t.equal(code, 0, 'passes on threads', { stdout, stderr })
+    t.equal(code, 0, 'the experiment passes on the threaded runtime', { stdout, stderr })
   })

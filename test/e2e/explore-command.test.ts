@@ -15,7 +15,10 @@ t.setTimeout(900_000)
 
 const { NODE_OPTIONS: _, npm_lifecycle_script: __, ...env } = process.env
 const kill = 'kill:2-change:patch:configmaps:shop:1'
-/** Each step of a run without faults waits for so long. The example tries again after 0.2 s, and a busy process is not taken for quiet. */
+/**
+ * In a run without faults, each step waits for the `--patience` time. 500 ms is enough, because the example retries
+ * after 0.2 s and a busy process does not count as idle.
+ */
 const quick = ['--crds', 'crd.yaml', '--patience', '500ms', '--jobs', '2']
 const operator = ['--', 'node', 'operator.mjs']
 
@@ -38,14 +41,14 @@ function start(cwd: string, words: readonly string[]) {
 
 const explore = (cwd: string, ...words: string[]) => start(cwd, words).ended
 
-t.test('the bundled command fills in {port}, and shows the last words of an operator that ends', async t => {
+t.test('the bundled command substitutes {port}, and prints the last output of an operator that exits', async t => {
   const words = ['steps', ...quick, '--', 'sh', '-c', 'echo "listening on $0"; exit 3', '{port}']
   const { code, stderr } = await explore(project(t), ...words)
   t.equal(code, 2)
   t.match(stderr, /exited with code 3 at startup.*\| listening on \d{5}/s)
 })
 
-t.test('a wrong command line ends with 2, since 1 means findings', async t => {
+t.test('an invalid command line exits with code 2, because code 1 means findings', async t => {
   const folder = t.testdir({ 'old.xml': '<testsuites tests="9"/>' })
   t.equal((await explore(folder, 'steps', '--for', 'ever', '--', 'true')).code, 2)
   const { code, stdout, stderr } = await explore(folder, '--junit', 'old.xml', '-o', 'json', '--', 'true')
@@ -54,13 +57,13 @@ t.test('a wrong command line ends with 2, since 1 means findings', async t => {
   t.match(readFileSync(join(folder, 'old.xml'), 'utf8'), 'tests="1" failures="0" errors="1"')
 })
 
-t.test('a time that ends before anything is learnt is no pass', async t => {
+t.test('a run does not pass if its time limit expires before the reference is learned', async t => {
   const { code, stdout } = await explore(project(t), 'steps', ...quick, '--for', '1s', ...operator)
   t.equal(code, 2)
   t.match(stdout, /^no verdict: stopped before learning/m)
 })
 
-t.test('a finding has its files, its line plays it again, and it can be accepted', { skip }, async t => {
+t.test('a finding comes with a log, a trace and a working replay command, and can be accepted', { skip }, async t => {
   const folder = project(t)
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
   const first = await explore(folder, 'steps', ...quick, '--plan=kill:2-*', '-ojson', '--junit', 'report.xml', ...operator)
@@ -77,7 +80,7 @@ t.test('a finding has its files, its line plays it again, and it can be accepted
   t.match(again.stdout, 'passed: no findings, 1 accepted')
 })
 
-t.test('the module of the page plays, and its promises are judged', { skip }, async t => {
+t.test('the steps module from the docs runs, and its invariants are checked', { skip }, async t => {
   const [, module] = /```js\n(const site .*?)```/s.exec(readFileSync('docs/reference/explore.md', 'utf8'))
   const never = "export const eventually = { 'no site says Good day': now => now.find(site)?.spec.greeting === 'Good day' && 'one does' }"
   const folder = project(t, { 'steps.mjs': module, 'strict.mjs': `${module}steps.pop()\n${never}` })
@@ -89,14 +92,14 @@ t.test('the module of the page plays, and its promises are judged', { skip }, as
   t.match(strict.stdout, 'no site says Good day')
 })
 
-t.test('what does not work without a fault is said, with what to try', { skip }, async t => {
+t.test('a setup that fails without any fault is reported with a suggested fix', { skip }, async t => {
   const site = 'apiVersion: example.com/v1\nkind: Site\nmetadata: { name: shop }\n'
   const watching = `import { Client } from 'kabuki'
     const client = new Client(process.env.KUBECONFIG)
     for await (const { type } of client.watch('example.com/v1', 'Site', { namespace: 'default' })) if (type === 'ADDED')`
   const folder = project(t, {
     'idle.mjs': `${watching} console.log('seen')`,
-    // Whether it is done is never masked, and each process has another number.
+    // `replicas` indicates progress, so it is never masked in comparisons. Each process writes a different value.
     'fickle.mjs': `${watching} await client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { replicas: String(process.pid % 10_000) } })`,
     'typo.yaml': `${site}spec: { greting: Hello }`,
     'other.yaml': 'apiVersion: v1\nkind: Secret\nmetadata: { name: a, namespace: unmade }',
@@ -117,7 +120,11 @@ t.test('what does not work without a fault is said, with what to try', { skip },
     const { code, stdout, stderr } = await explore(folder, ...words)
     t.strictSame([code, stdout], [2, ''])
     t.match(stderr.replace(/(?<=\S)\n *(?=\S)/g, ' '), said)
-    t.equal(stderr.includes('changed nothing so far'), words.includes('idle.mjs'), 'only an operator that sees the steps is waited for')
+    t.equal(
+      stderr.includes('changed nothing so far'),
+      words.includes('idle.mjs'),
+      'explore only waits longer for an operator that watches the objects of the steps'
+    )
   }
 })
 
@@ -132,7 +139,7 @@ t.test('an upgrade passes if the new version takes over, and has no verdict if t
   t.match(await from('./gone'), { code: 2, stderr: /program \.\/gone not found/ })
 })
 
-t.test('a replay uses the kept reference, unless a module that the operator imports has changed', { skip }, async t => {
+t.test('a replay uses the cached reference, unless a module that the operator imports has changed', { skip }, async t => {
   const folder = project(t, { 'main.mjs': "await import('./operator.mjs')" })
   const replay = (...more: string[]) => explore(folder, 'steps', ...quick, '--plan', kill, ...more, '--', 'node', 'main.mjs')
   const outcomeOf = ({ code, stderr }) => [code, /earlier run/.test(stderr), /learning again/.test(stderr)]
@@ -150,7 +157,7 @@ t.test('a replay uses the kept reference, unless a module that the operator impo
   t.strictSame(outcomeOf(await replay('--no-cache')), [0, false, false])
 })
 
-t.test('Ctrl-C reports what was found, and leaves no operator', { skip }, async t => {
+t.test('Ctrl-C reports the findings so far, and leaves no operator process running', { skip }, async t => {
   const folder = project(t)
   const noted = ['--', 'sh', '-c', `echo $$ >> pids; exec node operator.mjs`]
   const { child, output, ended } = start(folder, ['steps', ...quick, ...noted])
@@ -168,7 +175,7 @@ t.test('Ctrl-C reports what was found, and leaves no operator', { skip }, async 
   t.strictSame(readFileSync(join(folder, 'pids'), 'utf8').match(/\d+/g).filter(lives), [])
 })
 
-t.test('explore() of the package passes the mended operator', { skip }, async t => {
+t.test('the exported explore() function passes the fixed operator', { skip }, async t => {
   const report = await createRequire(import.meta.url)('kabuki').explore({
     ...{ steps: 'examples/explore/steps', crds: 'examples/explore/crd.yaml', plans: [kill], patienceMs: 500, jobs: 2 },
     command: [process.execPath, 'examples/explore/operator.mjs', '--mended']

@@ -1,4 +1,4 @@
-// `explore` with `fields`: its report, the manifests of a finding, and what unusable input gets.
+// Tests the `fields` option of `explore`. It covers the report, the manifests of a finding, and the errors for unusable input.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -34,14 +34,19 @@ const crdWith = (spec: object) => ({
 
 t.setTimeout(0)
 
-t.test('a finding is shrunk to manifests that show it again', long, async t => {
+t.test('a finding is shrunk to manifests that reproduce it', long, async t => {
   const out = mkdtempSync(join(tmpdir(), 'kabuki-fields-'))
   t.teardown(() => rmSync(out, { recursive: true }))
   const { findings, notes, fields, text } = await explore({ ...options, crds, out, plans: ['*.labels:set', '*.storage:set'] })
   const id = 'left-behind:configmap:default/orders:metadata.labels.example.com/kabuki'
-  t.strictSame([findings.map(one => one.id), notes.map(one => one.differences)], [[id], [['.spec.storage']]], 'findings and notes', {
-    text
-  })
+  t.strictSame(
+    [findings.map(one => one.id), notes.map(one => one.differences)],
+    [[id], [['.spec.storage']]],
+    'the report has the expected findings and notes',
+    {
+      text
+    }
+  )
   t.strictSame(fields, { tried: ['.spec.labels', '.spec.storage'], untried: [], rejected: [] })
   t.strictSame(
     findings[0].manifests?.map(yaml => yaml.slice(yaml.indexOf('spec:'))),
@@ -59,7 +64,7 @@ t.test('a schema without types is rejected', long, async t => {
   t.equal(error?.message, 'the schema of Database has no field with a type')
 })
 
-t.test('a sample that no change leaves valid is rejected', long, async t => {
+t.test('a sample is rejected if every change to a field makes it invalid', long, async t => {
   const properties = { config: { type: 'string' }, replicas: { type: 'integer' }, tls: { type: 'boolean' } }
   const rules = [{ rule: 'self == oldSelf', message: 'the spec is immutable' }]
   const { error } = await explore({ ...options, crds: [crdWith({ type: 'object', properties, 'x-kubernetes-validations': rules })] })

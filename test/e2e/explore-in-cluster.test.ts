@@ -1,4 +1,4 @@
-// A program that only logs in as it does in a pod works under `cluster.run` and `explore`.
+// Tests that a program which only supports in-cluster configuration works under `cluster.run` and `explore`.
 
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { commandOf, crds, planted, stepsOf } from '../planted/operators.js'
 const canMount = [[], ['--map-root-user']].some(flags => spawnSync('unshare', [...flags, '--mount', 'true']).status === 0)
 const long = { skip: unlessLong || (!canMount && 'there is no unshare for mounts'), timeout: 600_000 }
 
-t.test('explore falls back to the login of a pod, and its faults reach the operator', long, async t => {
+t.test('explore falls back to in-cluster credentials, and its faults still affect the operator', long, async t => {
   const operator = planted.find(({ name }) => name === 'second-secret')
   const command = [...commandOf(operator), '--in-cluster']
   const report = await explore({ steps: stepsOf(operator), crds, command, plans: ['kill:*:orders-ssl:1'], patienceMs: 500, jobs: 2 })
@@ -19,7 +19,7 @@ t.test('explore falls back to the login of a pod, and its faults reach the opera
   t.match(report.notices.join(), 'logs in as it does in a pod')
 })
 
-t.test('the token names the program, survives a reset, and cannot be altered', long, async t => {
+t.test('the in-cluster token identifies the program, survives a reset, and cannot be altered', long, async t => {
   const cluster = await startCluster({ nodes: 0, threads: 'one' })
   t.teardown(() => cluster.stop())
   const program = await cluster.run(['true'], { inCluster: true, start: false })

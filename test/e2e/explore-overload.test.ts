@@ -23,7 +23,7 @@ t.test('a cluster that dies before the first run is replaced', long, async t => 
   t.match(report.notices.join(), "kabuki's own cluster failed")
 })
 
-t.test('a step whose connection always breaks is not blamed', long, async t => {
+t.test('a step whose connection is always reset is reported as overload, not as an input error', long, async t => {
   async function run(cluster: RunningCluster) {
     await hangUp(cluster)
     await cluster.client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } })

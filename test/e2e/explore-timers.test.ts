@@ -1,4 +1,5 @@
-// An operator's timers run in real time, unknown to `explore`. It must detect late writes, wait for slow retries and ignore heartbeats.
+// An operator's timers run in real time, and `explore` cannot see them. These tests check that `explore` still detects
+// late writes, waits for slow retries and ignores heartbeats.
 
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -8,7 +9,10 @@ import { unlessLong } from '../long.js'
 
 const long = { skip: unlessLong, timeout: 600_000 }
 
-/** `reconcile` is the body of a function of `site` and `make(name, data)`, which is called once for each Site that the watch brings. */
+/**
+ * Explores a generated operator. `reconcile` is the source of a function body that can use `site` and
+ * `make(name, data)`. It runs once for each Site that is added.
+ */
 function explored(t: Test, reconcile: string, plans: string[], patienceMs: number) {
   const source = `
     import { setTimeout as sleep } from 'node:timers/promises'
@@ -26,20 +30,20 @@ function explored(t: Test, reconcile: string, plans: string[], patienceMs: numbe
   return explore({ command, steps: 'examples/explore/steps/1-create.yaml', crds: 'examples/explore/crd.yaml', plans, patienceMs, jobs: 4 })
 }
 
-t.test('a write that comes after a long silence is learnt, and its faults are played', long, async t => {
+t.test('explore detects a write that follows a long idle period, and injects faults into it', long, async t => {
   const reconcile = `await make('first'); await sleep(5_000); await make('late')`
   const report = await explored(t, reconcile, ['refuse:*'], 8_000)
   t.hasStrict(report.plans, [{ outcome: 'alarm' }, { id: 'refuse:1-create:patch:configmaps:late:1', outcome: 'alarm' }], report.text)
 })
 
-t.test('an operator that is slow to try again is not blamed', long, async t => {
+t.test('an operator that retries slowly causes no finding', long, async t => {
   const reconcile = `while (!(await make('first').catch(() => false))) await sleep(9_000)`
   const report = await explored(t, reconcile, ['refuse:*'], 12_000)
   t.ok(report.ok, report.text)
   t.hasStrict(report.plans, [{ outcome: 'passed' }])
 })
 
-t.test('an operator that renews a time for ever comes to rest', long, async t => {
+t.test('an operator that keeps renewing a timestamp still counts as settled', long, async t => {
   const reconcile = `for (; await lives(); await sleep(700)) await make('first', { seen: new Date().toISOString() }).catch(console.log)`
   const report = await explored(t, reconcile, ['kill:*:1', 'restart:1-create'], 4_000)
   t.ok(report.ok, report.text)

@@ -1,4 +1,5 @@
-// Every type and value that a release exported still compiles, from an ES module and from CommonJS, against the types that the package ships.
+// Tests that every type and value exported by a past release still compiles against the package's type declarations,
+// both from an ES module and from CommonJS.
 
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
@@ -9,7 +10,10 @@ import { run } from './cluster.js'
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
 const modules = { kabuki, 'kabuki/actors': actors }
 
-/** What each release added. A name is never removed from this list. A class is a value and a type; a generic type has its arguments. */
+/**
+ * The exports that each release added. Never remove a name from this list. A class is listed as both a value and a
+ * type, and a generic type is listed with type arguments.
+ */
 const releases = [
   {
     release: 'fcfb5f8',
@@ -49,7 +53,7 @@ const programOf = ({ module, values, types }: (typeof releases)[number]): string
   export const values = [${wordsOf(values).map(name => `it.${name}`)}]
   export type Types = [${wordsOf(types).map(name => `it.${name}`)}]`
 
-/** How programs for the first two releases used the runtime. */
+/** A program that uses the runtime through the API of the first two releases. */
 const earlyProgram = `import { Chaos, type ChaosOptions, Runtime } from 'kabuki'
   export async function main(): Promise<unknown[]> {
     const runtime: Runtime = await Runtime.start({ rosterUrl: '' })
@@ -60,11 +64,11 @@ const earlyProgram = `import { Chaos, type ChaosOptions, Runtime } from 'kabuki'
     return [said, isResumed, names, runtime.hasThread('a/one'), runtime.restartsOf('a/one'), runtime.wipe('a')]
   }`
 
-t.test('a program that uses all of them compiles', async t => {
+t.test('a program that uses every released export compiles', async t => {
   const programs = [...releases.map(programOf), earlyProgram]
   const files = Object.fromEntries(programs.flatMap((text, at) => ['mts', 'cts'].map(ending => [`program-${at}.${ending}`, text])))
   const compilerOptions = { module: 'nodenext', lib: ['es2023', 'esnext.disposable'], strict: true, noEmit: true, skipLibCheck: true }
-  // The folder is inside the package, so the package's own name leads to its exports.
+  // The folder is inside the package, so importing the package by name resolves to its own exports.
   const folder = t.testdir({
     ...files,
     'tsconfig.json': JSON.stringify({ compilerOptions: { ...compilerOptions, types: ['node'] }, files: Object.keys(files) })
@@ -72,14 +76,14 @@ t.test('a program that uses all of them compiles', async t => {
   t.hasStrict(await run(`${checkout}node_modules/.bin/tsc`, ['-p', folder], {}), { stdout: '', code: 0 })
 })
 
-t.test('every value exists', async t => {
+t.test('every released value is still exported at run time', async t => {
   for (const { release, module, values } of releases) {
     const missing = wordsOf(values).filter(name => !(name in modules[module]))
-    t.strictSame(missing, [], `${module} of ${release}`)
+    t.strictSame(missing, [], `${module} exports all values of release ${release}`)
   }
 })
 
-t.test('Chaos takes the options of the first releases', async t => {
+t.test('the Chaos constructor accepts the options of the first releases', async t => {
   const runtime = await kabuki.Runtime.start({ rosterUrl: new URL('../../bundle/roster.js', import.meta.url).href })
   t.teardown(() => runtime.stop())
   const options: kabuki.ChaosOptions = { runtime, machines: ['a'], supervisorOf: name => name, components: new Map([['a/one', 'a/main']]) }

@@ -1,5 +1,8 @@
-// A cluster on a real etcd, as a user has it: a deployment rolls out, the leader of etcd dies, writes go on and a watch misses and repeats
-// nothing; an etcd that wants certificates; several kabukis on one prefix; what is said of an etcd that cannot be used.
+// Tests a cluster that stores its state in a real etcd:
+// - When the etcd leader dies during a rollout, writes continue and a watch neither misses nor repeats events.
+// - The cluster can connect to an etcd that requires client certificates.
+// - Several kabuki processes can share one key prefix.
+// - An unusable etcd produces a helpful error.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -25,7 +28,7 @@ interface Change {
   readonly object: { readonly metadata: { readonly name: string; readonly resourceVersion: string } }
 }
 
-/** One watch over HTTP/2; it is not to end before it is closed. */
+/** Opens a watch on ConfigMaps over HTTP/2. The watch is expected to stay open until the test closes it. */
 function watch(cluster: TestCluster, resourceVersion: string) {
   const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
   const stream = session.request({ ':path': `${configMaps}?watch=1&resourceVersion=${resourceVersion}` })
@@ -43,7 +46,7 @@ function watch(cluster: TestCluster, resourceVersion: string) {
   return { changes, ended: () => ended, close: () => session.destroy() }
 }
 
-/** Creates them one after the other. What may have happened is looked for. */
+/** Creates `count` ConfigMaps sequentially, and retries any write whose outcome is indeterminate. */
 async function create(cluster: TestCluster, count: number, created: (index: number) => void): Promise<void> {
   const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
   for (let index = 0; index < count; index++) {
@@ -52,7 +55,7 @@ async function create(cluster: TestCluster, count: number, created: (index: numb
     const headers = { 'content-type': 'application/json' }
     await until(`${name} created`, async () => {
       const { status, text } = await overHttp2(session, { method: 'POST', path: configMaps, headers, body })
-      if (status === 201 || status === 409) return true // 409: an attempt that was not answered had happened.
+      if (status === 201 || status === 409) return true // A 409 means that an earlier, indeterminate attempt succeeded.
       if (status !== 500 && status !== 504) throw new Error(text)
       return false
     })
@@ -74,12 +77,12 @@ const mistakes: readonly (readonly [args: string[], says: RegExp])[] = [
 
 const up = (...args: string[]) => runNode([command, 'up', '--ephemeral', '--nodes', '0', ...args])
 
-if ('missing' in found) t.test('a real etcd', { skip: found.missing }, async () => undefined)
+if ('missing' in found) t.test('a cluster runs on a real etcd', { skip: found.missing }, async () => undefined)
 else {
-  // One of them is waited for, in vain: that goes on beside the rest.
+  // One of these cases waits for an unreachable etcd until it times out, so they run in parallel with the other tests.
   const outcomes = Promise.all(mistakes.map(([args], at) => up('--port', String(portStart + 20 + at), ...args)))
 
-  t.test('three members; the leader of etcd dies', { timeout: timeoutMs }, async t => {
+  t.test('writes, rollouts and watches continue when the leader of a three-member etcd dies', { timeout: timeoutMs }, async t => {
     const etcd = await RealEtcd.start(found.etcd, 3)
     t.teardown(() => etcd.stop())
     const dataDir = t.testdir()
@@ -119,17 +122,17 @@ else {
       .sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
     t.equal(wanted.length, writes)
     const told = () => watched.changes.filter(({ object }) => object.metadata.name.startsWith('c-'))
-    await until('all watched', async () => told().length >= writes)
+    await until('the watch has received all events', async () => told().length >= writes)
     t.strictSame(
       told().map(({ type, object }) => `${object.metadata.resourceVersion} ${type} ${object.metadata.name}`),
       wanted
     )
-    t.equal(watched.ended(), false, 'it went on through all of it')
+    t.equal(watched.ended(), false, 'the watch stays open throughout')
     watched.close()
     await findGears(t, cluster)
   })
 
-  t.test('an etcd that holds still is waited for; after a restore nothing is served from before', long, async t => {
+  t.test('requests wait for a paused etcd, and no stale data is served after etcd is restored from a backup', long, async t => {
     const etcd = await RealEtcd.start(found.etcd, 1)
     t.teardown(() => etcd.stop())
     const args = ['--nodes', '0', '--etcd-servers', await etcd.leader()]
@@ -143,11 +146,11 @@ else {
     const get = (path: string) => overHttp2(session, { method: 'GET', path })
     const [url] = etcd.urls as [string]
     const restore = await etcd.backUp(url)
-    await until('it is used again', async () => (await get(configMaps)).status === 200)
+    await until('the apiserver reconnects to etcd', async () => (await get(configMaps)).status === 200)
 
     etcd.pause(url, true)
     const asked = Promise.all([post('slow'), get(configMaps)])
-    await sleep(3_500) // Longer than a read or a write waits for a member of kabuki's own store.
+    await sleep(3_500) // This is longer than the timeout for a read or write to a member of kabuki's own store.
     etcd.pause(url, false)
     t.strictSame(
       (await asked).map(({ status }) => status),
@@ -155,14 +158,14 @@ else {
     )
 
     await restore()
-    await until('it is not ready', async () => (await get('/readyz')).status !== 200)
+    await until('the apiserver reports that it is not ready', async () => (await get('/readyz')).status !== 200)
     for (const { status, text } of [await post('fresh'), await get(`${configMaps}/slow`), await get(`${configMaps}?resourceVersion=0`)]) {
       t.equal(status, 503)
       t.match(text, /etcd was restored or replaced under the running cluster/)
     }
   })
 
-  t.test('an etcd that wants certificates', { timeout: timeoutMs }, async t => {
+  t.test('a cluster connects to an etcd that requires certificates, and reports wrong certificates', { timeout: timeoutMs }, async t => {
     const directory = t.testdir()
     const nowMs = Date.now()
     const files = async (name: string) => {
@@ -199,23 +202,23 @@ else {
     }
     const cluster = await started
     t.teardown(() => cluster.end())
-    t.notMatch(cluster.output, /DEP0123/, 'an address is not sent as the name of the server, which Node 25 refuses')
+    t.notMatch(cluster.output, /DEP0123/, 'an IP address is not sent as the TLS server name, which Node 25 rejects')
     t.match(await cluster.kubectlOk('get', 'nodes', '--no-headers'), /^worker-1 +Ready/m)
   })
 
-  t.test('members', long, async t => {
+  t.test('kabuki processes run as cluster members on a shared etcd', long, async t => {
     const etcd = await RealEtcd.start(found.etcd, 1)
     t.teardown(() => etcd.stop())
     const url = await etcd.leader()
-    await t.test('several are one cluster', { timeout: timeoutMs }, t => severalMembers(t, url))
-    await t.test('one alone', { timeout: timeoutMs }, t => oneMember(t, url))
+    await t.test('several members form one cluster', { timeout: timeoutMs }, t => severalMembers(t, url))
+    await t.test('a single member works alone', { timeout: timeoutMs }, t => oneMember(t, url))
   })
 
-  t.test('wrong use: what is wrong, and what to do', { timeout: timeoutMs }, async t => {
+  t.test('invalid etcd flags produce an error that explains the problem', { timeout: timeoutMs }, async t => {
     for (const [at, { code, stderr }] of (await outcomes).entries()) {
       t.equal(code, 1, String(mistakes[at]?.[0]))
       t.match(stderr, mistakes[at]?.[1])
-      t.notMatch(stderr, /\n\s+at /, 'no stack')
+      t.notMatch(stderr, /\n\s+at /, 'the error has no stack trace')
     }
   })
 }

@@ -1,9 +1,10 @@
-// A cluster whose only family is IPv6, as kind's `ipFamily: ipv6`: what its objects name, and that whoever dials it is answered.
+// Tests an IPv6-only cluster, like kind's `ipFamily: ipv6`. Its objects must have IPv6 addresses, and those addresses
+// must be reachable.
 
 import t from 'tap'
 import { TestCluster, until } from './cluster.js'
 
-t.test('a cluster of IPv6 alone', { timeout: 600_000 }, async t => {
+t.test('an IPv6-only cluster gives reachable IPv6 addresses to nodes, pods and Services', { timeout: 600_000 }, async t => {
   const args = ['--nodes', '1', '--stores', '1', '--service-cluster-ip-range', 'fd00:10:96::/112']
   const cluster = await TestCluster.up({ args })
   t.teardown(() => cluster.end('SIGKILL'))
@@ -35,11 +36,11 @@ t.test('a cluster of IPv6 alone', { timeout: 600_000 }, async t => {
   t.equal(said.match(/Welcome to nginx/g)?.length, urls.length, said)
   t.match(said, /ip6\.arpa\tname = web\.default\.svc\.cluster\.local[\s\S]*"gitVersion"/)
   const caller = await cluster.get('pod', 'caller')
-  t.ok((await cluster.kubectlOk('logs', 'web')).includes(`${caller.status.podIP} - - `), 'a server sees who asks')
+  t.ok((await cluster.kubectlOk('logs', 'web')).includes(`${caller.status.podIP} - - `), 'the server sees the pod IP of the client')
 
-  const [place] = Object.values((await cluster.get('pod', 'web')).metadata.annotations) // kabuki.dev/port-80
+  const [place] = Object.values((await cluster.get('pod', 'web')).metadata.annotations) // The first annotation is `kabuki.dev/port-80`.
   for (const host of [place, `127.0.0.1:${nodePort}`])
-    t.match(await (await fetch(`http://${host}/`)).text(), /Welcome to nginx/, `the host, at ${host}`)
+    t.match(await (await fetch(`http://${host}/`)).text(), /Welcome to nginx/, `the host reaches the pod at ${host}`)
 
   t.equal(await cluster.end(), 0)
   const other = TestCluster.up({ dataDir: cluster.dataDir, args: ['--nodes', '1', '--stores', '1'] })

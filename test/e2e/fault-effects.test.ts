@@ -15,11 +15,11 @@ const cache = fs.mkdtempSync(`${tmpdir()}/kabuki-cache-`)
 process.env.XDG_CACHE_HOME = cache
 t.teardown(() => fs.rmSync(cache, { recursive: true, force: true }))
 
-// A cell mostly waits for real time to pass, so the runtimes run side by side.
+// Each case mostly waits for real time to pass, so the runtimes are tested in parallel.
 t.jobs = runtimeNames.length
 for (const [at, runtime] of runtimeNames.entries()) {
   const skip = unlessLong || (runtime === 'runc' && whyNoContainers()) || false
-  t.test(`${runtime}: each fault shows its effect, is rejected, or warns`, { skip, timeout: 3_600_000 }, async t => {
+  t.test(`${runtime}: each fault takes effect, is rejected, or produces a warning`, { skip, timeout: 3_600_000 }, async t => {
     const registry = runtime === 'runc' ? await startRegistry(['node']) : undefined
     t.teardown(() => registry?.stop())
     await runCells(t, runtime, () => new ThreadsBackend(runtime, registry?.image('node')).start(portStart + 10 * at))

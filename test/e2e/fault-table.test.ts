@@ -1,4 +1,4 @@
-// The table of faults on threads. test/faults/table.test.ts runs it in the simulator.
+// Runs the table of fault test cases on the threaded runtime. test/faults/table.test.ts runs the same table in the simulator.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'

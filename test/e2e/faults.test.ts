@@ -1,6 +1,7 @@
-// Faults: each against each kind of target, judged by what the cluster does and not by what it answers.
+// Injects each fault into each kind of target. The tests check how the cluster actually behaves, and do not rely on
+// what the fault command reports.
 //
-// `npm test` strikes a controller and cuts the power of a machine; KABUKI_LONG=1 goes through the whole table.
+// `npm test` injects faults into a controller and cuts the power of a machine. KABUKI_LONG=1 runs all combinations.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
@@ -14,10 +15,10 @@ import { command, portStart, runNode, until } from './cluster.js'
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
 const skip = unlessLong
 const timeout = 900_000
-/** What is not struck does its work in a few milliseconds. */
+/** How long a fault lasts. A healthy component does its work in a few milliseconds, so this delay is easy to detect. */
 const downMs = 1_000
 
-/** Asks for something that only its target does, and resolves when it is done. */
+/** Requests work that only the target of a fault can do, and resolves when the work is done. */
 type Work = (cluster: RunningCluster, name: string) => Promise<unknown>
 
 const made =
@@ -70,7 +71,7 @@ async function start(t: Test, options: StartOptions): Promise<RunningCluster> {
   return cluster
 }
 
-/** The work is not done before the fault ends, and is done after it. `meanwhile` happens while it lasts. */
+/** Asserts that `work` completes only after the fault has ended. `meanwhile` runs while the fault is active. */
 async function strike(t: Test, cluster: RunningCluster, target: string, work: Work, fault: Fault, meanwhile?: () => Promise<unknown>) {
   await work(cluster, next())
   const beganMs = performance.now()
@@ -90,9 +91,9 @@ async function strikeAll(t: Test, cluster: RunningCluster, table: readonly (read
 
 const controller = 'control-0/deployment-controller'
 
-t.test('a controller stays down, and what has no power is silent', { timeout }, async t => {
+t.test('a killed controller stays down, and a machine without power does not respond', { timeout }, async t => {
   const cluster = await start(t, { threads: 'one' })
-  t.equal(await actorOf(cluster, controller), undefined, 'nothing has needed it yet')
+  t.equal(await actorOf(cluster, controller), undefined, 'the controller is not started before it is needed')
   t.hasStrict(await cluster.chaos.inject({ action: 'pause', targets: ['deployment-controller'] }), { id: 'pause-1', targets: [controller] })
   t.hasStrict(await statusOf(cluster), { faults: [{ id: 'pause-1', text: 'pause deployment-controller' }] })
   t.equal((await actorOf(cluster, controller))?.state, 'paused')
@@ -145,7 +146,7 @@ t.test('a controller stays down, and what has no power is silent', { timeout }, 
   await t.rejects(cluster.chaos.kill(container, { forMs: 1 }), /cannot be kept down/)
 })
 
-t.test('a kill ends no pause, and a short kill no power loss', { timeout }, async t => {
+t.test('a kill does not end a pause, and a short kill does not end a power loss', { timeout }, async t => {
   const cluster = await start(t, { nodes: 2, stores: 1 })
   await strike(t, cluster, 'worker-2', runsOn('worker-2'), { action: 'pause' }, async () => {
     t.match(await cluster.chaos.kill('root/nodes-1-2'), /killed thread worker-1\/kubelet.*killed thread worker-2\/kube-proxy/s)
@@ -162,7 +163,7 @@ t.test('a kill ends no pause, and a short kill no power loss', { timeout }, asyn
   t.match(stdout, /^stopped\ndiscarded 1 fault.*\n {2}kill-\d+: kill control-0\/apiserver --stay-down --power\n$/)
 })
 
-t.test('machines, threads and controllers; nodes that share a thread', { skip, timeout }, async t => {
+t.test('faults stop machines, threads and controllers, and spare other nodes in a shared thread', { skip, timeout }, async t => {
   const cluster = await start(t, { nodes: 10 })
   await strikeAll(t, cluster, [
     ['control-0', writes, powered],
@@ -202,12 +203,12 @@ t.test('machines, threads and controllers; nodes that share a thread', { skip, t
     await cluster.chaos.resume('worker-4')
     await cluster.break({ action, targets: ['worker-4'], stayDown: action === 'kill' })
     await sleep(downMs)
-    t.not((await actorOf(cluster, 'worker-4/kubelet'))?.state, 'running', `the timer of an earlier ${action} ends no later one`)
+    t.not((await actorOf(cluster, 'worker-4/kubelet'))?.state, 'running', `the timer of an earlier ${action} does not end a later one`)
     await cluster.chaos.resume()
   }
 })
 
-t.test('actors of a control plane in one thread', { skip, timeout }, async t => {
+t.test('faults stop individual actors of a control plane that runs in one thread', { skip, timeout }, async t => {
   await strikeAll(t, await start(t, { threads: 'one' }), [
     ['control-0/main', writes, powered],
     ['control-0/store', writes, powered],
@@ -217,13 +218,15 @@ t.test('actors of a control plane in one thread', { skip, timeout }, async t => 
   ])
 })
 
-t.test('members that were added, and one of two apiservers', { skip, timeout }, async t => {
+t.test('the API survives the loss of one of two apiservers, and faults affect store members added later', { skip, timeout }, async t => {
   const cluster = await start(t, { apiservers: 2, nodes: 0 })
   await cluster.chaos.kill('control-1', { power: true, stayDown: true })
   await writes(cluster, next())
   await cluster.chaos.resume()
   await ask(cluster, 'members', { action: 'add', address: 'control-2/store', isLearner: true })
-  await until('it votes', () => ask(cluster, 'members', { action: 'promote', address: 'control-2/store' }).catch(() => false))
+  await until('the learner is promoted', () =>
+    ask(cluster, 'members', { action: 'promote', address: 'control-2/store' }).catch(() => false)
+  )
   // With two members, a majority needs both.
   await strikeAll(t, cluster, [
     ['control-2', writes, linked],
@@ -231,13 +234,13 @@ t.test('members that were added, and one of two apiservers', { skip, timeout }, 
   ])
   await ask(cluster, 'members', { action: 'move-leader', address: 'control-2/store' })
   await ask(cluster, 'members', { action: 'remove', address: 'control-0/store' })
-  await until('nobody misses a member that was removed', async () => {
+  await until('status does not report the removed member as a problem', async () => {
     const { stdout } = await runNode([command, 'status', '--data-dir', cluster.dataDir])
     return (await actorOf(cluster, 'control-0/store'))?.state === 'down' && /problems +none/.test(stdout)
   })
 })
 
-t.test('by role, zone and seed; `heal --all` and `down` whatever is in force', { skip, timeout }, async t => {
+t.test('faults select targets by role, zone and seed, and heal --all and down work with many faults active', { skip, timeout }, async t => {
   const cluster = await start(t, { stores: 3, schedulers: 2, nodes: 4, zones: ['a', 'b'] })
   const { chaos } = cluster
   const hit = async (fault: Fault, ...targets: string[]) => (await chaos.inject({ ...fault, targets })).targets
@@ -246,7 +249,7 @@ t.test('by role, zone and seed; `heal --all` and `down` whatever is in force', {
     t.strictSame(await hit({ action: 'kill', stayDown: true }, `${role}:leader`), [leader])
     await (role === 'store' ? writes : schedules)(cluster, next())
     await chaos.resume(`${role}:leader`)
-    await until(`the ${role} that led runs again`, async () => (await actorOf(cluster, leader))?.state === 'running')
+    await until(`the former ${role} leader runs again`, async () => (await actorOf(cluster, leader))?.state === 'running')
   }
   const drawn = () => hit({ action: 'pause', pick: '50%', seed: 7, forMs: 1 }, 'worker-*/kubelet')
   t.strictSame(await drawn(), await drawn())
@@ -269,7 +272,7 @@ t.test('by role, zone and seed; `heal --all` and `down` whatever is in force', {
   await chaos.heal({ all: true })
   const { faults, cuts } = await statusOf(cluster)
   t.strictSame([faults, cuts], [[], []])
-  // As upstream, worker-1 refuses pods for five minutes after its disk was short.
+  // worker-1 is left out because, like upstream's kubelet, it rejects pods for five minutes after disk pressure.
   for (const work of [writes, rollsOut, schedules, ...[2, 3, 4].map(at => runsOn(`worker-${at}`))]) await work(cluster, next())
   await breakAll()
   t.match(

@@ -1,4 +1,5 @@
-// Files of users: static pods of a folder and of a URL, a scheduler's configuration, and keys and bytes that codecs like to change.
+// Tests input that users supply in files: static pods from a folder and from a URL, a scheduler configuration, and
+// unusual keys and bytes that codecs tend to corrupt.
 
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -61,14 +62,14 @@ const running = (names: string): Promise<Map<string, any>> =>
 const told = (words: string): Promise<boolean> =>
   until(words, async () => (await cluster.kubectlOk('get', 'events', '--field-selector=reason=FailedStaticPod')).includes(words))
 
-t.test('a scheduler leads by the Lease that its configuration names', async t => {
+t.test('the scheduler uses the Lease named in its configuration for leader election', async t => {
   t.equal((await cluster.get('-n', 'kube-system', 'lease', 'mine')).spec.holderIdentity, 'control-0/scheduler')
   t.equal((await cluster.get('componentstatus', 'scheduler')).conditions[0].status, 'True')
 })
 
-t.test('static pods follow their files and their URL', { timeout: 600_000 }, async t => {
+t.test('static pods are kept in sync with the manifest folder and the manifest URL', { timeout: 600_000 }, async t => {
   const first = await running('closed one two wide')
-  t.equal(first.get('wide').spec.terminationGracePeriodSeconds, 8, 'a number with a zero before it is octal')
+  t.equal(first.get('wide').spec.terminationGracePeriodSeconds, 8, 'a number with a leading zero is octal')
   await told('broken.yaml: yaml: line')
 
   answer = { status: 500, body: '' }
@@ -77,10 +78,14 @@ t.test('static pods follow their files and their URL', { timeout: 600_000 }, asy
   answer = { status: 200, body: listOf('one', 'three') }
   await cluster.kabukiOk('clock', 'advance', '20s')
   const second = await running('closed one three wide')
-  t.equal(second.get('one').metadata.uid, first.get('one').metadata.uid, 'a pod outlasts a failure, and a change of its neighbours')
+  t.equal(
+    second.get('one').metadata.uid,
+    first.get('one').metadata.uid,
+    'a static pod survives a failed fetch and changes to other pods in the list'
+  )
 })
 
-t.test('keys and bytes come back as they were, through the API, a volume and the environment', { timeout: 600_000 }, async t => {
+t.test('unusual keys and bytes pass unchanged through the API, volumes and environment variables', { timeout: 600_000 }, async t => {
   const marked = `\ufeff${'long '.repeat(20)}`
   const keys = ['__proto__', 'constructor', 'toJSON']
   const data = Object.fromEntries([...keys.map(key => [key, `of ${key}`]), ['marked', marked], ['short', '\ufeffa']])
@@ -108,7 +113,7 @@ t.test('keys and bytes come back as they were, through the API, a volume and the
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
   await cluster.kubectlOk('create', '-f', file)
   t.equal(JSON.stringify((await cluster.get('configmap', 'odd')).data, Object.keys(data)), JSON.stringify(data))
-  const { terminated } = await until('it has ended', async () => {
+  const { terminated } = await until('the container has terminated', async () => {
     const state = (await cluster.get('pod', 'odd')).status.containerStatuses?.[0].state
     return state?.terminated !== undefined && state
   })

@@ -1,4 +1,5 @@
-// App: a program that tests make an image. It tells what it finds, and does what a request asks.
+// An HTTP server that tests register as an image. It reports its PIDs, arguments and environment. On request it reads
+// or writes a file, calls a URL, or exits.
 
 import { spawn } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'

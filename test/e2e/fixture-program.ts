@@ -1,4 +1,6 @@
-// Program: what programs.test.ts runs. It starts a child, takes a lease, and then serves webhooks on the port that it is told. It says each in a line.
+// The program that `programs.test.ts` runs. It starts a child process, acquires a Lease, and then serves webhooks on
+// the port in its first argument. It prints the child's PID, and prints the status code of the Lease request once it is
+// listening.
 
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
-// A node whose kubelet is no actor of the cluster: a server of this test, which like upstream's kubelet speaks commands only up to version 4.
+// Tests a node with an external kubelet, which is not an actor in the cluster. A server in this file mocks the kubelet.
+// Like upstream's kubelet, it supports the remote command protocol only up to version 4.
 
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -45,7 +46,7 @@ async function read(path: string, tls = admin): Promise<string> {
   return `${response.statusCode} ${await text(response)}`
 }
 
-// The kubelet ------------------------------------------------------------------------------------------
+// The mock kubelet.
 
 const asked: string[] = []
 let follower: { write(line: string): void } | undefined
@@ -75,7 +76,7 @@ kubelet.on('upgrade', async ({ url, headers }: IncomingMessage, socket: Duplex) 
 await once(kubelet.listen(0, '127.0.0.1'), 'listening')
 t.teardown(() => void kubelet.close().closeAllConnections())
 
-/** A node that claims that address, with a pod of its name. */
+/** Creates a Node that advertises `address`, and a pod with the same name on that node. */
 async function addNode(name: string, address: string, Port = (kubelet.address() as AddressInfo).port) {
   const status = { addresses: [{ type: 'InternalIP', address }], daemonEndpoints: { kubeletEndpoint: { Port } } }
   await client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, status })
@@ -92,7 +93,7 @@ const webSocket = (path: string, protocol: string) =>
 
 // Tests ------------------------------------------------------------------------------------------------
 
-t.test('logs', async t => {
+t.test('the apiserver proxies pod logs from an external kubelet', async t => {
   const response = await open(`${pods}/far-1/log?tailLines=2&sinceTime=2020-01-01T00:00:00%2B01:00`)
   t.strictSame([response.headers['content-type'], await text(response)], ['text/plain', 'a line\n'])
   const path = '/containerLogs/default/far-1/main?tailLines=2&sinceTime=2020-01-01T00%3A00%3A00%2B01%3A00'
@@ -102,7 +103,7 @@ t.test('logs', async t => {
   t.equal(String((await once(webSocket('log', 'binary.k8s.io'), 'message'))[0]), 'a line\n')
 })
 
-t.test('no request goes to who cannot prove to be the node', async t => {
+t.test('the apiserver sends no request to a server that cannot authenticate as the node', async t => {
   const before = asked.length
   await addNode('twin', '127.0.0.1')
   await addNode('mirror', '127.0.0.1', Number(new URL(api).port))
@@ -118,7 +119,7 @@ t.test('no request goes to who cannot prove to be the node', async t => {
   t.equal(asked.length, before)
 })
 
-t.test('version 5 of commands, and the tunnel of ports, are translated', async t => {
+t.test('the apiserver translates version 5 exec streams and port-forward tunnels to SPDY', async t => {
   async function exec(command: string, ...messages: Buffer[]): Promise<string[]> {
     const socket = webSocket(`exec?command=${command}&stdin=true&stdout=true&tty=true`, 'v5.channel.k8s.io')
     const channels = ['', '', '', '']
@@ -126,18 +127,19 @@ t.test('version 5 of commands, and the tunnel of ports, are translated', async t
     await once(socket, 'open')
     for (const message of messages) {
       socket.send(message)
-      if (message[0] === 4) await until('the size has come', async () => channels[1] !== '')
+      if (message[0] === 4) await until('the kubelet has received the terminal size', async () => channels[1] !== '')
     }
     await once(socket, 'close')
     return channels
   }
   const input = 'x'.repeat(1 << 20)
   const [, stdout, , status] = await exec('cat', Buffer.from('\x04{"Width":91}'), Buffer.from(`\0${input}`), Buffer.from([255, 0]))
-  t.ok(stdout === `[91]${input}`, 'the size, and all input')
+  t.ok(stdout === `[91]${input}`, 'the kubelet echoes the terminal size and all input')
   t.strictSame(JSON.parse(status), conclusionOf(3).status)
   t.match((await exec('vanish'))[3], /"Failure".*ended before the command did/)
   await t.rejects(exec('moved'), /500/)
-  // `ws` sends no protocol with a slash in its name, and takes none that it has not asked for.
+  // The test does the WebSocket handshake by hand. `ws` cannot request a subprotocol whose name has a slash, and
+  // rejects a subprotocol that it did not request.
   const headers = {
     connection: 'Upgrade',
     upgrade: 'websocket',
@@ -158,12 +160,12 @@ t.test('version 5 of commands, and the tunnel of ports, are translated', async t
   t.strictSame([...echoed], [0x82, 1, 7])
 })
 
-t.test('usage, without the nodes that do not answer', async t => {
+t.test('the metrics API reports usage from an external kubelet, and omits unreachable nodes', async t => {
   const stats = { cpu: { time: '2030-01-01T00:00:00Z', usageNanoCores: 5_000_000 }, memory: { workingSetBytes: 2048 } }
   summary = { node: stats, pods: [{ podRef: { uid: pod.metadata.uid }, containers: [{ name: 'main', ...stats }] }] }
   const items = async (plural: string) => JSON.parse((await read(`/apis/metrics.k8s.io/v1beta1/${plural}`)).slice(4)).items
   const usage = { cpu: '5000000n', memory: '2Ki' }
-  const nodes = await until('it is measured', async () => (await items('nodes')).find(() => true))
+  const nodes = await until('the node has metrics', async () => (await items('nodes')).find(() => true))
   t.hasStrict(nodes, { metadata: { name: 'far-1' }, usage })
   t.strictSame(
     (await items('pods')).map(({ containers }) => containers),
@@ -171,7 +173,7 @@ t.test('usage, without the nodes that do not answer', async t => {
   )
 })
 
-t.test('a cut holds what is open and what is new, both ways, until it is healed', async t => {
+t.test('cutting off an external node blocks open and new connections in both directions until it is healed', async t => {
   const path = '/api/v1/nodes?fieldSelector=metadata.name%3Dfar-1&watch=true'
   const session = connect(api, far)
   t.teardown(() => session.destroy())
@@ -185,16 +187,16 @@ t.test('a cut holds what is open and what is new, both ways, until it is healed'
   await client.patch({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'far-1', labels: { changed: 'yes' } } })
   void read('/api/v1/nodes/far-1', far).then(answer => heard.add(answer))
   t.match(await read(`${pods}/far-1/log`), /^500 .*no route to host/)
-  t.match(await read('/api/v1/nodes/twin', certified('twin', [])), /^200/, 'others on its address go on')
+  t.match(await read('/api/v1/nodes/twin', certified('twin', [])), /^200/, 'other nodes with the same address are not affected')
   await sleep(300)
   t.equal(heard.size, 0)
   await chaos.heal('far-1')
-  await until('all has arrived', async () => heard.size === 4)
+  await until('all delayed data has arrived', async () => heard.size === 4)
   for (const stream of [log, ...watches]) stream.destroy()
-  await until('the kubelet hears that the log is closed', async () => follower === undefined)
+  await until('the kubelet sees the log stream close', async () => follower === undefined)
 })
 
-t.test('rules hit its requests, and other faults are refused', async t => {
+t.test('API fault rules apply to an external kubelet, but kill and crash are rejected', async t => {
   await chaos.inject({ action: 'api', targets: ['far-1'], fail: 503 })
   t.match([await read('/api/v1/nodes/far-1', far), await read('/api/v1/nodes/far-1')], [/^503/, /^200/])
   await t.rejects(chaos.kill('far-1'), /kill cannot hit far-1/)

@@ -1,6 +1,7 @@
-// A cluster that is filled with large objects: it rejects more, goes on, restarts, is backed up, and takes writes again after deletes.
+// Fills a cluster with large objects up to its quota. The cluster must then reject further objects, keep serving,
+// survive a restart, support a backup, and accept writes again after deletes.
 //
-// `npm test` gives it a small quota. With KABUKI_LONG it has the default quota of 2 GiB, and needs 12 GB of memory.
+// `npm test` uses a small quota. With KABUKI_LONG the test uses the default quota of 2 GiB, and needs 12 GB of memory.
 
 import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync } from 'node:fs'
@@ -17,14 +18,14 @@ const timeout = isLong ? 3_600_000 : 600_000
 const writers = 4
 const namespace = 'heavy'
 
-/** Random, so that the store cannot pack it. */
+/** The data is random, so that the store cannot compress it. */
 const secret = (name: string): KubernetesObject => ({
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: { name, namespace },
   data: { blob: randomBytes(200_000).toString('base64') }
 })
-/** The store packs it to almost nothing, and its readers unpack it. */
+/** The store compresses this data to almost nothing, but readers decompress it to its full size. */
 const configMap = (name: string): KubernetesObject => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
@@ -33,7 +34,7 @@ const configMap = (name: string): KubernetesObject => ({
 })
 const crate = (name: string): KubernetesObject => ({ ...secret(name), apiVersion: 'example.com/v1', kind: 'Crate' })
 
-/** Each of these starts a controller that reads Secrets, or needs a write to go away. */
+/** Each of these objects either starts a controller that reads Secrets, or cannot be deleted without a write. */
 const neighbours = `
 {apiVersion: v1, kind: Namespace, metadata: {name: ${namespace}}}
 ---
@@ -82,7 +83,7 @@ async function fill(make: (name: string) => KubernetesObject, prefix: string) {
   return { names, rejection }
 }
 
-/** Returns the length of a whole list, without keeping it. */
+/** Returns the size of the response that lists all Secrets, without buffering it. */
 function listedBytes(accept: string): Promise<number> {
   const { server, ...tls } = readKubeconfig(cluster.kubeconfig)
   return new Promise((resolve, reject) => {
@@ -102,7 +103,7 @@ async function missingOf(names: readonly string[]): Promise<string[]> {
 
 const alarms = async (): Promise<unknown[]> => [...new Set((await cluster.status()).actors.flatMap(({ alarms }) => alarms ?? []))]
 
-/** A step after which no actor has restarted. */
+/** Defines a test that also asserts that no actor other than a controller has restarted. */
 function step(title: string, run: (t: Test) => Promise<void>): void {
   t.test(title, { timeout }, async t => {
     await run(t)
@@ -116,15 +117,15 @@ function step(title: string, run: (t: Test) => Promise<void>): void {
 
 let secrets: string[] = []
 
-step('at its quota it rejects writes as etcd does, and says what to do', async t => {
+step('a full store rejects writes with the error of etcd, and explains how to recover', async t => {
   await client.apply(neighbours)
   await cluster.kubectlOk('wait', 'pod/web', '--for=condition=Ready')
   const { names, rejection } = await fill(secret, 'secret')
   secrets = names
   t.equal(rejection?.status, 500)
   t.match(rejection?.message, `etcdserver: mvcc: database space exceeded: the store has reached its quota of ${quotaMib} MiB. Delete`)
-  t.ok(names.length * 268_000 > 0.9 * quotaMib * 2 ** 20, `${names.length} Secrets had room`)
-  // Writes that were under way counted, too, so a few more may fit.
+  t.ok(names.length * 268_000 > 0.9 * quotaMib * 2 ** 20, `the ${names.length} accepted Secrets fill at least 90% of the quota`)
+  // In-flight writes also counted towards the quota, so a few more Secrets may still fit.
   await until('status shows the alarm', async () => {
     await client.create(secret(`last-${randomBytes(4).toString('hex')}`)).catch(() => undefined)
     return (await alarms()).includes('NOSPACE')
@@ -133,18 +134,18 @@ step('at its quota it rejects writes as etcd does, and says what to do', async t
   await t.rejects(client.patch({ ...secret('secret-0'), data: { more: 'AAAA'.repeat(5_000) } }), /database space exceeded/)
 })
 
-step('reads, lists and deletes go on', async t => {
+step('a full store still serves reads, lists and deletes', async t => {
   t.strictSame(await missingOf(secrets), [])
   t.ok((await listedBytes('application/json')) > secrets.length * 266_000)
   t.ok((await listedBytes('application/vnd.kubernetes.protobuf')) > secrets.length * 200_000)
-  t.match(await cluster.kubectlOk('delete', 'pod', 'web'), 'deleted', 'a graceful deletion is an update first')
+  t.match(await cluster.kubectlOk('delete', 'pod', 'web'), 'deleted', 'a graceful deletion succeeds, although it starts with an update')
 })
 
-step('updates of the same size go on, and their history stays within the budget', async () => {
+step('a full store accepts updates of the same size, and their history stays within the budget', async () => {
   for (let count = 0; count < (isLong ? 3_000 : 10); count++) await client.patch(secret(`secret-${count % 10}`))
 })
 
-step('it restarts, and has all that it acknowledged', async t => {
+step('a full store keeps all acknowledged writes across a restart', async t => {
   client.close()
   await cluster.end('SIGKILL')
   cluster = await TestCluster.up({ args, dataDir })
@@ -154,14 +155,14 @@ step('it restarts, and has all that it acknowledged', async t => {
   await t.rejects(client.create(secret('more')), /database space exceeded/)
 })
 
-step('it is backed up', async t => {
+step('a full store can be saved and restored', async t => {
   const { keys } = JSON.parse(await cluster.kabukiOk('store', 'save', `${dataDir}.snap`, '-o', 'json'))
   t.ok(keys > secrets.length)
   const words = ['store', 'restore', `${dataDir}.snap`, '--data-dir', `${dataDir}.restored`, '--stores', '1', '-o', 'json']
   t.equal(JSON.parse((await runNode([command, ...words])).stdout).keys, keys)
 })
 
-step('deletes make room, and other kinds fill it in the same way', async t => {
+step('deletes free up space, and objects of other kinds fill it at the same rate', async t => {
   for (const make of [configMap, crate]) {
     const { kind } = make('any')
     const deleted = secrets.splice(-Math.floor(secrets.length / 8))
@@ -171,12 +172,12 @@ step('deletes make room, and other kinds fill it in the same way', async t => {
     t.match(rejection?.message, 'database space exceeded', kind)
     t.ok(
       Math.abs(names.length - deleted.length) <= 2 + deleted.length / 10,
-      `${names.length} of ${kind} in place of ${deleted.length} Secrets`
+      `the freed space holds about as many of ${kind} (${names.length}) as Secrets were deleted (${deleted.length})`
     )
   }
 })
 
-step('its namespace can be deleted', async t => {
+step('the namespace that fills the store can be deleted', async t => {
   await cluster.kubectlOk('delete', 'namespace', namespace)
   t.match(await cluster.kubectlOk('create', 'configmap', 'small'), 'created')
 })

@@ -1,4 +1,4 @@
-// Gears: a kind of somebody's own, to be found as it was made after whatever happens to a cluster.
+// Defines Gear, a sample custom resource. Tests create it, disrupt the cluster, and then check that it is unchanged.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,12 +29,12 @@ export async function makeGears(t: Test, cluster: TestCluster): Promise<void> {
   }
   t.match(await cluster.kubectlOk('apply', '-f', file('definition.json', definition)), /created/)
   const one = file('gear.json', gear)
-  await until('its kind is known', async () => (await cluster.kubectl('apply', '-f', one)).code === 0)
+  await until('the Gear kind is served', async () => (await cluster.kubectl('apply', '-f', one)).code === 0)
 }
 
-/** It is there, filled in, and still checked. */
+/** Asserts that the Gear still exists, has its default values, and is still validated against its schema. */
 export async function findGears(t: Test, cluster: TestCluster): Promise<void> {
-  const found = await until('it is found', () => cluster.kubectlOk('get', 'gear', 'small', '-o', 'jsonpath={.spec}'))
+  const found = await until('the Gear can be read', () => cluster.kubectlOk('get', 'gear', 'small', '-o', 'jsonpath={.spec}'))
   t.strictSame(JSON.parse(found), { kind: 'spur', teeth: 12 })
   const wrong = await cluster.kubectl('patch', 'gear', 'small', '--type=merge', '-p', '{"spec":{"teeth":2}}')
   t.match(wrong.stderr, /spec.teeth in body should be greater than or equal to 3/)

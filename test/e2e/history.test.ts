@@ -1,4 +1,4 @@
-// cluster.history(): who asked what, and what came of it, as a test reads it afterwards.
+// Tests `cluster.history()`, which lets a test see which user sent which API request and what the outcome was.
 
 import { readFileSync } from 'node:fs'
 import { request } from 'node:https'
@@ -23,7 +23,10 @@ const map = (metadata: object, data = {}) => ({ apiVersion: 'v1', kind: 'ConfigM
 const inShort = ({ verb, name, code, changes }: HistoryEntry): string => [verb, name, code, ...changes.map(({ type }) => type)].join(' ')
 const ca = Buffer.from(JSON.parse(readFileSync(cluster.kubeconfig, 'utf8')).clusters[0].cluster['certificate-authority-data'], 'base64')
 
-/** Resolves to the code at the head of the answer. A stream stays open until the signal ends it. */
+/**
+ * Sends a request as the user ann, and resolves to the status code as soon as the headers arrive. A streaming response
+ * stays open until `signal` aborts it.
+ */
 function asAnn(method: string, path: string, body?: object, signal?: AbortSignal): Promise<number | undefined> {
   const headers = {
     authorization: 'Bearer of-ann',
@@ -46,10 +49,10 @@ async function allowAnn(...rules: object[]): Promise<void> {
   const roleRef = { apiGroup: rbac, kind: 'Role', name: 'ann' }
   await client.create({ apiVersion, kind: 'Role', metadata, rules })
   await client.create({ apiVersion, kind: 'RoleBinding', metadata, roleRef, subjects: [{ kind: 'User', name: 'ann' }] })
-  await client.list(apiVersion, 'RoleBinding') // Now the server's cache has it.
+  await client.list(apiVersion, 'RoleBinding') // After this list, the apiserver's cache contains the binding.
 }
 
-t.test('writes, and whether they changed anything', async t => {
+t.test('the history records each write and whether it changed anything', async t => {
   const made = await client.create(map({ name: 'a', finalizers: ['example.com/hold'] }))
   await t.rejects(client.create(map({ name: 'a' })))
   await client.replace(made)
@@ -83,7 +86,7 @@ t.test('writes, and whether they changed anything', async t => {
   await t.rejects(cluster.history({ since: 1 } as object), /has no option since: it takes user, group, after, reads/)
 })
 
-t.test('the right that a request lacked', async t => {
+t.test('the history records the permission that a denied request lacked', async t => {
   const reading = { apiGroups: [''], resources: ['secrets'], verbs: ['get'] }
   await allowAnn(
     { apiGroups: ['', rbac], resources: ['configmaps', 'roles'], verbs: ['patch'] },
@@ -101,7 +104,7 @@ t.test('the right that a request lacked', async t => {
   t.strictSame(history[3]?.granted, [reading])
 })
 
-t.test('what rules did, and what is open', async t => {
+t.test('the history names the fault rule that affected a request, and open requests are listed', async t => {
   await allowAnn({ apiGroups: [''], resources: ['configmaps'], verbs: ['*'] })
   const open = async (): Promise<string> => (await openRequests(cluster, { user: 'ann' })).map(one => `${one.verb} ${one.state}`).join()
   const leaving = new AbortController()
@@ -123,7 +126,7 @@ t.test('what rules did, and what is open', async t => {
   )
 })
 
-t.test('a rule says whether a watch missed anything', async t => {
+t.test('a watch gap rule reports whether the watch missed any events', async t => {
   await allowAnn({ apiGroups: [''], resources: ['configmaps'], verbs: ['watch'] })
   const leaving = new AbortController()
   t.teardown(() => leaving.abort())
@@ -137,7 +140,7 @@ t.test('a rule says whether a watch missed anything', async t => {
   t.equal(await gap.missed(), 1)
 })
 
-t.test('it has the writes of components, and outlives the apiserver', async t => {
+t.test('the history includes the writes of components, and survives an apiserver restart', async t => {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
   await client.create(pod)
   await client.until(pod, made => made?.status?.phase === 'Running')

@@ -1,4 +1,5 @@
-// `kabuki image load`, `list` and `remove` without a cluster, and the owners of an image's files under two mappings of ids.
+// Tests `kabuki image load`, `list` and `remove` without a cluster. It also checks who owns an image's files under two
+// different user ID mappings.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -11,7 +12,7 @@ import { command } from './cluster.js'
 const skip = spawnSync('unshare', ['-Ur', 'true']).status !== 0 && 'NO USER NAMESPACES HERE'
 const fixture = fileURLToPath(new URL('../containers/image-store/fixture-pull.js', import.meta.url))
 
-t.test('an archive is loaded, listed, unpacked again for other ids, and removed', { skip }, async t => {
+t.test('an image archive is loaded, listed, unpacked again for a different user ID mapping, and removed', { skip }, async t => {
   const { home, env, filesIn } = storeFor(t)
   const image = imageOf([tarOf({ name: 'data/', uid: 999, mode: 0o700 }, { name: 'data/f', uid: 999 })])
   const kabuki = (words: string, input?: Buffer) =>

@@ -1,4 +1,4 @@
-// Names that every JavaScript object inherits behave as any other name does, throughout a cluster.
+// Tests that the property names of `Object.prototype`, such as `constructor`, behave like any other name throughout a cluster.
 
 import t from 'tap'
 import { Client, type KubernetesObject } from '../../lib/index.js'
@@ -29,7 +29,7 @@ const scheduled = (pod: KubernetesObject): Promise<string> =>
 
 await until('the default account exists', () => client.request('GET', '/api/v1/namespaces/default/serviceaccounts/default'))
 
-t.test('variables, files, ports and the downward API', async t => {
+t.test('Object.prototype names work in environment variables, files, ports and the downward API', async t => {
   await create('v1', 'ConfigMap', { data: { [name]: 'a', ['__proto__']: 'b' } })
   await create('v1', 'Service', { spec: { selector: labels, ports: [{ name, port: 80, targetPort: name }] } })
   const env = [
@@ -42,7 +42,7 @@ t.test('variables, files, ports and the downward API', async t => {
   t.equal(await until('the pod serves', () => cluster.kubectlOk('exec', name, '--', 'sh', '-c', script)), 'a,b,,$(valueOf)b,ab\n')
 })
 
-t.test('no node has such a topology key', async t => {
+t.test('the topology key "constructor" matches no node', async t => {
   const term = { topologyKey: name, labelSelector: { matchLabels: labels } }
   const required = { requiredDuringSchedulingIgnoredDuringExecution: [term] }
   const table = [
@@ -53,13 +53,13 @@ t.test('no node has such a topology key', async t => {
   for (const [what, spec, expected] of table) t.equal(await scheduled(await createPod(what, spec)), expected, what)
 })
 
-t.test("a RuntimeClass's node selector conflicts with nothing", async t => {
+t.test('the key "constructor" in the node selector of a RuntimeClass causes no conflict', async t => {
   await create('node.k8s.io/v1', 'RuntimeClass', { handler: 'runc', scheduling: { nodeSelector: { [name]: 'a' } } })
   const pod = await until('the pod is admitted', () => createPod('class', { runtimeClassName: name, nodeSelector: { b: 'c' } }), 60_000)
   t.strictSame(Object.keys(pod.spec.nodeSelector).sort(), ['b', name])
 })
 
-t.test('a token cannot be bound to such a kind', async t => {
+t.test('a token cannot be bound to the kind "constructor"', async t => {
   const spec = { boundObjectRef: { apiVersion: 'v1', kind: name, name } }
   await t.rejects(client.request('POST', '/api/v1/namespaces/default/serviceaccounts/default/token', { spec }), /cannot bind token/)
 })

@@ -1,4 +1,5 @@
-// kabuki's side of joining and removing a real node. The test plays the kubelet, in a network of its own; real-nodes.test.ts has upstream's.
+// Tests kabuki's side of joining and removing a real node. The test acts as the kubelet, in its own network namespace.
+// `real-nodes.test.ts` uses upstream's kubelet instead.
 
 import { execFile, execFileSync } from 'node:child_process'
 import * as https from 'node:https'
@@ -64,29 +65,29 @@ function requestOf(node: string, signer: string, usage: string, hosts?: string):
   return { metadata: { generateName: 'csr-' }, spec: { signerName: `kubernetes.io/${signer}`, usages: [usage], request } }
 }
 
-t.test('a kubelet cannot pass for one of kabuki’s, and needs a version that fits', async t => {
+t.test('an external kubelet cannot impersonate a kabuki node, and must have a supported version', async t => {
   await t.rejects(far.create(nodeOf('far', 'v1.30.1')), /kubelet v1\.30\.1 is not supported/)
   await t.rejects(far.create(nodeOf('far', 'v1.34.3', { [standIn]: 'true' })), /is reserved for kabuki/)
   const impostor = new Client(await cluster.kubeconfigFor({ user: 'system:node:worker-7', groups: ['system:nodes'] }))
   t.teardown(() => impostor.close())
   await t.rejects(impostor.create(nodeOf('worker-7')), /reserved for kabuki's own nodes/)
-  t.strictSame(await taintsOf('worker-1'), [], 'none of that was a first real node')
+  t.strictSame(await taintsOf('worker-1'), [], 'the rejected registrations do not taint the stand-in nodes')
 })
 
-t.test('the first real kubelet taints the stand-ins, once', async t => {
+t.test('the stand-in nodes are tainted once, when the first real kubelet joins', async t => {
   await far.create(nodeOf('far'))
   await until('worker-1 is tainted', async () => (await taintsOf('worker-1')).includes(standIn), limitMs)
   await t.rejects(merge('/api/v1/nodes/far/status', { status: { nodeInfo: { kubeletVersion: 'v1.35.0' } } }, far), /is not supported/)
-  t.strictSame(await taintsOf(await cluster.nodes.add()), [standIn], 'a later one has it from the start')
+  t.strictSame(await taintsOf(await cluster.nodes.add()), [standIn], 'a stand-in node added later starts with the taint')
   await merge('/api/v1/nodes/worker-2', { spec: { taints: null } })
-  t.match(await kabuki('join-command', '-o', 'json'), { stdout: /"tainted": 1,/ }, 'one that was opened stays open')
+  t.match(await kabuki('join-command', '-o', 'json'), { stdout: /"tainted": 1,/ }, 'a node whose taint was removed is not tainted again')
   await cluster.nodes.remove('worker-2')
   await merge(`${maps}/kabuki-stand-ins`, { data: { taint: 'false' } })
   t.strictSame(await taintsOf(await cluster.nodes.add()), [])
   await cluster.nodes.remove('worker-2')
 })
 
-t.test('a token asks for certificates, but for no name of kabuki’s and no version that does not fit', async t => {
+t.test('a bootstrap token can request certificates, except for reserved node names and unsupported kubelet versions', async t => {
   const { stdout, stderr } = await kabuki('join-command', '--ttl', '10m')
   t.match(stdout, /^kubeadm join 198\.18\.0\.253:\d+ --token \w{6}\.\w{16} --discovery-token-ca-cert-hash sha256:\w{64}\n$/)
   t.match(stderr, /CNI.*ip route.*NoSchedule/s)
@@ -110,20 +111,20 @@ t.test('a token asks for certificates, but for no name of kabuki’s and no vers
   t.strictSame((await get(requests)).items, [])
   t.match(await ask('near', 'v1.31.0'), /^201/)
   await cluster.clock.advance(11 * 60_000)
-  t.match(await ask('near', 'v1.34.3'), /^401/, 'until it has run out')
+  t.match(await ask('near', 'v1.34.3'), /^401/, 'the token is rejected after it expires')
 })
 
-t.test('serving certificates are signed, denied, or left to a person', async t => {
+t.test('requests for serving certificates are signed, denied, or left for manual approval', async t => {
   const outcome = async (hosts: string, of: (request: any) => unknown): Promise<unknown> => {
     const { metadata } = await far.request('POST', requests, requestOf('far', 'kubelet-serving', 'server auth', hosts))
-    return until(`the request for ${hosts} is judged`, async () => of(await get(`${requests}/${metadata.name}`)), limitMs)
+    return until(`the request for ${hosts} is processed`, async () => of(await get(`${requests}/${metadata.name}`)), limitMs)
   }
   t.ok(await outcome('DNS:far,IP:198.18.0.2', ({ status }) => status.certificate))
   t.match(await outcome(`DNS:far,IP:${address}`, ({ status }) => status.conditions), [{ type: 'Denied', message: /address of the API/ }])
   t.match(await outcome('IP:198.18.0.9', ({ metadata }) => metadata.annotations?.['kabuki.dev/not-approved']), /not among/)
 })
 
-t.test('what an administrator has changed stays', async t => {
+t.test('join-command preserves the changes of an administrator', async t => {
   const proxy = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy'
   const approval = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/kubeadm:node-autoapprove-bootstrap'
   const info = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
@@ -138,7 +139,7 @@ t.test('what an administrator has changed stays', async t => {
   t.match(await kabuki('join-command'), { code: 0, stderr: /warning: the DaemonSet kube-proxy was deleted/ })
 })
 
-t.test('neither a DaemonSet that tolerates everything nor a volume comes from a stand-in', async t => {
+t.test('a DaemonSet that tolerates everything skips stand-in nodes, and a real node gets no stand-in volume', async t => {
   await client.apply(`
     apiVersion: apps/v1
     kind: DaemonSet
@@ -154,17 +155,17 @@ t.test('neither a DaemonSet that tolerates everything nor a volume comes from a 
   const metadata = { name: 'data', annotations: { 'volume.kubernetes.io/selected-node': 'far' } }
   await client.create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec })
   const events = async (): Promise<string> => JSON.stringify(await client.list('v1', 'Event'))
-  await until('the claim says why it waits', async () => (await events()).includes('far is a real one'), limitMs)
+  await until('an event explains why the claim is pending', async () => (await events()).includes('far is a real one'), limitMs)
   t.strictSame(await client.list('v1', 'PersistentVolume'), [])
 })
 
-t.test('node remove keeps budgets, is bounded, and can be forced', async t => {
+t.test('node remove respects disruption budgets, times out, and can be forced', async t => {
   t.match(await kabuki('remove', 'nobody'), { code: 1, stderr: /runs no node "nobody"/ })
   t.match(await kabuki('remove', 'worker-1', '--force'), { code: 1, stderr: /--force only applies to real nodes/ })
   const spec = { nodeName: 'far', containers: [{ name: 'c', image: 'nginx' }] }
   await client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'bare', labels: { app: 'db' } }, spec })
   t.match(await kabuki('remove', 'far'), { code: 1, stderr: /no controller would replace default\/bare/ })
-  t.notOk((await get('/api/v1/nodes/far')).spec.unschedulable, 'nothing has changed')
+  t.notOk((await get('/api/v1/nodes/far')).spec.unschedulable, 'the rejected removal does not cordon the node')
 
   const owner = await client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'owner' } } as any)
   const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: owner.metadata.uid, controller: true }]
@@ -180,7 +181,7 @@ t.test('node remove keeps budgets, is bounded, and can be forced', async t => {
   t.match(
     await kabuki('remove', 'far', '--timeout', '0s'),
     { code: 1, stderr: /default\/bare: it is terminating/ },
-    'no kubelet confirms it'
+    'the pod stays terminating because no kubelet confirms its deletion'
   )
   t.match(await kabuki('remove', 'far', '--timeout', '0s', '--force'), { code: 0, stdout: /^removed far\n.*kubeadm reset/s })
   await t.rejects(get(`${pods}/bare`), /not found/)

@@ -1,4 +1,5 @@
-// The journey: one cluster, the real kubectl, and what a user does with it, step by step; then everything is broken in turn.
+// Walks through a typical user's session on one cluster with the real kubectl. It then kills each component in turn and
+// checks that the cluster recovers.
 
 import { get } from 'node:http'
 import { join } from 'node:path'
@@ -8,7 +9,7 @@ import { findGears, makeGears } from './gears.js'
 
 const deployment = 'nginx'
 
-/** A connection of its own each time: who answers is decided by connection. */
+/** Opens a new connection for each request, because a Service picks its backend per connection. */
 const page = (url: string): Promise<string | false> =>
   new Promise((resolve, reject) => {
     const request = get(url, { agent: false, timeout: 10_000 }, answer => {
@@ -22,7 +23,7 @@ const page = (url: string): Promise<string | false> =>
     request.on('error', reject)
   })
 
-t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, async t => {
+t.test('a typical user session works with the real kubectl', { timeout: 600_000 }, async t => {
   const cluster = await TestCluster.up({ args: ['--node-grace', '6s'] })
   t.teardown(async () => {
     await cluster.end('SIGKILL')
@@ -39,7 +40,7 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     t.match(await cluster.kubectlOk('get', 'nodes'), /worker-1 +Ready/)
   })
 
-  await t.test('each component runs in a thread of its own, a controller without work in none', async t => {
+  await t.test('each component runs in its own thread, and a controller without work is not started', async t => {
     const { actors, threads } = await cluster.status()
     const expected = ['control-0/store', 'control-1/store', 'control-2/store', 'control-0/apiserver', 'control-0/controller-manager']
     const ofNodes = [1, 2, 3].flatMap(number => [`worker-${number}/kubelet`, `worker-${number}/kube-proxy`])
@@ -55,17 +56,17 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     t.notOk(actors.some(({ address }) => address === 'control-0/deployment-controller'))
   })
 
-  await t.test('create deployment, rollout status', async t => {
+  await t.test('a new Deployment rolls out', async t => {
     await cluster.kubectlOk('create', 'deployment', deployment, '--image=nginx', '--replicas=3', '--port=80')
     t.match(await rolledOut(), /successfully rolled out/)
     const { actors } = await cluster.status()
     t.ok(
       actors.some(({ address }) => address.includes('deployment')),
-      'the deployment controller runs now'
+      'the deployment controller has been started'
     )
   })
 
-  await t.test('expose: the page answers on the NodePort, the VIP and a pod IP', async t => {
+  await t.test('an exposed Deployment responds on the NodePort, the cluster IP and a pod IP', async t => {
     await cluster.kubectlOk('expose', 'deployment', deployment, '--type=NodePort', '--port=80')
     const service = await cluster.get('service', deployment)
     nodePort = service.spec.ports[0].nodePort
@@ -74,14 +75,14 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     const reachable = process.getuid?.() === 0 ? urls : urls.slice(0, 1)
     for (const url of reachable) t.match(await until(url, () => page(url)), /nginx/i, url)
     const seen = new Set<string>()
-    await until('all three pods answer', async () => {
+    await until('all three pods respond', async () => {
       const text = await page(urls[0] as string)
       for (const pod of pods.items) if (text !== false && text.includes(pod.metadata.name)) seen.add(pod.metadata.name)
       return seen.size === 3
     })
   })
 
-  await t.test('set image rolls, rollout undo rolls back, scale scales', async t => {
+  await t.test('kubectl set image, rollout undo and scale update the pods of a Deployment', async t => {
     await cluster.kubectlOk('set', 'image', `deployment/${deployment}`, 'nginx=nginx:1.27')
     t.match(await rolledOut(), /successfully rolled out/)
     const images = async (): Promise<string[]> =>
@@ -100,9 +101,9 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     await until('3 pods are left', async () => (await images()).length === 3)
   })
 
-  await t.test('logs, describe, explain', async t => {
+  await t.test('kubectl logs, describe and explain print the expected output', async t => {
     const pods = await cluster.get('pods', '-l', `app=${deployment}`)
-    await until('the page was logged', async () => {
+    await until('the request is logged', async () => {
       await page(`http://127.0.0.1:${nodePort}/`)
       return (await cluster.kubectlOk('logs', pods.items[0].metadata.name)).includes('GET /')
     })
@@ -129,14 +130,14 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     follow.stdout?.setEncoding('utf8').on('data', (text: string) => {
       seen += text
     })
-    // The script never ends, so what is seen was told as it was written.
+    // The script never exits, so any line that arrives must have been streamed while it was running.
     for (const tick of [1, 2, 3, 4]) await until(`tick ${tick}`, async () => seen.includes(`tick ${tick}\n`))
     t.equal((await cluster.get('pod', 'ticker')).status.phase, 'Running')
     follow.kill()
     await cluster.kubectlOk('delete', 'pod', 'ticker')
   })
 
-  await t.test('bad input gets the upstream answer', async t => {
+  await t.test('invalid input produces the same errors as upstream', async t => {
     const unknown = await cluster.kubectl('get', 'pod', 'nobody')
     t.match(unknown.stderr, /Error from server \(NotFound\): pods "nobody" not found/)
     const twice = await cluster.kubectl('create', 'deployment', deployment, '--image=nginx')
@@ -150,11 +151,13 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
       '--overrides={"spec":{"containers":[{"name":"giant","image":"nginx","resources":{"requests":{"cpu":"1000"}}}]}}'
     )
     t.equal(pending.code, 0, pending.stderr)
-    await until('the reason is told', async () => (await cluster.kubectlOk('describe', 'pod', 'giant')).includes('Insufficient cpu'))
+    await until('describe shows why the pod is pending', async () =>
+      (await cluster.kubectlOk('describe', 'pod', 'giant')).includes('Insufficient cpu')
+    )
     await cluster.kubectlOk('delete', 'pod', 'giant')
   })
 
-  await t.test('apply goes over from the client to the server, and what is left out goes', async t => {
+  await t.test('server-side apply takes over from client-side apply, and removes omitted fields', async t => {
     const apply = (data: object, ...flags: string[]): Promise<string> => {
       const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data }
       return cluster.kubectlOk('apply', ...flags, '-f', join(t.testdir({ 'map.json': JSON.stringify(map) }), 'map.json'))
@@ -165,10 +168,10 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     t.strictSame((await cluster.get('configmap', 'settings')).data, { a: '1' })
   })
 
-  await t.test('a kind of one’s own', t => makeGears(t, cluster))
+  await t.test('a custom resource can be defined and created', t => makeGears(t, cluster))
 
   for (const power of [false, true]) {
-    await t.test(`the store's leader is killed${power ? ' with its power' : ''}: writes go on`, async t => {
+    await t.test(`writes continue after the store leader is killed${power ? ' with its power' : ''}`, async t => {
       const leader = await leaderOf('store')
       await cluster.kubectlOk('create', 'configmap', `before-${power}`, '--from-literal=a=b')
       await cluster.kabukiOk('chaos', 'kill', leader, ...(power ? ['--power'] : []))
@@ -178,7 +181,7 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
         async () => (await cluster.kubectl('create', 'configmap', `after-${power}`, '--from-literal=a=b')).code === 0
       )
       t.comment(`writes went on ${Math.round(performance.now() - startedMs)} ms after the kill (kubectl's own time included)`)
-      t.equal((await cluster.kubectl('get', 'configmap', `before-${power}`)).code, 0, 'what was acknowledged is there')
+      t.equal((await cluster.kubectl('get', 'configmap', `before-${power}`)).code, 0, 'the acknowledged write is not lost')
       await findGears(t, cluster)
       await until(
         'the member is back',
@@ -187,25 +190,25 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     })
   }
 
-  await t.test('the apiserver is killed: get -w ends, run again is answered', async t => {
+  await t.test('killing the apiserver ends kubectl get -w, and later requests succeed', async t => {
     const watch = cluster.kubectlProcess('get', 'pods', '-w')
     const ended = new Promise<void>(resolve => watch.once('exit', () => resolve()))
     await new Promise<void>(resolve => watch.stdout?.once('data', () => resolve()))
     await cluster.kabukiOk('chaos', 'kill', 'control-0/apiserver')
     await ended
     const startedMs = performance.now()
-    await until('get is answered', async () => (await cluster.kubectl('get', 'pods')).code === 0)
+    await until('kubectl get succeeds', async () => (await cluster.kubectl('get', 'pods')).code === 0)
     t.comment(`answered ${Math.round(performance.now() - startedMs)} ms after`)
   })
 
-  await t.test('the scheduler and the controller-manager are killed: work goes on', async t => {
+  await t.test('rollouts still work after the scheduler and the controller-manager are killed', async t => {
     await cluster.kabukiOk('chaos', 'kill', 'control-0/scheduler')
     await cluster.kabukiOk('chaos', 'kill', 'control-0/controller-manager')
     await cluster.kubectlOk('create', 'deployment', 'late', '--image=nginx', '--replicas=2')
     t.match(await cluster.kubectlOk('rollout', 'status', 'deployment/late'), /successfully rolled out/)
   })
 
-  await t.test('a machine is killed: NotReady, its pods move, it comes back', async t => {
+  await t.test('a killed node becomes NotReady, its pods are rescheduled, and it recovers when resumed', async t => {
     const tolerate = ['not-ready', 'unreachable'].map(taint => ({
       key: `node.kubernetes.io/${taint}`,
       operator: 'Exists',
@@ -226,12 +229,12 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
       )
       return elsewhere.length >= 3
     })
-    t.match(await until('the page', () => page(`http://127.0.0.1:${nodePort}/`)), /nginx/i)
+    t.match(await until('the NodePort serves the page', () => page(`http://127.0.0.1:${nodePort}/`)), /nginx/i)
     await cluster.kabukiOk('chaos', 'resume', victim)
     await until(`${victim} is Ready`, async () => /worker-\d +Ready/.test(await cluster.kubectlOk('get', 'node', victim)))
   })
 
-  await t.test('the process is killed with SIGKILL and started again: nothing acknowledged is lost', async t => {
+  await t.test('no acknowledged write is lost when the process is killed with SIGKILL and restarted', async t => {
     const names: string[] = []
     for (let i = 0; i < 5; i++) {
       await cluster.kubectlOk('create', 'configmap', `kept-${i}`, `--from-literal=i=${i}`)
@@ -246,8 +249,8 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     await findGears(t, again)
     await again.kubectlOk('rollout', 'status', `deployment/${deployment}`)
     const refused = await cluster.kabuki('up')
-    t.not(refused.code, 0, 'a second cluster on the same directory is refused')
+    t.not(refused.code, 0, 'a second cluster on the same data directory is rejected')
     t.match(refused.stderr, /already runs/)
-    t.equal(await again.end('SIGTERM'), 0, 'SIGTERM ends it cleanly')
+    t.equal(await again.end('SIGTERM'), 0, 'the cluster exits cleanly on SIGTERM')
   })
 })

@@ -1,4 +1,5 @@
-// The lab itself: that its faults are real, and that it keeps to itself.
+// Tests `Lab`, the harness that emulates several machines on one host. Its faults must take real effect, and it must
+// leave the host unchanged.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -15,7 +16,7 @@ if (obstacle !== undefined) {
   process.exit()
 }
 
-t.test('a machine is cut off, stopped and killed', async t => {
+t.test('a lab machine can be disconnected, stopped and killed', async t => {
   const lab = await Lab.start()
   t.teardown(() => lab.stop())
   const [one, two] = [await lab.machine('one'), await lab.machine('two')]
@@ -39,7 +40,7 @@ t.test('a machine is cut off, stopped and killed', async t => {
   t.notOk(fs.existsSync('/etc/lab-test'))
 })
 
-t.test('a node cannot write the kernel’s settings, and nothing of it outlasts a killed owner', async t => {
+t.test('a lab node cannot write kernel settings, and is cleaned up when its owner process is killed', async t => {
   const script = `const { Lab } = await import('${new URL('../../build/lab/index.js', import.meta.url)}')
     const node = await (await Lab.start()).node('far')
     const writable = await node.run('for file in /proc/sys/vm/swappiness /sys/module /; do [ ! -w $file ] || echo $file; done')
@@ -52,5 +53,5 @@ t.test('a node cannot write the kernel’s settings, and nothing of it outlasts 
   const traces = [`/proc/${pid}`, directory, path.join('/sys/fs/cgroup/memory', memory)]
   t.strictSame(traces.filter(fs.existsSync), traces)
   owner.kill('SIGKILL')
-  await until('all is gone', async () => !traces.some(fs.existsSync))
+  await until('the process, directory and cgroup of the node are removed', async () => !traces.some(fs.existsSync))
 })

@@ -1,5 +1,5 @@
-// Checks which calls a link fault hits and which it spares, for stand-ins and real containers: between pods, with DNS, with the host, through
-// an Ingress, and from `hostNetwork` pods.
+// Checks which calls a link fault affects and which it does not, for both stand-ins and real containers. It covers
+// calls between pods, to DNS, to and from the host, through an Ingress, and from `hostNetwork` pods.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -32,7 +32,10 @@ const fromHost = (url: string) =>
     http.get(url, options, response => resolve(response.resume().statusCode === 200)).on('error', () => resolve(false))
   })
 
-/** `a`, `near` and the `hostNetwork` pod `net1` are on worker-1. `far` and `net2` are on worker-2. */
+/**
+ * A call is written as `client>server`. The pods "a" and "near" and the `hostNetwork` pod "net1" run on worker-1. The
+ * pods "far" and "net2" run on worker-2.
+ */
 const ofPod = 'near>a near>service a>near'
 const ofOutside = 'a>dns a>host host>nodePort host>ingress host>a'
 const acrossNodes = 'far>a far>service far>ingress net2>a net2>service'
@@ -84,7 +87,7 @@ async function deploy(cluster: TestCluster, image: string) {
   const onHost = { nodePort: `127.0.0.1:${ports[0].nodePort}`, ingress: `${ingress}:${portOnHost}`, a: `${ips.a}:${portOnHost}` }
   const commandFor = (to: string) =>
     `timeout ${patienceSeconds} ${to === 'dns' ? 'nslookup -type=a a.default.svc.cluster.local' : `wget -qO- ${inside[to]}`} >/dev/null 2>&1`
-  /** Makes the calls side by side, and returns those that fail. */
+  /** Makes the calls in parallel, and returns those that fail. */
   const failing = async (calls: readonly string[]): Promise<string[]> => {
     const of = async (from: string): Promise<string[]> => {
       const servers = calls.filter(call => call.startsWith(`${from}>`)).map(call => call.split('>')[1])
@@ -105,9 +108,9 @@ for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.
     t.teardown(() => Promise.all([cluster.end(), registry?.stop()]))
     const { run, commandFor, failing } = await deploy(cluster, registry?.image('busybox') ?? standIn)
     const chaos = (words: string, ...more: string[]) => cluster.kabukiOk('chaos', ...words.split(' '), ...more)
-    // Without a delegated cgroup, the fault says that it misses what hostNetwork pods send.
+    // Without a delegated cgroup, the fault warns that it does not affect traffic sent by hostNetwork pods.
     const missesHostNetwork = (await chaos('slow worker-1 --by 20ms')).includes('hostNetwork')
-    if (missesHostNetwork) t.pass('hostNetwork clients', { skip: 'no cgroup v2 is delegated' })
+    if (missesHostNetwork) t.pass('link faults affect hostNetwork clients', { skip: 'no cgroup v2 is delegated' })
     const calls = [...new Set(`${rows.map(row => row[2]).join(' ')} far>dns net2>far net2>host net1>near`.split(' '))].filter(
       call => !(runtime === 'runc' && call === 'host>a') && !(missesHostNetwork && call.startsWith('net'))
     )
@@ -130,7 +133,7 @@ for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.
         const failed = await failing(calls)
         const missed = hit.filter(call => !failed.includes(call))
         const harmed = await succeed(failed.filter(call => !hit.includes(call)))
-        t.strictSame({ missed, harmed }, { missed: [], harmed: [] }, `${fault} ${targets}`)
+        t.strictSame({ missed, harmed }, { missed: [], harmed: [] }, `${fault} ${targets} affects exactly the expected calls`)
         await chaos('heal')
         t.strictSame(await succeed(hit), [], 'the calls succeed after healing')
       }
@@ -139,7 +142,7 @@ for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.
     await cluster.kubectlOk('delete', 'pod', 'a')
     await run('a', 'worker-2', 80, `${commandFor('far')} && echo reached || echo failed; sleep 600`)
     const first = await until('the new pod has called', async () => /reached|failed/.exec((await cluster.kubectl('logs', 'a')).stdout)?.[0])
-    t.equal(first, 'failed', 'a later pod is hit from its first call')
+    t.equal(first, 'failed', 'a pod created during the fault is affected from its first call')
     await cluster.kubectlOk('label', 'pod', 'a', 'run-')
-    t.strictSame(await succeed(['a>far']), [], 'a pod that loses the label is spared')
+    t.strictSame(await succeed(['a>far']), [], 'a pod that loses the label is no longer affected')
   })

@@ -1,4 +1,5 @@
-// Several kabukis on one real etcd, on this machine: they are one cluster; who may start there, and that a refusal changes nothing.
+// Tests several kabuki processes on this machine that share one real etcd. They must form one cluster. The tests also
+// check which processes may join, and that a rejected start changes nothing.
 
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -10,7 +11,7 @@ import { connectHttp2, overHttp2 } from './requests.js'
 
 const services = ['--service-cluster-ip-range', '10.96.0.0/16']
 
-/** A prefix of one etcd, and data directories for it. */
+/** One key prefix in an etcd, together with the data directories of the members that use it. */
 class Site {
   readonly #t: Test
   readonly #url: string
@@ -50,10 +51,10 @@ class Site {
       ...args
     ])
     this.#t.match({ code, stderr }, { code: 1, stderr: says })
-    this.#t.strictSame(await state(), before, 'and nothing has changed')
+    this.#t.strictSame(await state(), before, 'the rejected start changes neither the data directory nor the cluster record')
   }
 
-  /** Through etcd's JSON gateway. */
+  /** Reads, writes or deletes one of kabuki's keys through etcd's JSON gateway. */
   async etcd(verb: 'range' | 'put' | 'deleterange', name: string, value?: string): Promise<{ kvs?: { value: string }[] }> {
     const body = JSON.stringify({ key: btoa(`${this.#prefix}/kabuki/${name}`), value: value && btoa(value) })
     return (await fetch(`${this.#url}/v3/kv/${verb}`, { method: 'POST', body })).json() as never
@@ -77,7 +78,8 @@ const copy = (from: string, to: string): void =>
 const nodesOf = async (cluster: TestCluster): Promise<string[]> =>
   (await cluster.get('nodes')).items.map(({ metadata }: { metadata: { name: string } }) => metadata.name)
 const numberOf = async (cluster: TestCluster) => (await cluster.status()).members?.find(({ isSelf }) => isSelf)?.number
-const exit = ({ process }: TestCluster) => until('it has stopped', async () => process.exitCode !== null && { code: process.exitCode })
+const exit = ({ process }: TestCluster) =>
+  until('the process has exited', async () => process.exitCode !== null && { code: process.exitCode })
 
 function encryption(file: string, secret: string): string[] {
   const providers = [{ aesgcm: { keys: [{ name: 'one', secret: btoa(secret.repeat(32)) }] } }]
@@ -97,7 +99,7 @@ export async function severalMembers(t: Test, url: string): Promise<void> {
   const joining = [...services, '--member-keys', site.path('keys')]
   const joined = await Promise.all(['b', 'c'].map(name => site.up(name, ...joining)))
   const numbers = await Promise.all(joined.map(numberOf))
-  t.strictSame(numbers.toSorted(), [1, 2], 'two that start together')
+  t.strictSame(numbers.toSorted(), [1, 2], 'two members that join concurrently get different numbers')
   const [second, third] = (numbers[0] === 1 ? joined : joined.toReversed()) as [TestCluster, TestCluster]
   await isOneCluster(t, first, second, token)
 
@@ -120,14 +122,16 @@ export async function severalMembers(t: Test, url: string): Promise<void> {
   t.match((await first.kabuki('member', 'remove', '2')).stderr, /member 2 on .* is running: stop it first/)
 
   await Promise.all([first.end(), third.end()])
-  await until('the one that is left leads', async () => (await second.status()).leaders.scheduler?.startsWith('m1-control-0/scheduler'))
+  await until('the remaining member becomes the leader', async () =>
+    (await second.status()).leaders.scheduler?.startsWith('m1-control-0/scheduler')
+  )
   t.equal(await second.kabukiOk('member', 'remove', '2'), 'removed member 2, with its node\n')
   t.strictSame(await nodesOf(second), ['m1-worker-1', 'm1-worker-2', 'worker-1'])
   await site.refuses(/this data directory was removed from cluster/, path.basename(third.dataDir), ...services)
   await second.end('SIGKILL')
   const again = await site.up(path.basename(second.dataDir), ...services)
   t.equal(await numberOf(again), 1)
-  t.notMatch(again.output, /waiting up to/, 'its own crash is not waited for')
+  t.notMatch(again.output, /waiting up to/, 'a member that restarts after a crash does not wait for its previous process')
 }
 
 async function isOneCluster(t: Test, first: TestCluster, second: TestCluster, token: string): Promise<void> {
@@ -135,7 +139,7 @@ async function isOneCluster(t: Test, first: TestCluster, second: TestCluster, to
   t.strictSame(await nodesOf(first), ['m1-worker-1', 'm1-worker-2', 'm2-worker-1', 'worker-1'])
   const { server } = readKubeconfig(second.kubeconfig)
   const secret = await first.kubectlOk('get', 'secret', 'early', '-o', 'jsonpath={.data.a}', `--server=${server.origin}`)
-  t.equal(secret, btoa('b'), 'the kubeconfig of one works at another, which has the keys of the encryption')
+  t.equal(secret, btoa('b'), 'the kubeconfig of one member works on another member, which can decrypt the Secret')
   const session = connectHttp2(readKubeconfig(second.kubeconfig))
   const review = { method: 'POST', path: '/apis/authentication.k8s.io/v1/tokenreviews', headers: { 'content-type': 'application/json' } }
   t.match(JSON.parse((await overHttp2(session, { ...review, body: JSON.stringify({ spec: { token } }) })).text).status, {
@@ -158,9 +162,10 @@ export async function oneMember(t: Test, url: string): Promise<void> {
   t.notOk(fs.existsSync(site.path('keys')))
   await first.end('SIGKILL')
   const second = await site.up('b', '--nodes', '0')
-  t.match(await second.kubectlOk('get', 'configmaps'), 'kept', 'a lost data directory')
+  t.match(await second.kubectlOk('get', 'configmaps'), 'kept', 'objects survive the loss of the data directory')
 
-  // As after a long pause, or a cut.
+  // Simulate what a member can find after a long pause or a partition: its registration has expired and the cluster
+  // record was replaced.
   const record = JSON.parse(atob((await site.etcd('range', 'cluster')).kvs?.[0]?.value ?? ''))
   await site.etcd('put', 'cluster', JSON.stringify({ ...record, authority: 'other', isShared: true }))
   await site.etcd('deleterange', 'running/0')
@@ -171,5 +176,5 @@ export async function oneMember(t: Test, url: string): Promise<void> {
   await site.refuses(/has format 2, and this kabuki reads format 1/, 'a')
   await site.etcd('deleterange', 'cluster')
   const third = await site.up('a', '--nodes', '0')
-  t.match(await third.kubectlOk('get', 'configmaps'), 'kept', 'a prefix without a record')
+  t.match(await third.kubectlOk('get', 'configmaps'), 'kept', 'objects survive the loss of the cluster record')
 }

@@ -1,5 +1,5 @@
-// Between a cluster in namespaces of its own and the host: the relay both ways, claims, signals, and what is left after a kill.
-// Its pods are stand-ins, so it needs no image.
+// Tests the boundary between the host and a cluster that runs in its own Linux namespaces. It covers the relay in both
+// directions, port claims, signals, and cleanup after a kill. The pods are stand-ins, so no image is needed.
 
 import { execFileSync } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'
@@ -31,7 +31,7 @@ const listening = async <S extends net.Server>(server: S, port = 0): Promise<S> 
   return server
 }
 
-/** Sends, half-closes, and collects all that comes back. */
+/** Sends `bytes`, half-closes the connection, and returns the whole response. */
 async function exchange(host: string, port: number, bytes: Uint8Array | string): Promise<Buffer> {
   return Buffer.concat(await net.connect(port, host).end(bytes).toArray())
 }
@@ -43,7 +43,7 @@ async function askUdp(port: number, text: string): Promise<string> {
   return String(answer)
 }
 
-/** The processes that were given this variable. */
+/** Returns the PIDs of the processes whose environment contains `mark`. */
 const processesWith = (mark: string): string[] =>
   fs.readdirSync('/proc').filter(pid => {
     try {
@@ -58,7 +58,7 @@ t.teardown(() => cluster.stop())
 const service = (name: string, spec: object) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name }, spec })
 const read = async (object: Parameters<typeof cluster.client.read>[0]): Promise<any> => cluster.client.read(object)
 
-/** The port of 127.0.0.1 that an event names after these words. */
+/** Waits for an Event that contains `words` followed by "is served on 127.0.0.1:PORT", and returns the port. */
 const servedPort = (words: string): Promise<string> =>
   until(words, async () => {
     const events = JSON.stringify(await cluster.client.list('v1', 'Event'))
@@ -74,19 +74,19 @@ t.test('the host reaches load balancers and NodePorts, by TCP and UDP', async t 
   const containers = [{ name: 'main', image: 'registry.k8s.io/e2e-test-images/agnhost:2.53', args: ['netexec'] }]
   const metadata = { name: 'web', labels: { app: 'web' } }
   await cluster.client.apply([web, { apiVersion: 'v1', kind: 'Pod', metadata, spec: { runtimeClassName: 'stand-in', containers } }])
-  const address = await until('an address', async () => (await read(web)).status.loadBalancer.ingress?.[0].ip)
+  const address = await until('the load balancer has an address', async () => (await read(web)).status.loadBalancer.ingress?.[0].ip)
   const [tcp, udp] = (await read(web)).spec.ports.map(({ nodePort }: { nodePort: number }) => nodePort)
   const get = (at: string) => until(at, async () => (await fetch(`http://${at}/hostname`)).text())
   t.equal(await get(`${address}:8080`), 'web')
   t.equal(await get(`127.0.0.1:${tcp}`), 'web')
-  t.equal(await until('a datagram', () => askUdp(udp, 'hostname')), 'web')
+  t.equal(await until('a UDP response arrives', () => askUdp(udp, 'hostname')), 'web')
   await cluster.client.delete(web)
-  t.ok(await until('the host has its port back', async () => (await listening(net.createServer(), tcp)).close()))
+  t.ok(await until('the NodePort is released on the host', async () => (await listening(net.createServer(), tcp)).close()))
 })
 
-t.test('a NodePort that the host has taken moves, and leads back to a server of the host', async t => {
+t.test('a NodePort that is in use on the host is served on another port, and can forward to a server on the host', async t => {
   const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
-  // It speaks first, and answers only after the client's end.
+  // The server sends a greeting first, and sends the digest only after the client has half-closed.
   const server = net.createServer({ allowHalfOpen: true }, socket => {
     const pieces: Buffer[] = []
     socket.on('error', () => undefined).write('hello ')
@@ -109,7 +109,7 @@ t.test('a NodePort that the host has taken moves, and leads back to a server of 
   t.equal(String(await exchange('127.0.0.1', Number(moved), bytes)), `hello ${digestOf(bytes)}`)
 })
 
-t.test('a pod gets neither a low port nor another address of the host', async t => {
+t.test('a hostPort cannot bind a privileged port or another address of the host', async t => {
   const ports = [
     { containerPort: 80, hostPort: 981 },
     { containerPort: 80, hostPort: 18_981, hostIP: '127.0.0.77' }
@@ -120,7 +120,7 @@ t.test('a pod gets neither a low port nor another address of the host', async t 
     t.match(await (await fetch(`http://127.0.0.1:${await servedPort(text)}`)).text(), /Welcome to nginx/)
 })
 
-t.test('the API server reaches a webhook on the host, and says when nobody listens', async t => {
+t.test('the apiserver reaches a webhook on the host, and reports a refused connection once it is down', async t => {
   const { cert, key, ca } = await cluster.certificate()
   const server = https.createServer({ cert, key }, async (request, response) => {
     const { request: asked, ...review } = JSON.parse(Buffer.concat(await request.toArray()).toString())
@@ -138,28 +138,32 @@ t.test('the API server reaches a webhook on the host, and says when nobody liste
   })
   const refusal = () =>
     cluster.client.create({ apiVersion: 'v1', kind: 'Secret', metadata: { generateName: 's' } }).then(() => undefined, String)
-  t.match(await until('a refusal', refusal), /the host says no/)
+  t.match(await until('the webhook rejects the request', refusal), /the host says no/)
   server.close()
   t.match(await refusal(), /connection refused/)
 })
 
-t.test('a program after -- runs on the host, beside a cluster whose port stays its own', { skip }, async t => {
-  const script = 'readlink /proc/self/ns/net /proc/self/ns/user; grep -o "https.*" "$KUBECONFIG"; exit 7'
-  const { port } = new URL(cluster.api)
-  const { code, stdout } = await runNode([command, 'up', '--runtime=runc', '--nodes=0', '--port', port, '--', 'sh', '-c', script])
-  const [network, user, api] = stdout.split('\n')
-  t.strictSame([code, network, user], [7, fs.readlinkSync('/proc/self/ns/net'), fs.readlinkSync('/proc/self/ns/user')])
-  t.not(api?.replace('"', ''), cluster.api)
-})
+t.test(
+  'a program after -- runs in the namespaces of the host, and its cluster does not take the port of another cluster',
+  { skip },
+  async t => {
+    const script = 'readlink /proc/self/ns/net /proc/self/ns/user; grep -o "https.*" "$KUBECONFIG"; exit 7'
+    const { port } = new URL(cluster.api)
+    const { code, stdout } = await runNode([command, 'up', '--runtime=runc', '--nodes=0', '--port', port, '--', 'sh', '-c', script])
+    const [network, user, api] = stdout.split('\n')
+    t.strictSame([code, network, user], [7, fs.readlinkSync('/proc/self/ns/net'), fs.readlinkSync('/proc/self/ns/user')])
+    t.not(api?.replace('"', ''), cluster.api)
+  }
+)
 
 for (const victim of ['outer', 'inner'])
-  t.test(`after SIGKILL of the ${victim} process nothing is left`, { skip }, async t => {
+  t.test(`no processes or files remain after SIGKILL of the ${victim} process`, { skip }, async t => {
     const folder = fs.mkdtempSync(path.join(home, 'temporary-'))
     const killed = await TestCluster.up({ args: ['--runtime=runc', '--nodes=1', '--ephemeral'], dataDir: home, env: { TMPDIR: folder } })
     const isInner = (pid: string): boolean =>
       fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('\0up\0') && Number(pid) !== killed.process.pid
     process.kill(Number(victim === 'outer' ? killed.process.pid : processesWith(folder).find(isInner)), 'SIGKILL')
-    await until('all have ended', async () => processesWith(folder).length === 0)
+    await until('all processes have exited', async () => processesWith(folder).length === 0)
     t.strictSame(fs.readdirSync(folder), [])
   })
 
@@ -167,7 +171,7 @@ const uid = Number(execFileSync('sh', ['-c', 'id -u "$(head -1 /etc/subuid | cut
 const lacksUser = (process.getuid?.() !== 0 || uid === 0) && 'ONLY AS ROOT, WITH A USER IN /etc/subuid'
 
 t.test(
-  'the user can remove what other users of the cluster own, and the next start gives it back',
+  'files of subordinate user IDs become removable when the cluster stops, and the next start restores their owners',
   { skip: skip || lacksUser },
   async t => {
     const dataDir = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-owners-'))
@@ -181,7 +185,7 @@ t.test(
     fs.chownSync(rows, other, uid)
     for (const signal of ['SIGINT', 'SIGKILL'] as const) {
       t.equal(await running.end(signal), signal === 'SIGINT' ? 0 : null)
-      await until('it is the user’s', async () => fs.statSync(rows).uid === uid && fs.statSync(rows).mode === 0o40700)
+      await until('the host user owns the directory', async () => fs.statSync(rows).uid === uid && fs.statSync(rows).mode === 0o40700)
       running = await up()
       t.hasStrict(fs.statSync(rows), { uid: other, mode: 0o40500 })
     }

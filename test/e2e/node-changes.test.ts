@@ -1,4 +1,4 @@
-// Nodes that come and go while a cluster runs.
+// Tests adding and removing nodes while a cluster is running.
 
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
@@ -8,7 +8,7 @@ import { portStart, TestCluster, until } from './cluster.js'
 const skip = unlessLong
 const limitMs = 60_000
 
-t.test('a cluster without nodes gets one, and reset takes it away', { skip }, async t => {
+t.test('a node can be added to a cluster without nodes, and reset removes it', { skip }, async t => {
   const cluster = await startCluster({ nodes: 0, threads: 'one', port: portStart })
   t.teardown(() => cluster.stop())
   const { client } = cluster
@@ -26,7 +26,7 @@ t.test('a cluster without nodes gets one, and reset takes it away', { skip }, as
     metadata: { name: 'p' },
     spec: { containers: [{ name: 'c', image: 'registry.k8s.io/pause:3.10' }] }
   }
-  await until('the pod is made', () => client.create(pod), limitMs)
+  await until('the pod is created', () => client.create(pod), limitMs)
   await client.until(pod, made => made?.status?.phase === 'Running')
   t.strictSame((await client.list('storage.k8s.io/v1', 'StorageClass')).length, 1)
   await cluster.reset()
@@ -34,7 +34,7 @@ t.test('a cluster without nodes gets one, and reset takes it away', { skip }, as
   await t.rejects(cluster.chaos.kill(name), /worker-1/)
 })
 
-t.test('an added node serves, is broken, is removed, and outlasts a restart', { skip }, async t => {
+t.test('added nodes serve traffic, can be removed during a fault, and survive a restart', { skip }, async t => {
   const args = ['--nodes', '2', '--stores', '1', '--zones', 'a,b']
   let cluster = await TestCluster.up({ args })
   t.teardown(async () => {
@@ -60,7 +60,7 @@ t.test('an added node serves, is broken, is removed, and outlasts a restart', { 
   t.strictSame(await webs(), ['worker-3'])
   t.equal((await cluster.get('node', 'worker-3')).spec.providerID, 'kabuki://c/worker-3')
   await run('old', { nodeName: 'worker-1' })
-  t.match(await fetchFrom('old'), /nginx/, 'a pod on an old node reaches one on the new')
+  t.match(await fetchFrom('old'), /nginx/, 'a pod on an old node reaches a pod on the new node')
 
   await cluster.kabukiOk('node', 'add', '--label', 'disk=ssd', '--taint', 'gpu=true:NoSchedule')
   await run('new', { nodeSelector: { disk: 'ssd' }, tolerations: [{ key: 'gpu', operator: 'Exists' }] })
@@ -89,7 +89,7 @@ t.test('an added node serves, is broken, is removed, and outlasts a restart', { 
   t.strictSame(await nodes(), ['worker-1', 'worker-2', 'worker-4'])
 })
 
-t.test('a fault of pods holds on a node that comes later, and no promise is broken by a removal', { skip }, async t => {
+t.test('a pod fault also applies on a node added later, and removing the node violates no invariant', { skip }, async t => {
   const cluster = await startCluster({ runtime: 'simulated', port: portStart })
   t.teardown(() => cluster.stop())
   const { client } = cluster

@@ -1,4 +1,5 @@
-// What a fault of one kubelet does to the others and to a port-forward: with a thread for each, and with one for all.
+// Tests how a fault in one kubelet affects the other kubelets and an open port-forward. It runs both with one thread
+// per kubelet and with a single shared thread.
 
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -7,7 +8,7 @@ import { Client } from '../../lib/testing/index.js'
 import { TestCluster, until } from './cluster.js'
 
 const timeout = 600_000
-/** A response that has not come by then counts as stalled. A slow machine can only make the test pass. */
+/** A response that has not arrived within this time counts as stalled. A slow machine therefore cannot make the test fail. */
 const stalledMs = 500
 const pod = '{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {nodeName: worker-1, containers: [{name: web, image: nginx}]}}'
 
@@ -36,7 +37,7 @@ async function portForwardStalls(t: Test, cluster: TestCluster): Promise<void> {
   t.teardown(() => void forward.kill())
   let said = ''
   forward.stdout?.on('data', text => (said += text))
-  const port = await until('it forwards', async () => /127\.0\.0\.1:(\d+) ->/.exec(said)?.[1])
+  const port = await until('kubectl is forwarding the port', async () => /127\.0\.0\.1:(\d+) ->/.exec(said)?.[1])
   const socket = connect(Number(port), '127.0.0.1').on('error', () => undefined)
   t.teardown(() => void socket.destroy())
   let received = ''
@@ -53,7 +54,7 @@ async function portForwardStalls(t: Test, cluster: TestCluster): Promise<void> {
   await until('the second response comes', async () => responses() === 2)
 }
 
-t.test('by default each has its own thread', { timeout }, async t => {
+t.test('by default each kubelet and kube-proxy has its own thread', { timeout }, async t => {
   const cluster = await up(t)
   await portForwardStalls(t, cluster)
   await cluster.kabukiOk('chaos', 'pause', 'worker-2/kubelet')
@@ -61,7 +62,7 @@ t.test('by default each has its own thread', { timeout }, async t => {
   t.strictSame(await threadsOf(cluster), ['worker-2/kube-proxy running', 'worker-2/kubelet paused'])
 })
 
-t.test('with --node-threads one they share a thread', { timeout }, async t => {
+t.test('with --node-threads one, all nodes share a thread', { timeout }, async t => {
   const cluster = await up(t, '--node-threads', 'one')
   t.strictSame(await threadsOf(cluster), ['root/nodes-1-2 running'])
   await portForwardStalls(t, cluster)

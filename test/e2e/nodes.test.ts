@@ -1,9 +1,9 @@
-// Nodes that share their threads: what befalls one machine befalls no other, and it is as if it had threads of its own.
+// Tests nodes that share threads. A fault in one machine must not affect any other, as if each machine had its own threads.
 
 import t from 'tap'
 import { TestCluster, until } from './cluster.js'
 
-t.test('a machine is killed, paused or cut off, and its neighbours in the thread go on', async t => {
+t.test('killing, pausing or cutting off a machine does not affect other machines in the same thread', async t => {
   const cluster = await TestCluster.up({ args: ['--nodes', '12', '--stores', '1', '--node-grace', '4s'] })
   t.teardown(async () => {
     await cluster.end()
@@ -23,7 +23,7 @@ t.test('a machine is killed, paused or cut off, and its neighbours in the thread
   const stateOf = (name: string): string | undefined => machines.find(machine => machine.name === name)?.state
   t.strictSame(['worker-9', cut, paused, killed].map(stateOf), ['up', 'up', 'paused', 'down'])
   const threadOf = (address: string): string | undefined => actors.find(actor => actor.address === address)?.thread
-  t.equal(threadOf(`${paused}/kubelet`), threadOf('worker-9/kubelet'), 'it does share its thread')
+  t.equal(threadOf(`${paused}/kubelet`), threadOf('worker-9/kubelet'), 'the paused kubelet shares its thread with a healthy one')
   await cluster.kubectlOk('wait', '--for=condition=Ready=Unknown', ...struck.map(node))
   await cluster.kubectlOk('wait', '--for=condition=Ready', node('worker-9'))
 
@@ -31,10 +31,10 @@ t.test('a machine is killed, paused or cut off, and its neighbours in the thread
   await cluster.kabukiOk('chaos', 'resume', paused)
   await cluster.kabukiOk('chaos', 'heal')
   await cluster.kubectlOk('wait', '--for=condition=Ready', '--all', 'nodes')
-  const again = await until('it was started again', async () => {
+  const again = await until('the killed kubelet has restarted', async () => {
     const after = await restartsOf()
     return (after[`${killed}/kubelet`] ?? 0) > 0 && after
   })
   for (const name of ['worker-9', cut, paused])
-    t.equal(again[`${name}/kubelet`], before[`${name}/kubelet`], `the kubelet of ${name} lived through it`)
+    t.equal(again[`${name}/kubelet`], before[`${name}/kubelet`], `the kubelet of ${name} did not restart`)
 })

@@ -1,4 +1,4 @@
-// Actors and faults as API objects, by the real kubectl.
+// Tests the Actor and Fault API objects with the real kubectl.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,31 +24,31 @@ const apply = (name: string, spec: object, ...flags: string[]) => cluster.kubect
 const actor = async (address: string) => (await cluster.status()).actors.find(one => one.address === address)
 const pause = { action: 'pause', targets: ['scheduler'] }
 
-t.test('an actor is listed, and killed by its deletion', async t => {
+t.test('kubectl lists actors, and deleting an Actor object kills the actor', async t => {
   const table = await cluster.kubectlOk('get', 'actors')
   t.match(table, /^NAME +MACHINE +ROLE +STATE +RESTARTS +MAILBOX\n/)
   t.match(table, /^control-0\.store +control-0 +store:leader +Running +0 +\d+$/m)
   await cluster.kubectlOk('delete', 'actor', 'worker-1.kube-proxy')
-  await until('it runs again', async () => (await actor('worker-1/kube-proxy')).restarts === 1, limitMs)
+  await until('the actor has restarted', async () => (await actor('worker-1/kube-proxy')).restarts === 1, limitMs)
 })
 
-t.test('a fault is applied, and healed by its deletion', async t => {
+t.test('applying a Fault object injects the fault, and deleting it heals the fault', async t => {
   t.equal((await apply('still', pause)).stdout, 'fault.kabuki.dev/still created\n')
   t.equal((await actor('control-0/scheduler')).state, 'paused')
   t.match(await cluster.kubectlOk('get', 'faults'), /^still +pause +control-0\/scheduler +Active /m)
   await cluster.kubectlOk('delete', 'fault', 'still')
   t.equal((await actor('control-0/scheduler')).state, 'running')
   const reasons = async () => (await cluster.get('events', '--field-selector=involvedObject.name=still')).items.map(({ reason }) => reason)
-  await until('it left events', async () => String(await reasons()) === 'Injected,Ended', limitMs)
+  await until('the Injected and Ended events are recorded', async () => String(await reasons()) === 'Injected,Ended', limitMs)
 })
 
-t.test('the garbage collector has no reason to watch them', async t => {
+t.test('the garbage collector does not watch actors or faults', async t => {
   const { resources } = JSON.parse(await cluster.kubectlOk('get', '--raw', '/apis/kabuki.dev/v1'))
   const collected = resources.map(({ name, ...resource }) => [name, isCollectable({ ...resource, group: 'kabuki.dev', plural: name })])
   t.strictSame(Object.fromEntries(collected), { actors: false, faults: false })
 })
 
-t.test('what is refused names its field, and breaks nothing', { skip }, async t => {
+t.test('an invalid Fault is rejected with the name of the field, and injects nothing', { skip }, async t => {
   const cases = [
     [{ ...pause, targets: ['sheduler'] }, /spec\.targets\[0\]: Invalid value: "sheduler": .*scheduler/s],
     [{ ...pause, for: 'soon' }, /spec\.for: Invalid value: "soon"/],
@@ -62,25 +62,33 @@ t.test('what is refused names its field, and breaks nothing', { skip }, async t 
   t.match((await cluster.kubectl('delete', 'actor', 'root.worker-1')).stderr, /cannot be killed/)
 })
 
-t.test('only labels and annotations change, and a watch tells it all', { skip }, async t => {
+t.test('only the labels and annotations of a Fault can be changed, and a watch reports its lifecycle', { skip }, async t => {
   await apply('still', pause)
   const watching = cluster.kubectlProcess('get', 'faults', '-w', '--output-watch-events')
   t.teardown(() => void watching.kill())
   let seen = ''
   watching.stdout.on('data', text => (seen += text))
-  await until('it is listed', async () => /^ADDED +still /m.test(seen), limitMs)
+  await until('the watch reports the existing fault', async () => /^ADDED +still /m.test(seen), limitMs)
   t.match((await apply('still', pause)).stdout, /unchanged/)
   t.match((await apply('still', { ...pause, for: '1m' })).stderr, /cannot be changed/)
   await cluster.kubectlOk('label', 'fault', 'still', 'team=a')
   t.equal((await cluster.get('faults', '-l', 'team=a')).items.length, 1)
   const { id } = JSON.parse(await cluster.kabukiOk('chaos', 'cut', 'worker-1', '-o', 'json'))
-  await until('the fault of a command is told', async () => new RegExp(`^ADDED +${id} +cut +worker-1 +Active`, 'm').test(seen), limitMs)
+  await until(
+    'the watch reports the fault injected from the command line',
+    async () => new RegExp(`^ADDED +${id} +cut +worker-1 +Active`, 'm').test(seen),
+    limitMs
+  )
   await cluster.kabukiOk('chaos', 'heal', '--all')
-  await until('their ends are told', async () => /^MODIFIED +still .*Ended/m.test(seen) && seen.match(/^DELETED +cut/m) !== null, limitMs)
+  await until(
+    'the watch reports that both faults ended',
+    async () => /^MODIFIED +still .*Ended/m.test(seen) && seen.match(/^DELETED +cut/m) !== null,
+    limitMs
+  )
   await cluster.kubectlOk('delete', 'faults', '--all')
 })
 
-t.test('RBAC decides, and who may patch cannot create by an apply', { skip }, async t => {
+t.test('RBAC applies to actors and faults, and the patch verb alone cannot create a Fault through apply', { skip }, async t => {
   await cluster.kubectlOk('create', 'clusterrolebinding', 'ann', '--clusterrole=admin', '--user=ann')
   t.match((await cluster.kubectl('get', 'actors', '--as=ann')).stderr, /Forbidden/)
   await cluster.kubectlOk('create', 'clusterrole', 'patcher', '--verb=get,patch', '--resource=faults')
@@ -92,14 +100,18 @@ t.test('RBAC decides, and who may patch cannot create by an apply', { skip }, as
   t.match(await cluster.kubectlOk('explain', 'fault.spec.for'), /end the fault after this time/)
 })
 
-t.test('a fault that takes the API down is answered, and ends on time', { skip }, async t => {
+t.test('creating a Fault that kills the apiserver still gets a response, and the fault ends on time', { skip }, async t => {
   t.equal((await apply('dark', { action: 'kill', targets: ['apiserver'], for: '1s' })).code, 0)
-  await until('it has ended', async () => (await cluster.get('fault', 'dark')).status.state === 'Ended', limitMs)
+  await until('the fault has ended', async () => (await cluster.get('fault', 'dark')).status.state === 'Ended', limitMs)
   t.equal((await actor('control-0/apiserver')).restarts, 1)
-  await until('its events came late', async () => /Injected.*Ended/s.test(await cluster.kubectlOk('describe', 'fault', 'dark')), limitMs)
+  await until(
+    'the events of the fault are recorded after the apiserver is back',
+    async () => /Injected.*Ended/s.test(await cluster.kubectlOk('describe', 'fault', 'dark')),
+    limitMs
+  )
 })
 
-t.test('a rule of the API is an object, and its status has its hits', { skip }, async t => {
+t.test('an API fault rule can be created as a Fault, and its status counts the affected requests', { skip }, async t => {
   await apply('once', { action: 'api', verb: 'create', resource: 'configmaps', fail: 500, times: 1 })
   t.match((await cluster.kubectl('create', 'configmap', 'a')).stderr, /Internal error/)
   await cluster.kubectlOk('create', 'configmap', 'a')

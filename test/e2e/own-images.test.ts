@@ -1,4 +1,5 @@
-// OwnImages: programs of the host and JS modules as pods, by the command and kubectl. Only `npm run test:long` goes through all that a container does.
+// Tests images that users register, which run host programs or JS modules as pods. The tests use the kabuki command and
+// kubectl. Only `npm run test:long` covers the full container behaviour.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -28,11 +29,11 @@ const add = (name: string, words: readonly string[], ...options: string[]) =>
 const get = async (pod: string, path = '/'): Promise<string> =>
   cluster.kubectlOk('get', '--raw', `/api/v1/namespaces/default/pods/${pod}:8080/proxy${path}`)
 const told = (pod: string): Promise<{ pids: number[]; args: string[]; env: Record<string, string> }> =>
-  until(`${pod} answers`, async () => JSON.parse(await get(pod)))
+  until(`${pod} responds`, async () => JSON.parse(await get(pod)))
 const statusOf = async (pod: string) => (await cluster.get('pod', pod)).status.containerStatuses[0]
 const waitsWith = (pod: string, why: RegExp) => until(`${pod}: ${why}`, async () => why.test((await statusOf(pod)).state.waiting.message))
 
-/** Their states by ps(1), without those that have ended. */
+/** Returns the ps(1) state letter of each process, omitting processes that have exited. */
 const statesOf = (pids: readonly number[]): string =>
   spawnSync('ps', ['-o', 'state=', '-p', pids.join(',')], { encoding: 'utf8' }).stdout.replace(/[^A-Y]/g, '')
 
@@ -42,7 +43,7 @@ async function runPod(name: string, container: object, spec: object = {}): Promi
   await cluster.kubectlOk('run', name, `--image=${own.image}`, `--overrides=${overrides}`)
 }
 
-t.test('a Node and a Python server have three replicas each, and a probe tells what a dead node cost them', onlyLong, async t => {
+t.test('Node and Python servers run with three replicas each, and probes measure the outage caused by a killed node', onlyLong, async t => {
   if (!hasPython) t.skip('Python: there is no python3')
   const servers = { 'node-app': [process.execPath, 'server.mjs'], ...(hasPython && { 'python-app': ['python3', 'server.py'] }) }
   const names = Object.keys(servers)
@@ -56,29 +57,33 @@ t.test('a Node and a Python server have three replicas each, and a probe tells w
   const said = JSON.parse(await cluster.kabukiOk('chaos', 'run', ...probes, '--faults=kill-machine', '--for=2s', '--seed=1', '-o', 'json'))
   t.equal(said.probes.length, names.length)
   for (const { share, outages } of said.probes) {
-    t.ok(share > 0 && share <= 1, `${share} of the calls were answered`)
-    // On a busy machine a call may be late before any fault, or while the control plane is dead.
+    t.ok(share > 0 && share <= 1, `the share of successful calls (${share}) is above 0 and at most 1`)
+    // An outage may have no associated fault. On a busy machine a call can be late before any fault starts, or while
+    // the control plane is down.
     for (const { fault } of outages) if (fault !== null) t.match(fault, /kill-machine/)
   }
   const { items } = await cluster.get('pods')
   t.ok(
     items.some((pod: any) => pod.status.containerStatuses[0].restartCount > 0),
-    'replicas died with their node'
+    'replicas restart after their node is killed'
   )
   await cluster.kubectlOk('scale', 'deployments', '--all', '--replicas=1')
 })
 
-t.test('a module, and an ordinary server as a module, twice on one node', async t => {
+t.test('JS modules run as pods, and two copies of an ordinary server can use the same port on one node', async t => {
   await runPod('hello', { image: 'hello', env: [{ name: 'GREETING', value: 'hi' }] })
   for (const name of ['plain-1', 'plain-2']) await runPod(name, { image: 'plain' })
-  t.equal(await until('hello answers', () => get('hello')), 'hi from hello\n')
-  for (const name of ['plain-1', 'plain-2']) t.equal(await until(`${name} answers`, () => get(name)), `a module on ${name}\n`)
+  t.equal(await until('the hello pod responds', () => get('hello')), 'hi from hello\n')
+  for (const name of ['plain-1', 'plain-2']) t.equal(await until(`${name} responds`, () => get(name)), `a module on ${name}\n`)
   await cluster.kabukiOk('chaos', 'kill', 'pod/plain-1')
-  await until('it has restarted, so its port was free', async () => (await statusOf('plain-1')).restartCount > 0 && get('plain-1'))
+  await until(
+    'the container has restarted and listens on its port again',
+    async () => (await statusOf('plain-1')).restartCount > 0 && get('plain-1')
+  )
   t.equal(await cluster.kubectlOk('logs', 'plain-1'), 'serving\n')
 })
 
-t.test('a program has what a container has', onlyLong, async t => {
+t.test('a host program gets the arguments, environment, volumes, credentials, network and lifecycle of a container', onlyLong, async t => {
   await add('app:1', [process.execPath, app], '--env=MODE=test')
   await cluster.kubectlOk('create', 'configmap', 'settings', '--from-literal=colour=red')
   const volumes = [
@@ -101,11 +106,11 @@ t.test('a program has what a container has', onlyLong, async t => {
   t.match(await cluster.kubectl('exec', 'app', '--', 'ln', '-s', examples, '/work/out'), { code: 1, stderr: /not permitted/ })
 
   await cluster.kubectlOk('patch', 'configmap', 'settings', '-p', '{"data":{"colour":"blue"}}')
-  await until('its file changes', async () => (await get('app', '/read?/settings/colour')) === 'blue')
+  await until('the mounted ConfigMap file is updated', async () => (await get('app', '/read?/settings/colour')) === 'blue')
   const whoami = await run(kubectlPath(), [`--kubeconfig=${first.env.KUBECONFIG}`, 'auth', 'whoami'], { HOME: t.testdir() })
   t.match(whoami.stdout, /system:serviceaccount:default:default/)
   for (const name of ['NAMED', 'LINKED'])
-    await until(`it calls ${name}`, async () => /^Node on node-app-/.test(await get('app', `/call?${name}`)))
+    await until(`the program reaches the URL in ${name}`, async () => /^Node on node-app-/.test(await get('app', `/call?${name}`)))
 
   const policy = `${t.testdirName}/policy.json`
   const spec = { podSelector: { matchLabels: { run: 'app' } }, policyTypes: ['Ingress', 'Egress'] }
@@ -114,13 +119,13 @@ t.test('a program has what a container has', onlyLong, async t => {
   const isReached = async () => (await cluster.kubectl('exec', 'hello', '--', 'wget', '-qO-', '-T', '2', `${podIP}:8080`)).code === 0
   t.ok(await isReached())
   await cluster.kubectlOk('apply', '-f', policy)
-  await until('a policy keeps callers out', async () => !(await isReached()))
-  t.match(await get('app', '/call?LINKED'), /^failed/, 'and keeps it in')
+  await until('the policy blocks ingress', async () => !(await isReached()))
+  t.match(await get('app', '/call?LINKED'), /^failed/, 'the policy also blocks egress')
   await cluster.kubectlOk('delete', '-f', policy)
 
   await get('app', '/exit?7')
-  await until('it restarts', async () => (await statusOf('app')).lastState.terminated?.exitCode === 7)
-  t.equal(statesOf(first.pids), '', 'with all that it had started')
+  await until('the container restarts', async () => (await statusOf('app')).lastState.terminated?.exitCode === 7)
+  t.equal(statesOf(first.pids), '', 'the program and its child processes have all exited')
   t.notOk(existsSync(first.env.KABUKI_ROOT as string))
   await told('app')
   await cluster.kubectlOk('set', 'image', 'pod/app', 'app=app:2')
@@ -128,7 +133,7 @@ t.test('a program has what a container has', onlyLong, async t => {
   t.hasStrict((await statusOf('app')).lastState.terminated, { exitCode: 3, message: 'asked to stop' })
 })
 
-t.test('a pod gets no more than its image allows', onlyLong, async t => {
+t.test('a pod can only override the command or NODE_OPTIONS of a host program if the image trusts pods', onlyLong, async t => {
   await runPod('other', { command: ['sh', '-c', 'exec "$0" "$1"', process.execPath, app] })
   await runPod('options', { env: [{ name: 'NODE_OPTIONS', value: '--no-warnings' }] })
   await runPod(
@@ -141,26 +146,26 @@ t.test('a pod gets no more than its image allows', onlyLong, async t => {
   await waitsWith('node-files', /hostPath volumes, devices/)
   await runPod('plain', {})
   await told('plain')
-  t.not((await cluster.kubectl('exec', 'plain', '--', 'cat', `${examples}/server.py`)).code, 0, 'exec sees no file of the host')
+  t.not((await cluster.kubectl('exec', 'plain', '--', 'cat', `${examples}/server.py`)).code, 0, 'exec cannot read files of the host')
 
   t.match((await add('app:1', [process.execPath, app], '--trust-pods')).stdout, /keep the old command/)
   await Promise.all([told('other'), told('options')])
   t.match(await cluster.kubectl('exec', 'other', '--', 'sh', '-c', 'cat server.py; exit 4'), { code: 4, stdout: /ThreadingHTTPServer/ })
 })
 
-t.test('its processes hold still and end with their machine, and with the cluster', onlyLong, async t => {
+t.test('the processes of a host program are paused and killed with their machine, and exit with the cluster', onlyLong, async t => {
   const { pids } = await told('plain')
   await cluster.kabukiOk('chaos', 'pause', 'worker-1')
-  await until('they hold still', async () => statesOf(pids) === 'TT')
+  await until('the processes are stopped', async () => statesOf(pids) === 'TT')
   await cluster.kabukiOk('chaos', 'resume', 'worker-1')
   t.strictSame((await told('plain')).pids, pids)
   await cluster.kabukiOk('chaos', 'kill', 'worker-1')
-  await until('they are gone', async () => statesOf(pids) === '')
+  await until('the processes have exited', async () => statesOf(pids) === '')
 
   const later = (await told('plain')).pids
   await cluster.kabukiOk('chaos', 'pause', 'worker-1')
   await cluster.end('SIGKILL')
-  await until('the later ones are gone', async () => statesOf(later) === '')
+  await until('the restarted processes have exited', async () => statesOf(later) === '')
   cluster = await TestCluster.up({ args: shape, dataDir: cluster.dataDir })
   const last = (await told('plain')).pids
   t.match(await cluster.kabukiOk('image', 'list'), /app:1 .*fixture-app/)
@@ -170,7 +175,7 @@ t.test('its processes hold still and end with their machine, and with the cluste
   t.equal(statesOf(last), '')
 })
 
-t.test('startCluster takes programs as an option and by a method', onlyLong, async t => {
+t.test('startCluster accepts host programs through the images option and through images.add', onlyLong, async t => {
   const own = await startCluster({ images: [{ name: 'first', command: ['sh', '-c', 'exit $CODE'], env: { CODE: '5' } }] })
   t.teardown(() => own.stop())
   await own.images.add('second:1', ['sh', '-c', 'kill -9 $$'])
@@ -187,7 +192,7 @@ t.test('startCluster takes programs as an option and by a method', onlyLong, asy
   t.match(await own.images.list(), [{ name: 'docker.io/library/second:1' }])
 })
 
-t.test('a program runs in a cluster with real containers too', { skip: onlyLong.skip || (whyNoContainers() ?? false) }, async t => {
+t.test('a host program also runs in a cluster with real containers', { skip: onlyLong.skip || (whyNoContainers() ?? false) }, async t => {
   const own = await startCluster({
     runtime: 'runc',
     images: [{ name: 'node-app:1', command: [process.execPath, 'server.mjs'], cwd: examples }]
@@ -196,5 +201,5 @@ t.test('a program runs in a cluster with real containers too', { skip: onlyLong.
   const manifests = readFileSync(`${examples}/node-app.yaml`, 'utf8').replace('spec: { selector:', 'spec: { type: NodePort, selector:')
   const [, service] = (await own.client.apply(manifests)) as any[]
   const visit = async (): Promise<string> => (await fetch(`http://127.0.0.1:${service.spec.ports[0].nodePort}`)).text()
-  t.match(await until('it answers', visit), /^Node on node-app-/)
+  t.match(await until('the program responds', visit), /^Node on node-app-/)
 })

@@ -1,4 +1,4 @@
-// The package as users install it: from its tarball, in an empty folder, with no other package beside it.
+// Tests the package as users install it. It is unpacked from its tarball into an empty folder, with no other packages present.
 
 import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -37,21 +37,21 @@ const script = async (name: string, text: string) => {
   )
 }
 
-t.test('it needs no other package, names the licenses of what it holds, and is small', async t => {
+t.test('the package has no dependencies, lists the licenses of bundled code, and stays under its size limit', async t => {
   const { dependencies, exports, bin } = JSON.parse(readFileSync(path.join(installed, 'package.json'), 'utf8'))
   t.equal(dependencies, undefined)
   for (const file of [exports['.'].types, exports['.'].default, bin.kabuki]) t.ok(existsSync(path.join(installed, file)), file)
   t.match(readFileSync(path.join(installed, 'dist/bundle/LICENSES.txt'), 'utf8'), /^msgpackr .*\(MIT\)$/m)
-  t.ok(unpackedSize < 44_000_000, `${unpackedSize} bytes`)
+  t.ok(unpackedSize < 44_000_000, `the unpacked size (${unpackedSize} bytes) is under the limit`)
 })
 
-t.test('it has all that its pages link to or show, and no pages for maintainers', async t => {
+t.test('the packaged docs have no dead links, and exclude the pages for maintainers', async t => {
   const exists = existsIn(installed)
   t.strictSame(deadLinks(pagesOf(installed), exists), [])
   t.strictSame(['docs/reference/fidelity/auth.md', 'docs/contributing'].map(exists), [true, false])
 })
 
-t.test('a test of a few lines', async t => {
+t.test('a short script can start, use, check, reset and stop a cluster', async t => {
   const told = await script(
     'few-lines.mjs',
     `import { startCluster } from 'kabuki'
@@ -85,12 +85,12 @@ t.test('a test of a few lines', async t => {
   const [log, , counted, left, dataDir = '/', judged] = told.split('\n')
   t.equal(log, 'hello')
   t.equal(counted, '1 NotFound')
-  t.equal(left, 'admin default kube-node-lease kube-public kube-system', 'reset: as it began')
-  t.notOk(existsSync(dataDir), 'nothing is left')
-  t.equal(judged, "[ [], [ 'there is no more' ], [] ]", 'what held, before the reset and after it')
+  t.equal(left, 'admin default kube-node-lease kube-public kube-system', 'reset restores the initial objects')
+  t.notOk(existsSync(dataDir), 'stop removes the data directory')
+  t.equal(judged, "[ [], [ 'there is no more' ], [] ]", 'check reports the violated invariant before the reset, and not after it')
 })
 
-t.test('its types stand alone', async t => {
+t.test('the type declarations compile with only the Node types installed', async t => {
   const text = `import { ApiError, startCluster } from 'kabuki'
     await using cluster = await startCluster({ nodes: 2 })
     const [made] = await cluster.client.apply('kind: ConfigMap')
@@ -117,7 +117,7 @@ t.test('its types stand alone', async t => {
   t.equal(said.stdout, '')
 })
 
-t.test('kabuki/actors is there for import and require, and its types need no others', async t => {
+t.test('kabuki/actors works with import and require, and its types have no dependencies', async t => {
   const text = `import { type Actor, defineSystem, start } from 'kabuki/actors'
     const echo: Actor<{ say(text: string): string }> = { init: () => {}, on: { say: (_ctx, _state, text) => text } }
     export const machine = { echo: start(echo) }
@@ -134,7 +134,7 @@ t.test('kabuki/actors is there for import and require, and its types need no oth
   t.equal(await script('both.mjs', both), "[ 'machine' ] [ 'machine' ]\n")
 })
 
-t.test('whoever is killed leaves no cluster; many at once', async t => {
+t.test('a process can start several clusters at once, and they are cleaned up when it is killed', async t => {
   const told = await script(
     'killed.mjs',
     `import { startCluster } from 'kabuki'
@@ -149,14 +149,14 @@ t.test('whoever is killed leaves no cluster; many at once', async t => {
   t.notOk(existsSync(firstDir) || existsSync(secondDir), 'both directories are gone')
 })
 
-t.test('it has the code that a cluster runs compiled ahead', async t => {
+t.test('the package ships a V8 code cache that covers the code a cluster runs', async t => {
   const bundle = path.join(installed, 'dist/bundle')
   const cold = new Script(readFileSync(path.join(bundle, 'code-apiserver.js'), 'latin1')).createCachedData().length
   const packed = readFileSync(path.join(bundle, cacheName('apiserver'))).length
-  t.ok(packed > 1.2 * cold, `${packed} bytes; ${cold} where nothing has run`)
+  t.ok(packed > 1.2 * cold, `the shipped cache (${packed} bytes) is at least 20% larger than a cold cache (${cold} bytes)`)
 })
 
-t.test('what V8 compiles is kept for the next start, also by another Node than the one that built', async t => {
+t.test('a V8 code cache is saved for the next start if none was shipped for this Node version', async t => {
   const bundle = path.join(installed, 'dist/bundle')
   const built = readdirSync(bundle).filter(file => /^code-(store|control-plane)\..*\.cache$/.test(file))
   t.ok(built.length > 0)
@@ -175,7 +175,7 @@ t.test('what V8 compiles is kept for the next start, also by another Node than t
   t.equal(told, 'true\n')
 })
 
-t.test('what cannot start says why, also to who calls require', async t => {
+t.test('startCluster explains why a start failed, also when loaded with require', async t => {
   const told = await script(
     'refused.cjs',
     `const { startCluster } = require('kabuki')
@@ -184,9 +184,9 @@ t.test('what cannot start says why, also to who calls require', async t => {
   t.match(told, /the cluster did not start: .*cannot be used as a data directory/)
 })
 
-t.test('the simulator finds its threads', async t => {
+t.test('the simulator finds its worker scripts when started through the bin symlink', async t => {
   const command = path.join(installed, 'dist/bundle/kabuki.js')
-  const link = path.join(folder, 'node_modules/.bin/kabuki') // As npm makes it.
+  const link = path.join(folder, 'node_modules/.bin/kabuki') // npm creates the same symlink on install.
   mkdirSync(path.dirname(link))
   symlinkSync(command, link)
   const { stdout } = await run(link, 'sim', '--workload', 'kv', '--seeds', '2')
@@ -194,14 +194,14 @@ t.test('the simulator finds its threads', async t => {
   t.match((await run(process.execPath, command, '--version')).stdout, /^\d/)
 })
 
-t.test('the playground is found below a folder with a space', async t => {
+t.test('the playground command works when the install path contains a space', async t => {
   await run(process.execPath, path.join(installed, 'dist/bundle/kabuki.js'), 'playground', '--out', 'page')
   t.ok(existsSync(path.join(folder, 'page/index.html')))
 })
 
 const rare = { skip: unlessLong, timeout: 1_800_000 }
 
-t.test('the same tarball runs on every Node that it names, twice: the second start takes what the first compiled', rare, async t => {
+t.test('the same tarball runs on every supported Node version, before and after its code cache is written', rare, async t => {
   mkdirSync(path.join(folder, 'other'))
   await run('tar', '-xzf', filename, '-C', 'other')
   writeFileSync(
@@ -217,11 +217,15 @@ t.test('the same tarball runs on every Node that it names, twice: the second sta
   for (const release of await otherReleases()) {
     const node = await otherNode(release)
     for (const start of ['first', 'second'])
-      t.match((await run(node, 'other/package/try.mjs')).stdout, new RegExp(`^v${release}[.\\d]* hello\n$`), `${release}: ${start}`)
+      t.match(
+        (await run(node, 'other/package/try.mjs')).stdout,
+        new RegExp(`^v${release}[.\\d]* hello\n$`),
+        `the ${start} start on Node ${release} runs a pod`
+      )
   }
 })
 
-t.test('Yarn runs it, with Plug’n’Play', rare, async t => {
+t.test('the package runs under Yarn Plug’n’Play', rare, async t => {
   const app = mkdtempSync(path.join(tmpdir(), 'kabuki-yarn-'))
   t.teardown(() => rmSync(app, { recursive: true, force: true }))
   for (const [file, text] of Object.entries({ 'package.json': '{}', 'yarn.lock': '' })) writeFileSync(path.join(app, file), text)
@@ -233,7 +237,7 @@ t.test('Yarn runs it, with Plug’n’Play', rare, async t => {
   t.equal((await yarn('node', '-e', script)).stdout, 'up\n')
 })
 
-t.test('the examples of its README run as they are printed', rare, async t => {
+t.test('the examples in the README run unmodified', rare, async t => {
   const readme = readFileSync(path.join(installed, 'README.md'), 'utf8')
   const blocksOf = (language: string) =>
     [...readme.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms'))].map(([, text]) => text)

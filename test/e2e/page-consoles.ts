@@ -1,4 +1,5 @@
-// Logs and terminals on the page of a running cluster: who may have them, and what a browser makes of them. page.test.ts lends its cluster.
+// Tests pod logs and terminals in the dashboard of a running cluster, covering access control and rendering in a
+// browser. `page.test.ts` provides the cluster.
 
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
@@ -19,18 +20,21 @@ const handshake = {
   'sec-websocket-key': 'dGhlIHNhbXBsZSBub25jZQ==',
   'sec-websocket-protocol': 'v5.channel.k8s.io'
 }
-/** For printf: markup, a title, a link, the clipboard, and a colour. */
+/**
+ * A printf format with untrusted output. It contains HTML markup, and escape sequences that set the title, insert a
+ * link, write to the clipboard and change the colour.
+ */
 const hostile = String.raw`<img src=x onerror=alert(1)> \033]0;owned\007 \033]8;;http://127.0.0.1:1/\007link\033]8;;\007 \033]52;c;b3duZWQ=\007 \033[38;2;0;0;255mblue\033[0m\n`
-/** It logs what is put into /tmp/say, and exits when there is /tmp/exit. */
+/** A shell script that logs any text written to /tmp/say, and exits once /tmp/exit exists. */
 const talker = `printf '${hostile}'; until [ -e /tmp/exit ]; do [ -e /tmp/say ] && mv /tmp/say /tmp/said && cat /tmp/said; sleep 0.2; done; echo dying; exit 3`
 
 export async function testConsoles(t: Test, cluster: TestCluster, page: string): Promise<void> {
   await cluster.kubectlOk('run', 'talker', '--image=busybox', '--', 'sh', '-c', talker)
   await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/talker')
-  await t.test('they need the token and the origin of the page', t => testRefusals(t, page))
-  await t.test('sessions are bounded, and one that ends makes room', onlyLong, t => testBounds(t, page))
-  await t.test('a terminal that is not read holds up nobody', onlyLong, t => testUnread(t, cluster, page))
-  await t.test('in a browser', unlessChromium, async t => {
+  await t.test('logs and terminals require the token and the origin of the dashboard', t => testRefusals(t, page))
+  await t.test('the number of sessions is limited, and closing one frees a slot', onlyLong, t => testBounds(t, page))
+  await t.test('a terminal whose output is not read does not block other sessions', onlyLong, t => testUnread(t, cluster, page))
+  await t.test('logs and terminals work in a browser', unlessChromium, async t => {
     const browser = await openChromium()
     t.teardown(() => browser.close())
     const tab = await browser.newPage({ viewport: { width: 1280, height: 800 } })
@@ -42,17 +46,20 @@ export async function testConsoles(t: Test, cluster: TestCluster, page: string):
     await tab.getByRole('tab', { name: 'Objects', exact: true }).click()
     await tab.getByRole('treeitem').filter({ hasText: 'talker' }).first().click()
     const inPod = (script: string) => cluster.kubectlOk('exec', 'talker', '--', 'sh', '-c', script)
-    await t.test('a log follows, and is text', t => testLog(t, tab, inPod))
-    await t.test('a terminal has a size, Ctrl-C and an exit code, and its output is text', t => testTerminal(t, tab))
-    await t.test('a log stands still for who reads, and goes on after a crash', onlyLong, t => testCrash(t, tab, inPod))
+    await t.test('the log view follows new lines and renders them as plain text', t => testLog(t, tab, inPod))
+    await t.test('the terminal supports resizing, Ctrl-C and exit codes, and renders untrusted output safely', t => testTerminal(t, tab))
+    await t.test('the log view keeps its position while the user has scrolled up, and continues after a container crash', onlyLong, t =>
+      testCrash(t, tab, inPod)
+    )
     await t.test('closing the tab ends the shell', async () => {
       await tab.getByRole('button', { name: 'New shell' }).click()
       const rows = tab.locator('.xterm-rows')
       await until('a new prompt', async () => /^\S+[#$]\s*$/.test((await rows.textContent()) ?? ''))
-      await tab.keyboard.type('sleep 4711\n') // In screen reader mode only keys count.
-      await until('it sleeps', async () => (await inPod('ps')).includes('sleep 4711'))
+      // In screen reader mode the terminal only accepts key events, so the text is typed instead of inserted.
+      await tab.keyboard.type('sleep 4711\n')
+      await until('the sleep command is running', async () => (await inPod('ps')).includes('sleep 4711'))
       await tab.close()
-      await until('it has ended', async () => !(await inPod('ps')).includes('sleep 4711'))
+      await until('the sleep command has exited', async () => !(await inPod('ps')).includes('sleep 4711'))
     })
     t.strictSame(faults, [])
   })
@@ -89,7 +96,7 @@ async function testRefusals(t: Test, page: string): Promise<void> {
     for (const [path, headers, wanted] of rows)
       t.equal((await open(t, new URL(path, page), { ...usual, ...headers })).status, wanted, `${path} ${JSON.stringify(headers)}`)
   }
-  t.equal((await open(t, new URL('stream', page), handshake)).status, 400, 'no other route is a WebSocket')
+  t.equal((await open(t, new URL('stream', page), handshake)).status, 400, 'other routes reject a WebSocket upgrade')
   const { answer } = await open(t, new URL(`logs?${target}`, page))
   t.hasStrict(answer.headers, { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' })
 }
@@ -101,15 +108,15 @@ async function testBounds(t: Test, page: string): Promise<void> {
   ] as const) {
     const next = () => open(t, new URL(`${route}?${target}`, page), headers)
     const first = await next()
-    for (let count = 1; count < 16; count++) await until('room for it', async () => (await next()).status !== 429)
+    for (let count = 1; count < 16; count++) await until('a session is accepted', async () => (await next()).status !== 429)
     t.equal((await next()).status, 429, route)
     first.close()
-    await until('room for another', async () => (await next()).status === first.status)
+    await until('a new session is accepted after one was closed', async () => (await next()).status === first.status)
   }
 }
 
 async function testUnread(t: Test, cluster: TestCluster, page: string): Promise<void> {
-  const socket = await until('room for a terminal', async () => {
+  const socket = await until('a terminal session is accepted', async () => {
     const made = new WebSocket(new URL(`terminal?${target}`, page), 'v5.channel.k8s.io')
     return once(made, 'open').then(
       () => made,
@@ -119,7 +126,7 @@ async function testUnread(t: Test, cluster: TestCluster, page: string): Promise<
   t.teardown(() => socket.terminate())
   socket.pause()
   socket.send(Buffer.from('\0yes unread\n'))
-  await until('it writes', async () => (await cluster.kubectlOk('exec', 'talker', '--', 'ps')).includes('yes unread'))
+  await until('the yes command is running', async () => (await cluster.kubectlOk('exec', 'talker', '--', 'ps')).includes('yes unread'))
   t.equal((await open(t, new URL(`logs?${target}`, page))).status, 200)
   t.equal((await open(t, new URL(`terminal?${target}`, page), handshake)).status, 101)
 }
@@ -129,7 +136,7 @@ type InPod = (script: string) => Promise<string>
 const say = (inPod: InPod, command: string) => inPod(`${command} > /tmp/next; mv /tmp/next /tmp/say`)
 const lineOf = (place: Locator, text: string): Locator => place.getByText(text, { exact: true })
 
-/** At once: a key at a time costs a frame each. */
+/** Inserts the whole line at once and presses Enter. Typing would take one frame per key. */
 async function enter(tab: Page, line: string): Promise<void> {
   await tab.keyboard.insertText(line)
   await tab.keyboard.press('Enter')
@@ -144,7 +151,7 @@ async function testLog(t: Test, tab: Page, inPod: InPod): Promise<void> {
     String.raw`<img src=x onerror=alert(1)> \u001b]0;owned\u0007 \u001b]8;;http://127.0.0.1:1/\u0007link\u001b]8;;\u0007 \u001b]52;c;b3duZWQ=\u0007 blue`,
     'later'
   ])
-  t.ok(await log.evaluate(element => element.scrollHeight <= element.clientHeight), 'both are in sight')
+  t.ok(await log.evaluate(element => element.scrollHeight <= element.clientHeight), 'both lines are visible without scrolling')
 }
 
 async function testTerminal(t: Test, tab: Page): Promise<void> {
@@ -163,14 +170,14 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
       .getAttribute('style')
       .then(style => style?.includes('color')),
     true,
-    'colours pass the policy'
+    'the Content Security Policy allows terminal colours'
   )
   t.notMatch(await tab.title(), /owned/)
   t.equal(await tab.evaluate('navigator.clipboard.readText()'), 'mine')
 
   const low = await rows.count()
   await pane.getByRole('button', { name: 'Larger' }).click()
-  const high = await until('more rows', async () => (await rows.count()) > low && rows.count())
+  const high = await until('the terminal has more rows', async () => (await rows.count()) > low && rows.count())
   await pane.locator('.xterm').click()
   await enter(tab, 'stty size')
   await shows(new RegExp(`^${high}\\s\\d+`))
@@ -182,9 +189,9 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
   for (const key of ['?', '1', 'Escape', 'Control+c']) await tab.keyboard.press(key)
   await enter(tab, 'echo code $?')
   await shows(/code\s130/)
-  t.ok(await tab.getByRole('region', { name: 'Pod talker' }).isVisible(), "the page's keys did nothing")
+  t.ok(await tab.getByRole('region', { name: 'Pod talker' }).isVisible(), 'keys pressed in the terminal do not trigger dashboard shortcuts')
   await tab.keyboard.press('Shift+Tab')
-  t.equal(await tab.locator(':focus').textContent(), 'Screen reader mode', 'the keyboard can leave')
+  t.equal(await tab.locator(':focus').textContent(), 'Screen reader mode', 'Shift+Tab moves the focus out of the terminal')
   await tab.keyboard.press('Enter')
   await pane
     .getByRole('listitem')
@@ -201,7 +208,7 @@ async function testCrash(t: Test, tab: Page, inPod: InPod): Promise<void> {
   await lineOf(log, '1900').waitFor()
   await log.press('PageUp')
   await tab.getByRole('button', { name: 'Follow ↓' }).waitFor()
-  // The key's scrolling is animated, and would move the lines after they were measured.
+  // PageUp scrolls with an animation. Wait for it to finish, or the lines would move after they are measured.
   await until('the log stays where it is scrolled to', () =>
     log.evaluate(async element => {
       element.scrollTo(0, 1000)
@@ -211,7 +218,7 @@ async function testCrash(t: Test, tab: Page, inPod: InPod): Promise<void> {
   )
   const before = await lineOf(log, '60').boundingBox()
   await say(inPod, 'seq 1901 2500')
-  await until('they are logged', async () => (await inPod('tail -n 1 /tmp/said')).includes('2500'))
+  await until('the new lines are logged', async () => (await inPod('tail -n 1 /tmp/said')).includes('2500'))
   await inPod('touch /tmp/exit')
   await tab.getByText('Container running, 1 restart.').waitFor()
   t.strictSame(await lineOf(log, '60').boundingBox(), before)
@@ -221,5 +228,8 @@ async function testCrash(t: Test, tab: Page, inPod: InPod): Promise<void> {
   t.equal(lines.length, 2000)
   t.strictSame(lines.slice(-4, -1), ['2500', 'dying', 'The container restarted.'])
   await tab.getByLabel('Previous run').check()
-  await until('the end of the run before', async () => (await log.locator('div').allTextContents()).at(-1) === 'dying')
+  await until(
+    'the view shows the last line of the previous run',
+    async () => (await log.locator('div').allTextContents()).at(-1) === 'dying'
+  )
 }

@@ -1,4 +1,4 @@
-// The page as a dashboard, in a browser: what its buttons do is judged by kubectl.
+// Clicks the dashboard's buttons in a browser, and verifies their effects with kubectl.
 
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
@@ -15,14 +15,14 @@ steps:
   - expect: { get: configmap/${name} }
 `
 
-/** The cluster has a Deployment `web` of two pods. */
+/** Expects the cluster to have a Deployment named "web" with two pods. */
 export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): Promise<void> {
   const show = (name: string) => tab.getByRole('tab', { name, exact: true }).click()
   const press = (name: string | RegExp) => tab.getByRole('button', { name, exact: true }).click()
   const line = (text: string) => tab.getByRole('treeitem').filter({ hasText: text })
   const names = async (resource: string): Promise<string[]> => (await cluster.get(resource)).items.map((one: any) => one.metadata.name)
 
-  await t.test('it opens on what was deployed, which is scaled and restarted', async t => {
+  await t.test('the dashboard opens on the workloads of the user, and can scale and restart a Deployment', async t => {
     await cluster.kubectlOk('create', 'deployment', 'machinery', '--image=nginx', '--replicas=0', '-n', 'kube-system')
     await tab.reload()
     await line('Deployment web').waitFor()
@@ -42,7 +42,7 @@ export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): P
     t.strictSame((await cluster.get('replicasets')).items.map((one: any) => one.spec.replicas).sort(), [0, 1])
   })
 
-  await t.test('a rule is injected, seen with its hits, released and ended', async t => {
+  await t.test('the dashboard injects an API fault rule, shows how often it fired, releases its request and ends it', async t => {
     await show('Faults')
     await tab.getByLabel('Fault type').selectOption('api')
     await tab.locator('[name=name]').fill('held')
@@ -58,7 +58,7 @@ export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): P
     await tab.getByText('No faults or rules are active.').waitFor()
   })
 
-  await t.test('an experiment runs to its verdict, and leaves nothing', onlyLong, async t => {
+  await t.test('an experiment started from the dashboard reaches a verdict and cleans up after itself', onlyLong, async t => {
     await show('Experiments')
     const run = async (text: string): Promise<void> => {
       await tab.getByLabel('Experiment as YAML').fill(text)
@@ -76,7 +76,7 @@ export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): P
     await tab.getByText('is still running').waitFor()
     await press('Stop')
     await tab.getByText('interrupted before the verdict').waitFor()
-    await until('it has cleaned up', async () => (await left()).length === 0)
+    await until('the experiment has cleaned up', async () => (await left()).length === 0)
     await cluster.kubectlOk('create', 'configmap', 'go-on')
     await run(guest('visitor'))
     await tab.getByText(/^Passed after/).waitFor()

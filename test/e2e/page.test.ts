@@ -1,4 +1,5 @@
-// The page of a running cluster, as a browser and as a stranger asks for it; and what it remembers as a file.
+// Tests the dashboard of a running cluster, both from a browser and from unauthenticated clients. It also tests saving
+// the recorded history as a trace file.
 
 import { readFileSync } from 'node:fs'
 import { get, request } from 'node:http'
@@ -18,7 +19,7 @@ t.teardown(async () => {
 })
 const page = /^ {2}dashboard +(\S+)$/m.exec(cluster.output)?.[1] ?? ''
 
-/** With any head: fetch chooses its own Host. */
+/** Sends a request with arbitrary headers. `fetch` cannot be used because it sets the Host header itself. */
 const ask = (path: string, headers: object = {}, method = 'GET') =>
   new Promise<{ readonly status: number | undefined; readonly text: string }>((resolve, reject) => {
     const asked = request(new URL(path, page), { method, headers: headers as never }, async answer => {
@@ -33,7 +34,7 @@ const perform = async (deed: object) => {
   return { status: answer.status, text: await answer.text() }
 }
 
-/** What a page would know by now. */
+/** Collects the records of the dashboard's event stream, as an open browser tab would. */
 class Looking {
   readonly records: TraceRecord[] = []
   readonly #ending = new AbortController()
@@ -55,7 +56,7 @@ class Looking {
   }
 }
 
-t.test('nobody sees it but who has its address, on this machine, under its own name', async t => {
+t.test('the dashboard listens on loopback, and requires its secret URL and a matching Host and Origin', async t => {
   t.match(page, /^http:\/\/127\.0\.0\.1:\d+\/[\w-]{32}\/$/)
   t.strictSame(JSON.parse(await cluster.kabukiOk('dashboard', '-o', 'json')), { page })
   t.match(await ask(''), { status: 200, text: /data-source="live"/ })
@@ -66,26 +67,26 @@ t.test('nobody sees it but who has its address, on this machine, under its own n
   t.hasStrict(await ask('deed', { host, origin: 'http://other.example' }, 'POST'), { status: 403 })
 })
 
-t.test('who looks sees what happens, and can break it', async t => {
+t.test('a dashboard client receives cluster events, and can apply manifests and inject faults', async t => {
   const looking = new Looking()
   t.teardown(() => looking.close())
   const sees = (what: string, isIt: (record: any) => boolean) => until(what, async () => looking.records.find(isIt))
-  await sees('a node', ({ key }) => key === 'minions/worker-1')
+  await sees('the stream reports a node', ({ key }) => key === 'minions/worker-1')
   const manifest = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: made-here\n'
   t.match(await perform({ deed: 'apply', text: manifest }), { status: 200, text: /made-here/ })
-  await sees('what it made', ({ key, object }) => key === 'configmaps/default/made-here' && object !== null)
+  await sees('the stream reports the new ConfigMap', ({ key, object }) => key === 'configmaps/default/made-here' && object !== null)
   const leader = (await cluster.status()).leaders.store
   t.match(await perform({ deed: 'kill', target: leader, power: true }), { status: 200, text: /killed/ })
-  await sees('what was done', ({ what, targets }) => what === 'deed' && targets[0] === leader)
+  await sees('the stream reports the kill action', ({ what, targets }) => what === 'deed' && targets[0] === leader)
   await sees(
-    'a new leader',
+    'the stream reports a new leader',
     ({ what, address, facts }) => what === 'actor' && address !== leader && facts.role === 'leader' && facts.term > 1
   )
   t.hasStrict(await perform({ deed: 'remove', key: 'configmaps/default/made-here' }), { status: 200 })
-  await sees('that it is gone', ({ key, object }) => key === 'configmaps/default/made-here' && object === null)
+  await sees('the stream reports the deletion', ({ key, object }) => key === 'configmaps/default/made-here' && object === null)
 })
 
-t.test('in a browser each view shows what kubectl and status say', unlessChromium, async t => {
+t.test('each dashboard view in a browser agrees with kubectl and kabuki status', unlessChromium, async t => {
   await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx', '--replicas=2')
   await cluster.kubectlOk('rollout', 'status', 'deployment', 'web')
   const { items } = await cluster.get('pods')
@@ -106,15 +107,15 @@ t.test('in a browser each view shows what kubectl and status say', unlessChromiu
       .filter({ hasText: `ready on ${spec.nodeName}` })
       .waitFor()
   const slider = tab.getByRole('slider', { name: 'Displayed time' })
-  await until('the past is loaded', async () => (await slider.getAttribute('min')) === '0')
+  await until('the history is loaded', async () => (await slider.getAttribute('min')) === '0')
   await slider.fill((await slider.getAttribute('min')) ?? '')
-  await tab.getByText('0 found').waitFor() // As it was then.
+  await tab.getByText('0 found').waitFor() // The pods did not exist yet at the earliest recorded time.
   await tab.getByRole('button', { name: 'Back to now' }).click()
   await tab.getByRole('treeitem').filter({ hasText: items[0].metadata.name }).first().waitFor()
   await show('Raft')
   const term = actors.find(({ address }) => address === leader)?.term
   await tab.getByRole('heading', { name: `${leader.split('/')[0]} is the leader of term ${term}` }).waitFor()
-  // The one before it was killed before this browser was there; its votes are known all the same.
+  // The previous leader was killed before this browser connected, but the dashboard still shows the votes of that election.
   const election = tab.getByRole('article').filter({ hasText: new RegExp(`is elected in term ${term}\\b`) })
   await election.getByText('Vote for me.').first().waitFor()
   t.match(await election.first().textContent(), /control-\d yes/)
@@ -122,13 +123,13 @@ t.test('in a browser each view shows what kubectl and status say', unlessChromiu
   await tab.getByRole('option', { name: `${items[0].metadata.name} on ${items[0].spec.nodeName}` }).waitFor({ state: 'attached' })
   await show('Watches')
   await tab.locator('.watches').getByText('worker-1/kubelet').first().waitFor()
-  await tab.getByText(/^\d{2,} watches/).waitFor() // Also of those that began before anybody looked.
+  await tab.getByText(/^\d{2,} watches/).waitFor() // The count includes watches that started before the dashboard was opened.
   await show('Load')
   await tab.getByText('Memory').first().waitFor()
   await testDashboard(t, cluster, tab)
 })
 
-t.test('in a browser the leader is killed by its button, and another is seen to lead', unlessChromium, async t => {
+t.test('the Kill button kills the store leader, and the dashboard shows the new leader', unlessChromium, async t => {
   const browser = await openChromium()
   t.teardown(() => browser.close())
   const tab = await browser.newPage({ viewport: { width: 1280, height: 800 } })
@@ -141,7 +142,7 @@ t.test('in a browser the leader is killed by its button, and another is seen to 
   const cardOf = (address: string) => stage.getByRole('listitem').filter({ hasText: address.split('/')[0] as string })
   await cardOf(before).getByRole('button', { name: 'store, leader' }).click()
   await tab.getByRole('button', { name: 'Kill', exact: true }).click()
-  const after = await until('another leads', async () => {
+  const after = await until('another member becomes the leader', async () => {
     const leader = (await cluster.status()).leaders.store
     return leader !== before && leader
   })
@@ -154,18 +155,20 @@ t.test('in a browser the leader is killed by its button, and another is seen to 
   t.strictSame(faults, [])
 })
 
-t.test('logs and terminals', t => testConsoles(t, cluster, page))
+t.test('the dashboard serves pod logs and terminals', t => testConsoles(t, cluster, page))
 
-t.test('a browser that does not read holds nobody up', async t => {
+t.test('a client that does not read the event stream does not block other clients', async t => {
   const idle = get(new URL('stream', page), answer => answer.pause())
   t.teardown(() => idle.destroy())
   const looking = new Looking()
   t.teardown(() => looking.close())
   await cluster.kubectlOk('create', 'configmap', 'seen')
-  await until('what was made meanwhile', async () => looking.records.some((record: any) => record.key === 'configmaps/default/seen'))
+  await until('the other client receives the new ConfigMap', async () =>
+    looking.records.some((record: any) => record.key === 'configmaps/default/seen')
+  )
 })
 
-t.test('what it remembers is a trace', async t => {
+t.test('trace save writes the recorded history as a plain or gzipped trace', async t => {
   const directory = t.testdir()
   await cluster.kabukiOk('trace', 'save', `${directory}/plain.trace`)
   await cluster.kabukiOk('trace', 'save', `${directory}/small.trace.gz`, '--for', '200ms')

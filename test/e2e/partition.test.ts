@@ -1,4 +1,4 @@
-// What stand-ins, modules and the host see of a partition, and of a Service whose pod does not listen.
+// Tests how a network partition appears to stand-ins, module pods and the host. It also tests a Service whose pod is not listening.
 
 import * as fs from 'node:fs'
 import * as net from 'node:net'
@@ -12,7 +12,7 @@ if (unlessLong) {
   process.exit()
 }
 
-/** Longer than the 5 s after which a connection that a NetworkPolicy drops fails. */
+/** How long clients must keep waiting. It exceeds 5 s, which is when a connection dropped by a NetworkPolicy fails. */
 const hangMs = 7_000
 const folder = t.testdir()
 fs.writeFileSync(
@@ -81,7 +81,7 @@ for (const [fault, spared] of [
     )
     const [impatient] = await Promise.all([sh('curl -s --connect-timeout 1 web'), sleep(hangMs)])
     if (!fault.includes('caller')) t.equal(impatient, '28', 'a client with a timeout gives up')
-    await until('the others end', async () => ended.size >= spared.length)
+    await until('the unaffected calls finish', async () => ended.size >= spared.length)
     t.strictSame([...ended].sort(), [...spared].sort())
     await cluster.kabukiOk('chaos', 'heal')
     t.strictSame([...new Set(await Promise.all(calls))], ['ok'])
@@ -122,5 +122,5 @@ t.test('a Service refuses connections until its pod listens', async t => {
   t.strictSame(await tries(), ['1', 'ECONNREFUSED0', 'ECONNREFUSED'])
   t.strictSame([await sh('curl -s closed:81'), await sh('curl -s https://closed:81')], ['7', '7'])
   await cluster.kubectlOk('exec', 'web', '--', 'sh', '-c', 'nc -lk -p 81 >/dev/null 2>&1 &')
-  await until('all connect', async () => (await tries()).join() === '0,connected0,connected')
+  await until('all clients connect', async () => (await tries()).join() === '0,connected0,connected')
 })

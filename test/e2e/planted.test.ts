@@ -1,27 +1,31 @@
-// `explore` finds each planted bug without any assertion, and finds nothing in the fixed operators.
+// Tests that `explore` finds each planted bug without any user-written assertion, and finds nothing in the fixed
+// operators.
 //
-// `npm test` runs one plan of one operator. `test:long` runs, for every operator, all plans of the kind that exposes its bug.
-// `PLANS='*'` runs every plan, which takes hours. `ONLY=python` selects tests by their title, and `SHARE=2/4` every fourth from the second.
+// `npm test` runs one plan of one operator. For every operator, `test:long` runs all plans of the kind that exposes its
+// bug.
+// - `PLANS='*'` runs every plan, which takes hours.
+// - `ONLY=python` selects tests by their title.
+// - `SHARE=2/4` runs every fourth test, starting with the second.
 
 import t from 'tap'
 import { explore } from '../../lib/index.js'
 import { unlessLong } from '../long.js'
 import { commandOf, crds, oldVersionOf, type Planted, planted, stepsOf, whyMissing } from '../planted/operators.js'
 
-/** These operators retry within a second, and client-go lists again within four. */
+/** These operators retry within one second, and client-go relists within four seconds. */
 const patienceMs = 8_000
 
 t.setTimeout(0)
 t.jobs = 4 // An exploration spends most of its time waiting for an idle operator.
 
-t.test('a missing Secret is found, with the write after which the operator died', async t => {
+t.test('explore finds the missing Secret, and names the write after which the operator was killed', async t => {
   const operator = planted.find(({ name }) => name === 'second-secret') as Planted
   const plan = 'kill:database:create:secrets:orders-ssl:1'
   const report = await explore({ steps: stepsOf(operator), crds, command: commandOf(operator), plans: [plan], patienceMs: 300, jobs: 1 })
   t.strictSame(
     report.findings.map(({ id, plan }) => [id, plan?.id]),
     [[operator.finding, plan]],
-    'one finding, from that plan',
+    'there is exactly one finding, and it comes from the selected plan',
     { text: report.text }
   )
 })
@@ -55,7 +59,7 @@ const tests = chosen.map(operator => {
     t.ok(found, `${finding} is found by ${(found?.plan ?? found?.change)?.id}`, { text })
     t.notOk(
       findings.some(({ plan, change, withoutFault }) => change === undefined && (plan === undefined || withoutFault.times > 0)),
-      'nothing is wrong without a fault or an update',
+      'no finding occurs without a fault or an update',
       { text }
     )
     const fixed = await run(true)

@@ -1,4 +1,4 @@
-// Trust bundles and pod certificates in a cluster of 1.37, with this test as the signer.
+// Tests ClusterTrustBundles and pod certificates on Kubernetes 1.37. The test acts as the signer.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import t from 'tap'
@@ -12,7 +12,8 @@ const skip = unlessLong
 const apiVersion = 'certificates.k8s.io/v1'
 const requests = `/apis/${apiVersion}/namespaces/default/podcertificaterequests`
 const signerName = 'example.com/pods'
-const longMs = 3_700_000 // More than a certificate lasts. Up to an hour the clock would move second by second.
+/** This is longer than a certificate's lifetime. It also exceeds one hour, because shorter advances move the clock second by second. */
+const longMs = 3_700_000
 const signer = new Signer()
 const spec = { signerName, trustBundle: signer.root.pem }
 const bundle = { apiVersion, kind: 'ClusterTrustBundle', metadata: { name: 'example.com:pods:1' }, spec }
@@ -41,7 +42,10 @@ function toolsOf(cluster: RunningCluster) {
   const pending = (pod: string) => until(`a request of ${pod}`, () => unanswered(pod))
   const respond = (request: KubernetesObject, status: object, by = client) =>
     by.request('PUT', `${requests}/${request.metadata.name}/status`, { ...request, status })
-  /** `skipMs`: how far the clock is moved while there is no request. */
+  /**
+   * Waits for a request from the pod, signs it, and returns the certificate chain. While there is no request, each poll
+   * advances the clock by `skipMs`.
+   */
   const issue = (pod: string, by = signer, skipMs = 0): Promise<string> =>
     until(`a certificate of ${pod}`, async () => {
       const request = await unanswered(pod)
@@ -57,7 +61,7 @@ function toolsOf(cluster: RunningCluster) {
   return { client, pending, respond, issue, event, running }
 }
 
-t.test('with stand-ins', { timeout: 120_000 }, async t => {
+t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 120_000 }, async t => {
   const cluster = await startCluster({ kubernetesVersion: '1.37' })
   t.teardown(() => cluster.stop())
   const { client, pending, respond, issue, event, running } = toolsOf(cluster)
@@ -66,7 +70,7 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
   await client.create(bundle)
   await client.create(podOf('web'))
 
-  await t.test("the API server's bundle is published, and mended", async t => {
+  await t.test('the trust bundle of the apiserver is published, and restored after it is modified', async t => {
     const fieldSelector = 'spec.signerName=kubernetes.io/kube-apiserver-serving'
     const own = await until('a bundle', async () => (await client.list(apiVersion, bundle.kind, { fieldSelector }))[0])
     t.match(own.metadata.name, /^kubernetes\.io:kube-apiserver-serving:[0-9a-f]{24}$/)
@@ -81,7 +85,7 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
     await client.until(changed, now => now?.spec.trustBundle === own.spec.trustBundle)
   })
 
-  await t.test('a node asks only for its own pods', async t => {
+  await t.test('a node can only request certificates for its own pods', async t => {
     const request = await pending('web')
     t.match(request.spec, { maxExpirationSeconds: 86_400, unverifiedUserAnnotations: { 'example.com/a': 'b' } })
     const nodeOf = async (name: string) =>
@@ -108,7 +112,7 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
     await t.rejects(respond(request, {}, node), /may not access the status/)
   })
 
-  await t.test('to sign and to attest are rights for a signer', async t => {
+  await t.test('signing and attesting require the sign and attest permissions for the signer', async t => {
     const ann = new Client(await cluster.kubeconfigFor({ user: 'ann' }))
     t.teardown(() => ann.close())
     const head = { apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name: 'ann' } }
@@ -121,13 +125,15 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
       subjects: [{ kind: 'User', name: 'ann' }]
     })
     const change = (more: object) => ann.patch({ ...bundle, metadata: { ...bundle.metadata, ...more } })
-    await until('a finalizer needs no such right', () => change({ finalizers: ['example.com/a'] }).catch(() => undefined))
+    await until('a finalizer can be added without the attest permission', () =>
+      change({ finalizers: ['example.com/a'] }).catch(() => undefined)
+    )
     await t.rejects(change({ labels: { a: 'b' } }), /not permitted to attest/)
     await t.rejects(respond(await pending('web'), { conditions: [answer('Denied')] }, ann), /"ann" is not permitted to "sign"/)
     await t.rejects(respond(await pending('web'), { conditions: [answer('Issued')] }), /at least one certificate/)
   })
 
-  await t.test("agnhost's client and server know each other, and no stranger", { skip }, async () => {
+  await t.test('the agnhost mTLS client and server authenticate each other, and reject untrusted peers', { skip }, async () => {
     const agnhost = (name: string, line: string) => podOf(name, { image: 'registry.k8s.io/agnhost:2.59', args: line.split(' ') }, '/tls')
     const call = (host: string) =>
       `mtlsclient --fetch-url=https://${host}:8443/spiffe-echo --server-trust-bundle=/tls/roots --client-cred-bundle=/tls/own`
@@ -149,7 +155,7 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
     for (const pod of pods) await client.delete(pod)
   })
 
-  await t.test('the files follow the bundle and the signer', async t => {
+  await t.test('the projected files hold the issued certificate, and are updated when the trust bundles change', async t => {
     const chain = await issue('web')
     await shown('chain', chain)
     const key = await file('key')
@@ -172,7 +178,7 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
     await cluster.advance(longMs)
     await event(/PodCertificate refresh overdue/)
     await event(/PodCertificate expired/)
-    t.ok(await file('chain'), 'the pod keeps what it has')
+    t.ok(await file('chain'), 'the pod keeps its expired certificate until a new one is issued')
     const expired = await file('key')
     await shown('chain', await issue('web', signer, 10_000))
     t.not(await file('key'), expired, 'each certificate has a new key')

@@ -1,4 +1,5 @@
-// The routes and rules in a real kernel, in namespaces of this test's own. Pods and the world are Node processes.
+// Tests the pod network's routes and nftables rules in a real kernel, inside namespaces created for this test. Node.js
+// processes act as the pods and as an external host.
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -68,22 +69,23 @@ await kernel.set({ machines: { one: '10.244.1.0/24', two: '10.244.2.0/24', three
 const link = (given: Record<string, LinkCondition>) => kernel.set({ links: new Map(Object.entries(given)) })
 const all = (...answers: Promise<string>[]) => Promise.all(answers)
 
-t.test('a pod reaches the cluster under its own address, and the world under another', async t => {
+t.test('a pod keeps its source address inside the cluster, and is masqueraded to external hosts', async t => {
   for (const to of [at.b, at.standIn, at.service, at.balancer]) {
     t.strictSame(await all(a.dial(to, 80, soonMs), a.send(to, 80, soonMs), a.dial(to, 81, soonMs)), [at.a, at.a, 'ECONNREFUSED'], to)
   }
   t.equal(await a.dial(at.world, 80, soonMs), '10.0.2.100')
-  for (const to of ['10.0.2.2', '10.0.2.100']) t.equal(await a.dial(to, 80, soonMs), 'ECONNREFUSED', `${to} stands for the host`)
-  t.equal(await own.dial('10.0.2.2', 80, soonMs, at.standIn), 'ECONNREFUSED', 'also for a stand-in')
+  for (const to of ['10.0.2.2', '10.0.2.100'])
+    t.equal(await a.dial(to, 80, soonMs), 'ECONNREFUSED', `a pod cannot connect to ${to}, which is an address of the host`)
+  t.equal(await own.dial('10.0.2.2', 80, soonMs, at.standIn), 'ECONNREFUSED', 'a stand-in cannot connect to the host either')
 })
 
-t.test('the cluster reaches a pod, also under the address of another', async t => {
+t.test('the cluster process can connect to a pod, also with the source address of another pod', async t => {
   t.equal(await own.dial(at.b, 80, soonMs), '10.244.2.1')
   for (const from of [at.a, at.standIn]) t.equal(await own.dial(at.b, 80, soonMs, from), from)
   t.equal(await own.dial(at.standIn, 80, soonMs, at.a), at.a)
 })
 
-t.test('a pod that changes its own routes and addresses gets no further', async t => {
+t.test('a pod gains no access by changing its own routes and addresses', async t => {
   sh(
     `nsenter -t ${b.pid} -n ip -batch -`,
     `address add 10.244.2.9 dev eth0\nroute replace table local 127.0.0.1 via 10.244.2.1 dev eth0 onlink src ${at.b}\n`
@@ -92,7 +94,7 @@ t.test('a pod that changes its own routes and addresses gets no further', async 
   t.match(await b.dial('127.0.0.1', 80, neverMs), /^(ECONNREFUSED|silence)$/)
 })
 
-t.test('a cut stalls what is open, and after it that goes on', async t => {
+t.test('a cut stalls open connections, and they resume when it is healed', async t => {
   t.equal(await a.ask(at.b, 80, soonMs), at.a)
   await link({ 'one>two': { cut: true }, 'two>one': { cut: true } })
   t.strictSame(await all(a.dial(at.b, 80, soonMs), a.dial(at.standIn, 80, soonMs)), ['EHOSTUNREACH', 'EHOSTUNREACH'])
@@ -105,7 +107,7 @@ t.test('a cut stalls what is open, and after it that goes on', async t => {
   t.equal(await a.ask(at.b, 80, soonMs), at.a)
 })
 
-t.test('a machine without power is silent', async t => {
+t.test('a machine without power does not respond to connections', async t => {
   await kernel.set({ silent: ['two'] })
   t.strictSame(
     await all(a.dial(at.b, 81, neverMs), own.dial(at.b, 80, neverMs), own.dial(at.standIn, 80, neverMs)),
@@ -114,7 +116,7 @@ t.test('a machine without power is silent', async t => {
   await kernel.set({ silent: [] })
 })
 
-t.test('a policy drops new connections, also to a Service that leads nowhere else', async t => {
+t.test('a network policy drops new connections, including those to a Service whose only endpoint is blocked', async t => {
   const services = { [`TCP ${at.service}:80`]: [{ address: at.b, port: 80 }] }
   const gates = [
     { peers: [at.a], ports: [{ transport: 'TCP', first: 80, last: 80 } as const] },
@@ -130,7 +132,7 @@ t.test('a policy drops new connections, also to a Service that leads nowhere els
   const tries = (waitMs: number) => all(a.dial(at.b, 80, waitMs), a.dial(at.service, 80, waitMs))
   await kernel.set({ firewall: { gates, services, pods: { [at.b]: { into: [] } } } })
   t.strictSame(await tries(neverMs), ['silence', 'silence'])
-  t.equal(await a.ask(at.b, 80, soonMs), at.a, 'what is open stays')
+  t.equal(await a.ask(at.b, 80, soonMs), at.a, 'an established connection keeps working')
   await kernel.set({ firewall: { gates, services, pods: { [at.b]: { into: [0], out: [] } } } })
   t.strictSame([...(await tries(soonMs)), await a.send(at.b, 80, neverMs)], [at.a, at.a, 'silence'])
   await kernel.set({ firewall: { gates, services, pods: { [at.a]: { out: [1] } } } })
@@ -156,16 +158,16 @@ const both = (waitMs: number) => all(a.dial(vip, 80, waitMs), a.send(vip, 80, wa
 const names = async (count: number) => (await all(...Array.from({ length: count }, () => a.dial(vip, 80, soonMs)))).sort().join('')
 const between = (condition: LinkCondition) => link({ 'one>two': condition, 'two>one': condition })
 
-t.test('the kernel leads a Service to its endpoint', async t => {
+t.test('the kernel forwards Service traffic to its endpoint', async t => {
   const rows: [string, NatTarget, string, Partial<NatRule>?][] = [
-    ['a pod sees the client', to(at.b, 80), at.a],
-    ['so does a stand-in', to(at.standIn, 80), at.a],
-    ['hairpin', to(at.a, 80), '10.244.1.1'],
-    ['a closed port', to(at.b, 81), 'ECONNREFUSED'],
-    ['no endpoint', 'reject', 'ECONNREFUSED'],
-    ['no local endpoint', 'drop', 'silence'],
-    ['an allowed source', to(at.b, 80), at.a, { sources: [' 10.244.1.0/24', '10.0.0.0/8'] }],
-    ['another source', to(at.b, 80), 'silence', { sources: ['10.244.2.0/24', 'fd00::/8', '; flush ruleset'] }]
+    ['a pod endpoint sees the address of the client', to(at.b, 80), at.a],
+    ['a stand-in endpoint sees the address of the client', to(at.standIn, 80), at.a],
+    ['hairpin traffic comes from the address of the node', to(at.a, 80), '10.244.1.1'],
+    ['a closed port refuses the connection', to(at.b, 81), 'ECONNREFUSED'],
+    ['a Service without endpoints refuses the connection', 'reject', 'ECONNREFUSED'],
+    ['a Service without a local endpoint drops the traffic', 'drop', 'silence'],
+    ['an allowed source reaches the endpoint', to(at.b, 80), at.a, { sources: [' 10.244.1.0/24', '10.0.0.0/8'] }],
+    ['traffic from other sources is dropped', to(at.b, 80), 'silence', { sources: ['10.244.2.0/24', 'fd00::/8', '; flush ruleset'] }]
   ]
   for (const [name, target, wanted, more] of rows) {
     await serve(target, more)
@@ -185,7 +187,7 @@ t.test('the kernel leads a Service to its endpoint', async t => {
   t.strictSame(await both(soonMs), ['ECONNREFUSED', 'ECONNREFUSED'])
 })
 
-t.test('the kernel balances, and an update keeps affinities', async t => {
+t.test('the kernel balances load across endpoints, and an update preserves session affinity', async t => {
   await all(b.listen(at.b, 91, 'x'), b.listen(at.b, 92, 'y'), b.listen(at.b, 93, 'z'))
   await serve(to(at.b, 91, 92))
   t.equal(await names(4), 'xxyy')
@@ -201,7 +203,7 @@ t.test('the kernel balances, and an update keeps affinities', async t => {
   t.equal(await names(1), 'z')
 })
 
-t.test('a UDP flow keeps its endpoint until that is removed', async t => {
+t.test('a UDP flow keeps its endpoint until that endpoint is removed', async t => {
   for (const [ports, wanted] of [
     [[92], 'y'],
     [[91, 92], 'y'],
@@ -213,7 +215,7 @@ t.test('a UDP flow keeps its endpoint until that is removed', async t => {
   }
 })
 
-t.test('a NodePort has rules for other nodes, and needs its node', async t => {
+t.test('a NodePort has separate rules for traffic from other nodes, and only works while its node is reachable', async t => {
   await write({ web: natRules(nodeTwo, to(at.b, 91), { outside: to(at.a, 80) }) }, 2)
   t.strictSame(await all(b.dial(nodeTwo, 80, soonMs), a.dial(nodeTwo, 80, soonMs)), ['x', '10.244.1.1'])
   await write({ web: natRules('10.244.3.1', 'reject', { outside: to(at.b, 91) }) }, 3)
@@ -224,7 +226,11 @@ t.test('a NodePort has rules for other nodes, and needs its node', async t => {
   }
   for (const direct of [{ delayMs: 1 }, { loss: 0.000001 }]) {
     await link({ 'one>two': direct, 'one>three': { loss: 0.999999 } })
-    t.equal(await a.dial('10.244.3.1', 80, neverMs), 'silence', 'a fault of the direct link does not cancel the loss of a hop')
+    t.equal(
+      await a.dial('10.244.3.1', 80, neverMs),
+      'silence',
+      'a fault on the direct link does not override packet loss on the path through the NodePort'
+    )
   }
   await kernel.set({ links: new Map(), stopped: { two: 'down' } })
   t.equal(await a.dial(nodeTwo, 80, soonMs), 'ECONNREFUSED')
@@ -232,14 +238,14 @@ t.test('a NodePort has rules for other nodes, and needs its node', async t => {
   t.equal(await a.dial(nodeTwo, 80, soonMs), 'ECONNREFUSED')
 })
 
-t.test('a policy judges the endpoint that was chosen', async t => {
+t.test('a network policy applies to the endpoint that the Service selected', async t => {
   await serve([...to(at.a, 80), ...to(at.b, 80)])
   await kernel.set({ firewall: { gates: [], services: {}, pods: { [at.a]: { into: [] }, [at.b]: { into: [] } } } })
   t.strictSame([await a.dial(vip, 80, soonMs), await a.dial(vip, 80, neverMs)], ['10.244.1.1', 'silence'])
   await kernel.set({ firewall: noFirewall })
 })
 
-t.test('through a Service, a partition stalls connections and a cut resets them', async t => {
+t.test('a partition stalls connections through a Service, and a cut resets them', async t => {
   await serve(to(at.b, 80))
   t.equal(await a.ask(vip, 80, soonMs), at.a)
   await between({ cut: true, silent: true })
@@ -247,14 +253,14 @@ t.test('through a Service, a partition stalls connections and a cut resets them'
   t.strictSame(await Promise.race([waiting, both(neverMs)]), ['silence', 'silence'])
   await link({})
   t.strictSame(await waiting, [at.a, at.a, at.a])
-  await a.ask(vip, 80, neverMs, '') // The delayed acknowledgement leaves.
+  await a.ask(vip, 80, neverMs, '') // Wait until TCP has sent its delayed ACK.
   const idle = a.ask(vip, 80, soonMs, '')
   await between({ cut: true })
   t.strictSame([await idle, await a.dial(vip, 80, soonMs)], ['ECONNRESET', 'EHOSTUNREACH'])
   await link({})
 })
 
-t.test('a connection keeps an endpoint that it cannot reach, although the next one would respond', async t => {
+t.test('a connection stays with an unreachable endpoint, even though the next endpoint would respond', async t => {
   const obstacles = [
     { links: new Map([['one>two', { cut: true, silent: true } as const]]) },
     { silent: ['two'] },
@@ -263,7 +269,11 @@ t.test('a connection keeps an endpoint that it cannot reach, although the next o
   for (const [index, obstacle] of obstacles.entries()) {
     await Promise.all([serve([...to(at.b, 91), ...to(at.a, 80)], { servicePort: String(index) }), kernel.set(obstacle)])
     const waiting = a.dial(vip, 80, soonMs)
-    t.equal(await Promise.race([waiting, sleep(1_200, 'waits')]), 'waits', 'TCP tries again after a second')
+    t.equal(
+      await Promise.race([waiting, sleep(1_200, 'waits')]),
+      'waits',
+      'the connection is still pending after the first SYN retransmission'
+    )
     await kernel.set({ links: new Map(), silent: [], firewall: noFirewall })
     t.equal(await waiting, 'x')
   }
@@ -286,7 +296,7 @@ t.test('a slow link delays packets on every path, also those of open connections
     t.strictSame(await paths(neverMs), Array(8).fill('silence'), way)
     const rest = a.ask(at.b, 80, soonMs, '')
     await link({})
-    t.strictSame(await all(held, rest), [at.a, at.a], 'healing delivers what was held')
+    t.strictSame(await all(held, rest), [at.a, at.a], 'healing the link delivers the delayed packets')
     await a.ask(at.b, 80, neverMs, '')
   }
 })
@@ -302,7 +312,7 @@ t.test('a slow link carries large packets while the main thread is blocked', asy
   await link({})
 })
 
-t.test('many Services and endpoints take several transactions', async t => {
+t.test('rules for many Services and endpoints are loaded in several transactions', async t => {
   const many = Array.from({ length: 499 }, (_, index) => ({ address: `10.244.${103 + (index >> 7)}.${100 + (index & 127)}`, port: 10_000 }))
   const others = Array.from({ length: 100 }, (_, index) => [`s${index}`, natRules(`10.96.1.${100 + index}`, to(at.b, 91, 1_000 + index))])
   await write({ ...Object.fromEntries(others), web: natRules(vip, [...to(at.b, 92), ...many], { affinityMs: 1_000 }).slice(0, 1) })
@@ -311,7 +321,7 @@ t.test('many Services and endpoints take several transactions', async t => {
   t.notMatch(sh('nft list table ip kube-proxy'), /(service|endpoint|affinity|zone)-/)
 })
 
-t.test('a table that is too large for one transaction is loaded all the same', async t => {
+t.test('a firewall table that is too large for one transaction is still loaded', async t => {
   const others = Array.from({ length: 2000 }, (_, index) => `10.244.${3 + (index >> 7)}.${2 + (index & 127)}`)
   const gates = [{ peers: [...others, at.a] }, { peers: others }]
   const pods = (into: number[]) => Object.fromEntries([...others, at.b].map(address => [address, { into, out: [] }]))
@@ -322,7 +332,7 @@ t.test('a table that is too large for one transaction is loaded all the same', a
   await kernel.set({ firewall: noFirewall })
 })
 
-t.test('a question is forwarded to the name server of the world', async t => {
+t.test('a DNS query is forwarded to the external name server', async t => {
   sh(`nsenter -t ${world.pid} -n ip address add ${worldNameserver} dev eth0`)
   await world.listen(worldNameserver, 53)
   t.equal(String(await forward(Buffer.from('?'), 'UDP', worldNameserver)), '10.0.2.100')
@@ -330,14 +340,14 @@ t.test('a question is forwarded to the name server of the world', async t => {
   for (const transport of ['UDP', 'TCP'] as const) t.equal(await forward(Buffer.from('?'), transport, at.world), 'unreachable')
 })
 
-t.test('a pod finds a listener that was moved', async t => {
+t.test('a pod reaches a relocated listener at its original address', async t => {
   await kernel.set({
     moved: [{ listener: { transport: 'TCP', address: '203.0.113.1', port: 443 }, at: { address: '127.0.0.1', port: 80 } }]
   })
   t.equal(await a.dial('203.0.113.1', 443, soonMs), at.a)
 })
 
-t.test('the address of a pod that is detached, or whose node has ended, is free while its namespace lingers', async t => {
+t.test('a pod address is released when the pod is detached or its node stops, even if its namespace still exists', async t => {
   await all(own.listen(at.a, 82), own.listen(at.b, 82))
   await node.detach('a')
   t.equal(await own.dial(at.a, 82, soonMs), '127.0.0.1')

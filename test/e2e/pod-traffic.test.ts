@@ -1,4 +1,5 @@
-// Faults of links, as pods feel them: on their way to a pod, a Service and the API. DNS is on no machine, so lookups go on.
+// Tests how link faults affect traffic from a pod to another pod, to a Service and to the API. DNS does not run on any
+// machine, so lookups keep working.
 
 import t from 'tap'
 import { unlessLong } from '../long.js'
@@ -6,7 +7,7 @@ import { TestCluster, until } from './cluster.js'
 
 const skip = unlessLong
 
-t.test('cuts, delays and losses hit what crosses their link, and nothing else', { skip, timeout: 900_000 }, async t => {
+t.test('cuts, delays and packet loss only affect traffic that crosses the faulty link', { skip, timeout: 900_000 }, async t => {
   const cluster = await TestCluster.up({ args: ['--nodes', '2', '--stores', '1'] })
   t.teardown(() => cluster.end())
   const run = (name: string, nodeName: string, image: string, ...more: string[]): Promise<string> =>
@@ -29,7 +30,7 @@ t.test('cuts, delays and losses hit what crosses their link, and nothing else', 
     return each.flat().join(' ')
   }
   const all = 'pod service api dns'
-  await until('all is reached', async () => (await reached()) === all)
+  await until('all destinations are reachable', async () => (await reached()) === all)
   for (const [fault, left] of [
     ['slow worker-1 worker-2 --by 1s --jitter 100ms', 'api dns'],
     ['cut worker-2 worker-1 --one-way', 'api dns'],
@@ -42,6 +43,6 @@ t.test('cuts, delays and losses hit what crosses their link, and nothing else', 
       fault
     )
     await cluster.kabukiOk('chaos', 'heal')
-    await until('all is reached again', async () => (await reached()) === all, 60_000)
+    await until('all destinations are reachable again', async () => (await reached()) === all, 60_000)
   }
 })

@@ -1,4 +1,5 @@
-// Tests what probes see on threads, with stand-ins and with real containers. `ONLY=runc` selects a runtime.
+// Tests what the probes of a chaos experiment report on the threaded runtime, with stand-ins and with real containers.
+// `ONLY=runc` selects a container runtime.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -25,10 +26,11 @@ const withServers: readonly Scenario[] = [
   {
     title: 'calls fail without DNS, also if many hang at once',
     probes: Array(3).fill({ call: 'service/web', timeout: '3s', ...few }),
-    steps: [...during('pause', 'dns'), { wait: '12s' }] // The calls of the last 3 s succeed when DNS resumes.
+    // Calls made in the last 3 s of the pause have not timed out, so they succeed when DNS resumes.
+    steps: [...during('pause', 'dns'), { wait: '12s' }]
   },
   {
-    title: 'a NetworkPolicy blocks a command, and gives other probes a warning',
+    title: 'a NetworkPolicy blocks a command probe, and causes a warning for other probes',
     probes: [
       { ...client, ...some },
       { ...web, ...most }
@@ -37,7 +39,7 @@ const withServers: readonly Scenario[] = [
     warnings: /NetworkPolicies do not apply/
   },
   {
-    title: 'a page that disappears fails the default status, a body and a command',
+    title: 'a deleted page fails probes that check the default status, the body or a command',
     probes: [
       { ...page, ...some },
       { ...page, status: [200, 404], ...most },
@@ -49,7 +51,7 @@ const withServers: readonly Scenario[] = [
 ]
 
 const inKernel: Scenario = {
-  title: 'the rules in the kernel outlive their kube-proxy',
+  title: 'Service rules in the kernel keep working after kube-proxy is killed',
   probes: [{ ...web, node: 'worker-1', ...most }],
   steps: during('kill', 'worker-1/kube-proxy', { stayDown: true })
 }

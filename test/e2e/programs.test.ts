@@ -1,4 +1,5 @@
-// Programs: `cluster.run` with a release's one manifest, `kubeconfigFor`, and the client's watch, on a real cluster.
+// Tests `cluster.run` with an operator's single-file release manifest, as well as `kubeconfigFor` and the client's
+// watch, against a running cluster.
 
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -72,7 +73,7 @@ async function said({ user }: Program, log: () => string, pattern: RegExp): Prom
 }
 const leaseOf = (program: Program) => said(program, () => program.log, /lease (\d+)/)
 
-/** A zombie waits for whoever adopted it, which in a container may be nobody. */
+/** Treats a zombie process as dead, because in a container there may be no init process to reap it. */
 function isAlive(pid: number | string): boolean {
   try {
     return !execFileSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).includes('Z')
@@ -98,10 +99,10 @@ async function outputOf(script: string, options = {}): Promise<Program> {
   return program
 }
 
-t.test('an operator of a release: its rights, its webhooks, its lease', async t => {
+t.test('an operator run from its release manifest gets its RBAC permissions, webhooks and Lease', async t => {
   const operator = await cluster.run(command('{port}'), manifests)
   const shop = await createShop()
-  t.equal(shop.spec.admittedBy, operator.user, 'the first call waits until it listens')
+  t.equal(shop.spec.admittedBy, operator.user, 'the first webhook call waits until the operator is listening')
   t.strictSame((await client.read({ ...shop, apiVersion: 'example.com/v2' })).spec, { convertedBy: operator.user })
   t.strictSame([await leaseOf(operator), operator.skipped, operator.fixedPorts()], ['201', ['Deployment manager'], []])
   t.strictSame(await client.list('apps/v1', 'Deployment'), [])
@@ -116,14 +117,14 @@ t.test('an operator of a release: its rights, its webhooks, its lease', async t 
   await operator.kill()
   await until(
     () => !isAlive(child),
-    () => 'its child lives'
+    () => 'the child process of the killed operator is still running'
   )
   await t.rejects(createShop(), /failed calling webhook/)
   operator.clear()
   await operator.start()
-  t.strictSame([await leaseOf(operator), operator.exits], ['201', []], 'its successor leads at once')
+  t.strictSame([await leaseOf(operator), operator.exits], ['201', []], 'the restarted operator acquires the Lease immediately')
 
-  await t.test('a replica', long, async t => {
+  await t.test('a second replica serves the webhooks while the first is paused', long, async t => {
     const second = await operator.replica()
     t.equal(await leaseOf(second), '409')
     t.equal(await second.freeLeases(), 0)
@@ -140,7 +141,7 @@ t.test('an operator of a release: its rights, its webhooks, its lease', async t 
   await t.rejects(operator.start(), /has been stopped/)
 })
 
-t.test('what it starts with', async t => {
+t.test('a program starts with a clean environment in which placeholders are substituted', async t => {
   process.env.CLOUD_KEY = 'real'
   const program = await outputOf('echo "$CLOUD_KEY|$HOME|$KUBECONFIG|$GIVEN|{port}" >&2; exit 3', { env: { GIVEN: '{namespace}:{port}' } })
   const [first, second] = program.ports
@@ -152,13 +153,13 @@ t.test('what it starts with', async t => {
     () => dotted.exits.length > 0,
     () => 'printenv does not end'
   )
-  t.equal(dotted.log, 'debug\n', 'a name that a shell would drop')
+  t.equal(dotted.log, 'debug\n', 'an environment variable is passed even if a shell would drop its name')
   await t.rejects(dotted.replica({ env: {} }), /replica has no option env/)
   await dotted.stop()
   t.equal((await outputOf('yes | head -c 5000000')).log.length, 1 << 20)
 })
 
-t.test('what is refused', async t => {
+t.test('cluster.run and kubeconfigFor reject invalid arguments', async t => {
   for (const [words, options, why] of [
     ['./manager --flag', {}, /an array of strings/],
     [['./none'], {}, /program .\/none not found in .*: build it first/],
@@ -175,7 +176,7 @@ t.test('what is refused', async t => {
   await t.rejects(cluster.kubeconfigFor({ user: 'ann', group: 'staff' }), /not group$/)
 })
 
-t.test('a selector may be undefined, and what `until` gives can be written back', async t => {
+t.test('the client accepts an undefined selector, and until returns a complete object', async t => {
   const account = await client.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'listed' } })
   const selectors = { labelSelector: undefined, fieldSelector: 'metadata.name=listed' }
   t.equal((await client.list('v1', 'ServiceAccount', selectors)).length, 1)
@@ -189,7 +190,7 @@ t.test('a selector may be undefined, and what `until` gives can be written back'
   )
 })
 
-t.test('a watch tells each change once, also if its stream breaks', async t => {
+t.test('a watch reports each change exactly once, even if its stream is reset', async t => {
   await client.create(configMap('a'))
   const watch = client.watch('v1', 'ConfigMap', { labelSelector: 'watched' })
   const next = async () => watch.next().then(({ value }) => value && `${value.type} ${value.object.kind} ${value.object.metadata.name}`)
@@ -209,31 +210,35 @@ t.test('a watch tells each change once, also if its stream breaks', async t => {
   t.strictSame(await aborted.next(), { done: true, value: undefined })
 })
 
-t.test('two with one fixed port, as in pods', { ...long, skip: long.skip || (!(await canIsolate()) && 'no namespaces here') }, async t => {
-  const port = await freePort('127.0.0.1', 19_443)
-  const first = await cluster.run(command(String(port)), { ...manifests, isolate: true })
-  t.equal(await leaseOf(first), '201')
-  const second = await first.replica()
-  t.equal(await leaseOf(second), '409')
-  t.equal((await createShop()).spec.admittedBy, first.user)
-  await first.stop()
-  t.strictSame(
-    await client
-      .list('coordination.k8s.io/v1', 'Lease', { namespace: 'shops' })
-      .then(all => all.filter(({ spec }) => spec.holderIdentity === first.user)),
-    []
-  )
-  t.equal((await createShop()).spec.admittedBy, second.user)
-  const open = await cluster.run(command(String(port)))
-  const uncalled = await cluster.run(command(String(port)), { isolate: true })
-  await Promise.all([open, uncalled].map(leaseOf))
-  t.strictSame([open.fixedPorts(), second.fixedPorts()], [[port], []])
-  await Promise.all([open, uncalled, second].map(program => program.stop()))
-  t.equal((await outputOf('cat /var/run/secrets/kubernetes.io/serviceaccount/namespace', { namespace: 'shops' })).log, 'shops')
-  t.match((await outputOf('cat /tmp/k8s-webhook-server/serving-certs/tls.crt', manifests)).log, /^-----BEGIN CERTIFICATE/)
-})
+t.test(
+  'two isolated replicas can listen on the same fixed port, as they would in pods',
+  { ...long, skip: long.skip || (!(await canIsolate()) && 'no namespaces here') },
+  async t => {
+    const port = await freePort('127.0.0.1', 19_443)
+    const first = await cluster.run(command(String(port)), { ...manifests, isolate: true })
+    t.equal(await leaseOf(first), '201')
+    const second = await first.replica()
+    t.equal(await leaseOf(second), '409')
+    t.equal((await createShop()).spec.admittedBy, first.user)
+    await first.stop()
+    t.strictSame(
+      await client
+        .list('coordination.k8s.io/v1', 'Lease', { namespace: 'shops' })
+        .then(all => all.filter(({ spec }) => spec.holderIdentity === first.user)),
+      []
+    )
+    t.equal((await createShop()).spec.admittedBy, second.user)
+    const open = await cluster.run(command(String(port)))
+    const uncalled = await cluster.run(command(String(port)), { isolate: true })
+    await Promise.all([open, uncalled].map(leaseOf))
+    t.strictSame([open.fixedPorts(), second.fixedPorts()], [[port], []])
+    await Promise.all([open, uncalled, second].map(program => program.stop()))
+    t.equal((await outputOf('cat /var/run/secrets/kubernetes.io/serviceaccount/namespace', { namespace: 'shops' })).log, 'shops')
+    t.match((await outputOf('cat /tmp/k8s-webhook-server/serving-certs/tls.crt', manifests)).log, /^-----BEGIN CERTIFICATE/)
+  }
+)
 
-t.test('it ends with a test that is killed', long, async t => {
+t.test('a program is stopped and cleaned up when the test process is killed', long, async t => {
   const script = `
     const { startCluster } = await import('${new URL('../../lib/testing/index.js', import.meta.url)}')
     const program = await (await startCluster({ nodes: 0, threads: 'one' })).run(['sh', '-c', 'sleep 600 & echo $!; wait'])
@@ -254,10 +259,10 @@ t.test('it ends with a test that is killed', long, async t => {
   )
 })
 
-t.test('a client and its watch outlast the 90 s after which the server closes idle connections', long, async t => {
+t.test('a client and its watch survive the 90 s idle timeout of the server', long, async t => {
   const watch = client.watch('v1', 'ConfigMap', { fieldSelector: 'metadata.name=late' })
   const told = watch.next()
-  // The server closes them at 90 s, or by Node's grace a second later.
+  // The server closes idle connections after 90 s, or one second later if Node adds its grace period.
   const clients = Array.from({ length: 40 }, () => new Client(cluster.kubeconfig))
   const ask = async (one: Client, at: number) => {
     await one.request('GET', '/version')

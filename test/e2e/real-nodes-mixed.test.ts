@@ -1,4 +1,5 @@
-// A real node on kabuki's own machine and one on another, beside built-in nodes with stand-ins or with real containers.
+// Tests a cluster that mixes real and built-in nodes. One real node runs on kabuki's own machine and one on another
+// machine. The built-in nodes run either stand-ins or real containers.
 
 import t, { type Test } from 'tap'
 import { Lab, nodeImage } from '../../build/lab/index.js'
@@ -30,11 +31,11 @@ async function cutsByAddress(t: Test, site: Site): Promise<void> {
   const ask = `curl -ksm5 ${site.url}/livez`
   for (const { name } of site.nodes) await site.kabuki('chaos', 'cut', name)
   t.not((await far.attempt(ask)).status, 0, 'a cut affects all clients on a real node')
-  t.equal(await plane.run(ask), 'ok', 'but not those on kabuki’s machine')
+  t.equal(await plane.run(ask), 'ok', 'a cut does not affect clients on the machine that runs kabuki')
   await site.kabuki('chaos', 'heal', '--all')
 }
 
-t.test('with stand-ins', { timeout }, async t => {
+t.test('real nodes work alongside built-in nodes that run stand-ins', { timeout }, async t => {
   const site = await joined(t)
   await site.plane.run('systemctl stop kubelet')
   await site.route()
@@ -47,7 +48,7 @@ t.test('with stand-ins', { timeout }, async t => {
   )
 })
 
-t.test('with real containers', { timeout }, async t => {
+t.test('real nodes work alongside built-in nodes that run real containers', { timeout }, async t => {
   const site = await joined(t, '--runtime', 'runc')
   const [plane, far] = site.nodes
   const missing = async (): Promise<string> => JSON.parse((await site.tryKabuki('status', '-o', 'json')).stdout).missing.join()
@@ -85,7 +86,7 @@ t.test('with real containers', { timeout }, async t => {
     t.match(await site.kubectl('get', '--raw', `/api/v1/namespaces/default/pods/${name}-web/proxy/`), /^real/, 'the API reaches the pod')
     const [{ nodePort }] = (await site.get('service', `${name}-web`)).spec.ports
     for (const machine of [plane, far])
-      t.match(await machine.run(`curl -sSm9 10.208.1.1:${nodePort}`), /^real/, `${name}'s NodePort from ${machine.name}`)
+      t.match(await machine.run(`curl -sSm9 10.208.1.1:${nodePort}`), /^real/, `the NodePort of ${name} is reachable from ${machine.name}`)
   }
   await gets('far', `${await addressOf('own-web')}:81`, 'refused')
   await gets('own', `${far.address}:10250`, '400 Bad Request')

@@ -1,4 +1,5 @@
-// The traffic of real pods in a whole cluster: that faults and policies reach the kernel. pod-network.test.ts tries the rules themselves.
+// Tests the traffic of real pods in a whole cluster, to check that faults and network policies reach the kernel.
+// `pod-network.test.ts` tests the kernel rules themselves.
 
 import * as fs from 'node:fs'
 import * as net from 'node:net'
@@ -33,17 +34,18 @@ await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/a', 'pod/b')
 const b: string = (await cluster.get('pod', 'b')).status.podIP
 const [toA, toB] = await Promise.all(['a', 'b'].map(async name => (await cluster.get('service', name)).spec.clusterIP))
 
-/** What the pod `a` gets from there. */
+/** Sends an HTTP request from pod "a" to `host`. Returns the output of wget, or "silence" if there is none within a second. */
 const answerOf = async (host: string): Promise<string> =>
   (await cluster.kubectlOk('exec', 'a', '--', 'sh', '-c', `timeout 1 wget -qO- ${host}:8080 2>&1 | grep . || echo silence`)).trim()
-const answers = (host: string, wanted: string) => until(`${host} answers ${wanted}`, async () => (await answerOf(host)).endsWith(wanted))
+const answers = (host: string, wanted: string) =>
+  until(`${host} responds with ${wanted}`, async () => (await answerOf(host)).endsWith(wanted))
 
-t.test('a pod reaches another, and itself by its Service', async t => {
+t.test('a pod reaches another pod, and reaches itself through its Service', async t => {
   t.match(b, /^10\.244\.2\./)
   await Promise.all([answers(b, 'b'), answers(toB, 'b'), answers(toA, 'a')])
 })
 
-t.test('a fault is in force when its command returns', async t => {
+t.test('a network fault is active as soon as its command returns', async t => {
   await cluster.kabukiOk('chaos', 'cut', 'worker-1', 'worker-2')
   t.match(await answerOf(b), /No route to host|silence/)
   await cluster.kabukiOk('chaos', 'heal')
@@ -53,7 +55,7 @@ t.test('a fault is in force when its command returns', async t => {
   await answers(b, 'b')
 })
 
-t.test('the rules of a kube-proxy work and go stale while it is paused or dead', async t => {
+t.test('the rules of a paused or killed kube-proxy keep working but are not updated', async t => {
   t.match(await cluster.kabukiOk('route', 'b'), new RegExp(`via worker-1 -> ${b}:8080: chosen by the kernel`))
   const select = (name: string) => cluster.kubectlOk('set', 'selector', 'service', 'b', `run=${name}`)
   for (const [fault, before, after] of [
@@ -63,7 +65,7 @@ t.test('the rules of a kube-proxy work and go stale while it is paused or dead',
     await cluster.kabukiOk('chaos', ...fault, 'worker-1/kube-proxy')
     await select(after)
     await until(
-      'the other node follows',
+      'the other node routes to the newly selected pod',
       async () => (await cluster.kubectl('exec', 'b', '--', 'wget', '-qO-', `${toB}:8080`)).stdout.trim() === after
     )
     await t.resolves(answers(toB, before))
@@ -72,7 +74,7 @@ t.test('the rules of a kube-proxy work and go stale while it is paused or dead',
   }
 })
 
-t.test('a NodePort refuses the host until its pod listens, and the pod sees no other connection', async t => {
+t.test('a NodePort refuses connections from the host until its pod listens, and opens no extra connection to the pod', async t => {
   await cluster.kubectlOk('expose', 'pod', 'b', '--name', 'once', '--port', '81', '--type', 'NodePort')
   await until('kube-proxy knows the pod', async () => (await cluster.kabuki('route', 'once')).stdout.includes(`${b}:81`))
   const { nodePort } = (await cluster.get('service', 'once')).spec.ports[0]
@@ -86,7 +88,7 @@ t.test('a NodePort refuses the host until its pod listens, and the pod sees no o
   await until('the server, which accepts one connection, responds', async () => (await read()) === 'once\n')
 })
 
-t.test('a policy drops what a pod sends', async () => {
+t.test('a NetworkPolicy drops traffic between pods until it is deleted', async () => {
   const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'closed' }, spec: { podSelector: {} } }
   fs.writeFileSync(`${folder}/policy.json`, JSON.stringify(policy))
   await cluster.kubectlOk('create', '-f', `${folder}/policy.json`)
@@ -95,10 +97,10 @@ t.test('a policy drops what a pod sends', async () => {
   await answers(b, 'b')
 })
 
-t.test('lookups need DNS but no kube-proxy, and a pod can replace DNS', async t => {
+t.test('name lookups need the DNS server but not kube-proxy, and a pod can replace the DNS server', async t => {
   const name = 'b.default.svc.cluster.local'
   const lookup = async (...pod: string[]) => (await cluster.kubectl('exec', ...pod, '--', 'nslookup', '-type=a', name)).stdout
-  const finds = (wanted: string) => until(`a lookup says ${wanted}`, async () => (await lookup('a')).includes(wanted))
+  const finds = (wanted: string) => until(`the lookup output contains ${wanted}`, async () => (await lookup('a')).includes(wanted))
   const select = (selector: object | null) =>
     cluster.kubectlOk('-n', 'kube-system', 'patch', 'service/kube-dns', '-p', JSON.stringify({ spec: { selector } }))
   await cluster.kabukiOk('chaos', 'pause', 'dns')
@@ -111,15 +113,15 @@ t.test('lookups need DNS but no kube-proxy, and a pod can replace DNS', async t 
   await cluster.kubectlOk('-n', 'kube-system', 'run', 'dns', ...flags, '--', 'sh', '-c', serve.replace('8080', '53'))
   await select({ run: 'dns' })
   await until(
-    'port 53 leads to the pod',
+    'port 53 is routed to the pod',
     async () => (await cluster.kubectl('exec', 'a', '--', 'timeout', '2', 'wget', '-qO-', '10.96.0.10:53')).stdout === 'dns\n'
   )
-  t.match(await lookup('-n', 'kube-system', 'dns'), toB, 'what it forwards does not come back to it')
+  t.match(await lookup('-n', 'kube-system', 'dns'), toB, 'queries that the DNS pod forwards do not loop back to the pod')
   await select(null)
   await finds(toB)
 })
 
-t.test('an address of a node without power is silent, and one of a killed node refuses', async t => {
+t.test('a pod address does not respond on a powered-off node, and refuses connections on a killed node', async t => {
   await cluster.kabukiOk('chaos', 'kill', 'worker-2', '--power', '--stay-down')
   t.equal(await answerOf('10.244.2.200'), 'silence')
   await cluster.kabukiOk('chaos', 'resume', 'worker-2')
@@ -127,7 +129,7 @@ t.test('an address of a node without power is silent, and one of a killed node r
   await answers(b, 'Connection refused')
 })
 
-/** A PATH on which that tool fails, as on a kernel without a feature, if its input names the feature. */
+/** Returns a PATH on which `tool` fails if its input mentions `feature`. This imitates a kernel that lacks the feature. */
 function pathWithout(tool: string, feature: string): string {
   const bin = fs.mkdtempSync(`${folder}/bin-`)
   const script = `#!/bin/sh
@@ -140,7 +142,7 @@ echo "$input" | ${tool} "$@"`
   return `${bin}:${process.env.PATH}`
 }
 
-t.test('a kernel without a needed feature is named before anything starts or breaks', async t => {
+t.test('a missing kernel feature is reported before the cluster starts or the fault is injected', async t => {
   const { code, stderr } = await runNode([command, 'up', '--runtime', 'runc', '--ephemeral'], { PATH: pathWithout('nft', 'numgen') })
   t.equal(code, 1)
   t.match(stderr, /cannot set up the pod network: .*not supported\n.*modprobe .*nft_numgen/)

@@ -1,4 +1,4 @@
-// Pods under runc: what the suite of all runtimes does not ask, since only real containers have it.
+// Tests pods under runc. It covers behaviour that only real containers have, which the suite shared by all runtimes leaves out.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -45,12 +45,12 @@ async function logOf(name: string, container: object, more: object = {}): Promis
 
 t.jobs = 4
 
-void t.test('a program that is not there', async t => {
+void t.test('a container whose executable is missing terminates with StartError', async t => {
   t.equal(await logOf('absent', { command: ['absent'] }), '')
   t.match(await stateOf('absent', 'terminated'), { exitCode: 128, reason: 'StartError', message: /executable file not found/ })
 })
 
-void t.test('a privileged pod of the host cannot mount, and sees no process of the node', async t => {
+void t.test("a privileged pod with host namespaces cannot mount, and cannot see the node's processes", async t => {
   const script = `exec 2>/dev/null; mkdir /m; mount -t tmpfs own /m || echo no mount; unshare -U true || echo no users
     ls /proc/1/root/ || echo no root; ps -o comm | grep -c runc; grep -cE ' (/proc/sys|/sys|/dev/null) [a-z]+ ro' /proc/mounts`
   const container = { ...sh(script), securityContext: { privileged: true } }
@@ -58,19 +58,21 @@ void t.test('a privileged pod of the host cannot mount, and sees no process of t
   t.ok(await event('wide', /PrivilegesWithheld.*without SYS_ADMIN, SYS_PTRACE, NET_ADMIN, NET_RAW/))
 })
 
-void t.test('containers share /dev/shm and processes, and each ends with its first one', async t => {
+void t.test("containers share /dev/shm and the PID namespace, and a container's processes end with its main process", async t => {
   const initContainers = [{ name: 'first', image, ...sh('sleep 1000 & echo left >/dev/shm/file') }]
   const script = 'cat /dev/shm/file; ps -o comm | grep -c sleep; [ $$$$ != 1 ] && echo shared'
   t.equal(await logOf('shared', sh(script), { initContainers, shareProcessNamespace: true }), 'left\n0\nshared\n')
 })
 
-void t.test('a probe that takes too long is killed', async t => {
+void t.test('an exec probe that times out is killed', async t => {
   await create('slow', { command: ['sleep', '1000'], readinessProbe: { exec: sh('sleep 999; true'), periodSeconds: 1000 } })
   await event('slow', /command timed out/)
-  t.ok(await until('it is gone', async () => !(await cluster.kubectlOk('exec', 'slow', '--', 'ps')).includes('sleep 999')))
+  t.ok(
+    await until('the probe process has exited', async () => !(await cluster.kubectlOk('exec', 'slow', '--', 'ps')).includes('sleep 999'))
+  )
 })
 
-void t.test('a terminal, and input that ends with the first client', async t => {
+void t.test('a container can have a terminal, and stdinOnce closes stdin after the first client', async t => {
   t.equal(await logOf('terminal', { ...sh('tty; echo $TERM'), tty: true }), '/dev/pts/0\r\nxterm\r\n')
   await create('reader', { ...sh('cat; echo ended'), stdin: true, stdinOnce: true })
   await stateOf('reader', 'running')
@@ -80,7 +82,7 @@ void t.test('a terminal, and input that ends with the first client', async t => 
   t.equal(await cluster.kubectlOk('logs', 'reader'), 'ended\n')
 })
 
-void t.test('what cannot be done is refused', async t => {
+void t.test('pods with hostUsers: false or a mount at /dev are rejected with an event', async t => {
   await create('users', sh('true'), { hostUsers: false })
   await create('devices', { volumeMounts: [{ name: 'own', mountPath: '/dev' }] }, { volumes: [{ name: 'own', emptyDir: {} }] })
   t.ok(await event('users', /hostUsers: false is not supported/))

@@ -1,8 +1,12 @@
-// What released versions offered and stored: the names and commands they had are there, and their data opens, whole.
+// Tests compatibility with released versions. Their exports and commands must still exist, and their data must open
+// without loss.
 //
-// `released/` has a folder for each, named after its commit: a data directory (three stores, two nodes, stopped cleanly; the keys are of a
-// throwaway authority) and a saved state of the same. `npm run test:long` adds the upgrades, and the checks that start many processes.
-// `workloads.txt` lists the kind, name, uid and generation (or revision) of the workloads and pods in the saved state.
+// `released/` has a folder for each release, named after its commit. It holds a data directory and a saved snapshot of
+// the same cluster, which had three store members and two nodes, and was stopped cleanly. The keys belong to a
+// throwaway certificate authority. `workloads.txt` lists the kind, name, uid and generation (or revision) of the
+// workloads and pods in the snapshot.
+//
+// `npm run test:long` adds the upgrades, and the checks that start many processes.
 
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -23,7 +27,7 @@ import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 const released = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))
 const read = (file: string): Buffer => readFileSync(path.join(released, file))
 const listIn = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
-/** These also recorded the fields of their status, and the exports of `kabuki/actors`. */
+/** The releases whose fixtures also list the fields of `kabuki status` and the exports of `kabuki/actors`. */
 const recentReleases = ['9facf667', '45ac9b6c'] as const
 const laterReleases = ['f9b3146d', ...recentReleases] as const
 const rarely = { timeout: 300_000, skip: unlessLong }
@@ -31,24 +35,25 @@ const exported =
   'Chaos ClusterClock Codec Journal NotRunning Runtime callControl canListen claimAddresses claimDataDir controlSocketPath ensurePki freePort ' +
   'noFaults nodeAddress podCidr readFacts resumeClusterMs runWorker scaleMax serveControl serviceCidr syncedBytes undoUnsynced writeFacts writeKubeconfig'
 
-t.test('exported names', async t => {
+t.test('every name that a release exported is still exported', async t => {
   for (const name of [...exported.split(' '), ...laterReleases.flatMap(release => listIn(`${release}/exports.txt`))])
     t.ok(name in kabuki, name)
   for (const name of recentReleases.flatMap(release => listIn(`${release}/exports-actors.txt`))) t.ok(name in actors, name)
 })
 
-t.test('commands and their flags', rarely, async t => {
+t.test('every released command and flag still exists', rarely, async t => {
   const lines = [...new Set(laterReleases.flatMap(release => listIn(`${release}/commands.txt`)))]
   for (const name of lines.filter(line => !line.includes(' --'))) {
     const words = name === 'kabuki' ? [] : name.split(' ')
     const { stdout } = await runNode([command, ...words, '--help'])
-    t.match(stdout, new RegExp(`^${['Usage: kabuki', ...words].join(' ')}[ |]`), name) // An alias follows a bar.
+    // A "|" follows the name if the command has an alias.
+    t.match(stdout, new RegExp(`^${['Usage: kabuki', ...words].join(' ')}[ |]`), name)
     const flags = lines.filter(line => line.startsWith(`${name} --`)).map(line => line.slice(name.length + 1))
     const offered: readonly string[] = stdout.match(/--[\w-]+/g) ?? []
     t.strictSame(
       flags.filter(flag => !offered.includes(flag)),
       [],
-      `flags of ${name}`
+      `${name} still has all its released flags`
     )
   }
 })
@@ -80,7 +85,7 @@ function restored(t: Test, release: string): Promise<TestCluster> {
 
 // Workloads ------------------------------------------------------------------------------------------------
 
-/** Nothing rolls when the data is opened, replaced without a change, or labelled. */
+/** Asserts that no workload starts a rollout when the data is opened, or when the workload is replaced unchanged or gets a label. */
 async function nothingRolls(t: Test, cluster: TestCluster, release: string): Promise<void> {
   const client = new kabuki.Client(cluster.kubeconfig)
   t.teardown(() => client.close())
@@ -102,21 +107,24 @@ async function nothingRolls(t: Test, cluster: TestCluster, release: string): Pro
     }
     const found = (await list([...workloads, 'apps/v1/ControllerRevision', 'v1/Pod']))
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-      .filter(({ metadata }) => !metadata.name?.startsWith('yearly-')) // The CronJob runs after each New Year.
+      .filter(({ metadata }) => !metadata.name?.startsWith('yearly-')) // The CronJob creates a new pod after each New Year.
       .map(({ kind, metadata, revision }) => `${kind} ${metadata.name} ${metadata.uid} ${revision ?? metadata.generation ?? '-'}`)
-    t.strictSame(found.sort(), listIn(`${release}/workloads.txt`), `nothing rolls after ${what}`)
+    t.strictSame(found.sort(), listIn(`${release}/workloads.txt`), `no rollout starts after ${what}`)
   }
 }
 
 const mergePatch = 'application/merge-patch+json'
 
-/** Removes `observedGeneration` and waits until it is back. A controller that wants a new revision has created it by then. */
+/**
+ * Removes `observedGeneration` and waits until the controller sets it again. If the controller needs a new revision, it
+ * has created it by then.
+ */
 async function reconciled(client: kabuki.Client, url: string): Promise<void> {
   await client.request('PATCH', `${url}/status`, { status: { observedGeneration: null } }, mergePatch)
   await until(`${url} is reconciled`, async () => (await client.request('GET', url)).status.observedGeneration > 0)
 }
 
-// fcfb5f8 --------------------------------------------------------------------------------------------------
+// Release fcfb5f8 ------------------------------------------------------------------------------------------
 
 async function holds(t: Test, cluster: TestCluster): Promise<void> {
   const deployment = await cluster.get('-n', 'shop', 'deployment', 'web')
@@ -129,12 +137,12 @@ async function holds(t: Test, cluster: TestCluster): Promise<void> {
   t.equal(items.find(({ metadata }) => metadata.name === 'once').status.phase, 'Succeeded')
   t.ok(
     items.some(({ metadata }) => metadata.deletionTimestamp !== undefined && metadata.finalizers?.length > 0),
-    'what a finalizer holds'
+    'an object whose deletion is blocked by a finalizer still exists'
   )
   await nothingRolls(t, cluster, 'fcfb5f8')
 }
 
-t.test('fcfb5f8: a data directory', { timeout: 300_000 }, async t => {
+t.test('a data directory of release fcfb5f8 opens with its objects and etcd data', { timeout: 300_000 }, async t => {
   const cluster = await unpacked(t, 'fcfb5f8', ['--etcd-port', String(portStart + 50)])
   await holds(t, cluster)
   const pki = (file: string) => readFileSync(path.join(cluster.dataDir, 'pki', file))
@@ -148,11 +156,14 @@ t.test('fcfb5f8: a data directory', { timeout: 300_000 }, async t => {
   t.hasStrict(await client.user('ann').roles(), [{ name: 'reader' }])
 })
 
-t.test('fcfb5f8: a saved state', rarely, async t => holds(t, await restored(t, 'fcfb5f8')))
+t.test('a snapshot of release fcfb5f8 is restored with its objects', rarely, async t => holds(t, await restored(t, 'fcfb5f8')))
 
 // The later releases ---------------------------------------------------------------------------------------
 
-/** What differs between the data of the releases. 45ac9b6c has the same objects as 9facf667. */
+/**
+ * The expected contents of the "shop" namespace, where they differ between releases. Release 45ac9b6c has the same
+ * objects as 9facf667.
+ */
 const shops = {
   f9b3146d: {
     largeHash: '0c34f6b4fe48ee5cd6fa243176017f148dfa1efb71a22cb1b2068db04a27fd2b',
@@ -200,16 +211,16 @@ async function holdsVolumes(t: Test, cluster: TestCluster): Promise<void> {
   t.equal(await said('keeper', 'cat /h/note'), 'on-the-node\n')
 }
 
-t.test('f9b3146d: a data directory, with its volumes', { timeout: 300_000 }, async t => {
+t.test('a data directory of release f9b3146d opens with its objects and volumes', { timeout: 300_000 }, async t => {
   const cluster = await unpacked(t, 'f9b3146d')
   await holdsVolumes(t, cluster)
   await holdsShop(t, cluster, 'f9b3146d')
 })
 
-t.test('f9b3146d: a saved state, whose claims are said to be empty', { timeout: 300_000 }, async t => {
+t.test('a snapshot of release f9b3146d is restored, and events report that its volumes are empty', { timeout: 300_000 }, async t => {
   const cluster = await restored(t, 'f9b3146d')
   await holdsShop(t, cluster, 'f9b3146d')
-  const told = await until('both pods are told', async () => {
+  const told = await until('both pods have a VolumeDataMissing event', async () => {
     const { items } = await cluster.get('-n', 'shop', 'events', '--field-selector', 'reason=VolumeDataMissing')
     return items.length === 2 && items
   })
@@ -223,50 +234,56 @@ function traceCounter(release: string): (kind: string) => number {
   return kind => records.filter(({ what }) => what === kind).length
 }
 
-t.test('f9b3146d: a trace', async t => {
+t.test('a trace of release f9b3146d can be read', async t => {
   const count = traceCounter('f9b3146d')
   t.strictSame(['actor', 'object', 'watch'].map(count), [110, 311, 133])
   t.ok(count('message') > 0)
 })
 
-/** The path of every field, as jq writes it: `.actors[].state`. */
+/** Returns the path of every field in jq notation, such as `.actors[].state`. */
 function fieldsOf(value: unknown, at = ''): string[] {
   if (typeof value !== 'object' || value === null) return [at]
   return [at, ...Object.entries(value).flatMap(([name, part]) => fieldsOf(part, Array.isArray(value) ? `${at}[]` : `${at}.${name}`))]
 }
 
 for (const release of recentReleases) {
-  t.test(`${release}: a data directory, with its volumes, its added node and the fields of its status`, { timeout: 300_000 }, async t => {
-    const cluster = await unpacked(t, release)
-    await holdsVolumes(t, cluster)
-    await holdsShop(t, cluster, release)
-    const status = await cluster.status()
-    t.hasStrict(
-      status.actors.find(({ address }) => address === 'worker-3/kubelet'),
-      { state: 'running' }
-    )
-    await until(
-      'the status has every field',
-      async () => {
-        const fields = new Set(fieldsOf(JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))))
-        const missing = listIn(`${release}/status-fields.txt`).filter(field => !fields.has(field))
-        if (missing.length > 0) throw new Error(`it lacks ${missing.join(', ')}`)
-        return true
-      },
-      60_000
-    )
-  })
+  t.test(
+    `a data directory of release ${release} opens with its volumes, its added node and all status fields`,
+    { timeout: 300_000 },
+    async t => {
+      const cluster = await unpacked(t, release)
+      await holdsVolumes(t, cluster)
+      await holdsShop(t, cluster, release)
+      const status = await cluster.status()
+      t.hasStrict(
+        status.actors.find(({ address }) => address === 'worker-3/kubelet'),
+        { state: 'running' }
+      )
+      await until(
+        'the status has every field',
+        async () => {
+          const fields = new Set(fieldsOf(JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))))
+          const missing = listIn(`${release}/status-fields.txt`).filter(field => !fields.has(field))
+          if (missing.length > 0) throw new Error(`it lacks ${missing.join(', ')}`)
+          return true
+        },
+        60_000
+      )
+    }
+  )
 
-  t.test(`${release}: a saved state`, rarely, async t => holdsShop(t, await restored(t, release), release))
+  t.test(`a snapshot of release ${release} is restored with its objects`, rarely, async t =>
+    holdsShop(t, await restored(t, release), release)
+  )
 }
 
-t.test('9facf667: a trace', async t => {
+t.test('a trace of release 9facf667 can be read', async t => {
   const count = traceCounter('9facf667')
   t.strictSame(['actor', 'object', 'load', 'note'].map(count), [674, 539, 1284, 14])
   t.ok(count('message') > 0)
 })
 
-t.test('45ac9b6c: a trace', async t => {
+t.test('a trace of release 45ac9b6c can be read', async t => {
   const count = traceCounter('45ac9b6c')
   t.strictSame(['actor', 'object', 'watch', 'load', 'note'].map(count), [114, 312, 133, 79, 9])
   t.ok(count('message') > 0)
@@ -275,19 +292,26 @@ t.test('45ac9b6c: a trace', async t => {
 // Upgrades -------------------------------------------------------------------------------------------------
 
 for (const release of ['fcfb5f8', ...laterReleases] as const) {
-  t.test(`${release}: upgraded step by step to the latest Kubernetes`, { ...rarely, timeout: 600_000 }, async t => {
-    const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-released-'))
-    t.teardown(() => rmSync(folder, { recursive: true, force: true }))
-    execFileSync('tar', ['-xzf', path.join(released, release, 'data.tar.gz'), '-C', folder])
-    for (const version of kubernetesVersions.slice(1)) {
-      await t.test(version, { timeout: 300_000 }, async t => {
-        const cluster = await TestCluster.up({ dataDir: path.join(folder, 'data'), args: ['--nodes=2', `--kubernetes-version=${version}`] })
-        t.teardown(() => cluster.end())
-        t.equal((await cluster.get('node', 'worker-1')).status.nodeInfo.kubeletVersion, `v${version}.0-kabuki`)
-        if (release === 'fcfb5f8') return holds(t, cluster)
-        await holdsShop(t, cluster, release)
-        if (version === latestVersion) await holdsVolumes(t, cluster)
-      })
+  t.test(
+    `the data of release ${release} survives each upgrade up to the latest Kubernetes version`,
+    { ...rarely, timeout: 600_000 },
+    async t => {
+      const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-released-'))
+      t.teardown(() => rmSync(folder, { recursive: true, force: true }))
+      execFileSync('tar', ['-xzf', path.join(released, release, 'data.tar.gz'), '-C', folder])
+      for (const version of kubernetesVersions.slice(1)) {
+        await t.test(version, { timeout: 300_000 }, async t => {
+          const cluster = await TestCluster.up({
+            dataDir: path.join(folder, 'data'),
+            args: ['--nodes=2', `--kubernetes-version=${version}`]
+          })
+          t.teardown(() => cluster.end())
+          t.equal((await cluster.get('node', 'worker-1')).status.nodeInfo.kubeletVersion, `v${version}.0-kabuki`)
+          if (release === 'fcfb5f8') return holds(t, cluster)
+          await holdsShop(t, cluster, release)
+          if (version === latestVersion) await holdsVolumes(t, cluster)
+        })
+      }
     }
-  })
+  )
 }

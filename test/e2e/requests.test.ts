@@ -1,5 +1,5 @@
-// What bad input gets: requests kubectl would never send and some it would, to one cluster, over TLS. Nothing of it changes anything.
-// Then the cluster is stopped, the log of one member is damaged, and it is started again.
+// Sends invalid requests to one cluster over TLS, both directly and through kubectl, and checks that they change
+// nothing. Then it stops the cluster, damages the logs of store members, and starts the cluster again.
 
 import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -11,7 +11,7 @@ import { badRequests, configMaps, deployments, json, kept, map } from './bad-req
 import { TestCluster, until } from './cluster.js'
 import { type Answered, connectHttp2, overHttp1, overHttp2, type Sent } from './requests.js'
 
-t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
+t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
   const dataDir = t.testdir()
   const cluster = await TestCluster.up({ dataDir })
   let running = cluster
@@ -23,14 +23,14 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
   const everything = async (): Promise<object> => {
     const { json: list } = await send({ path: '/api/v1/configmaps' })
     const { json: rest } = await send({ path: deployments })
-    // What the cluster publishes a moment after the start.
+    // The cluster creates these ConfigMaps shortly after it starts.
     const later = ['kube-root-ca.crt', 'extension-apiserver-authentication']
     const ours = list.items.filter(({ metadata }) => !later.includes(metadata.name))
     return [...ours, ...rest.items].map(({ metadata }: any) => [metadata.namespace, metadata.name, metadata.resourceVersion])
   }
   const before = await everything()
 
-  await t.test('each is refused as upstream does, over both protocols, and changes nothing', async t => {
+  await t.test("each bad request gets upstream's error over HTTP/1.1 and HTTP/2, and changes nothing", async t => {
     for (const { name, status, reason, says, ...request } of badRequests) {
       for (const protocol of ['HTTP/1.1', 'HTTP/2']) {
         const answer = await (protocol === 'HTTP/2' ? send(request) : overHttp1(admin, request)).catch(error => error as Error)
@@ -46,7 +46,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
     t.strictSame(await everything(), before, 'nothing was written')
   })
 
-  await t.test('unknown fields: a warning, or nothing', async t => {
+  await t.test('an unknown field causes a warning with fieldValidation=Warn, and none with Ignore', async t => {
     for (const [validation, warned] of [
       ['Warn', true],
       ['Ignore', false]
@@ -59,12 +59,12 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
       })
       t.equal(answer.status, 201)
       t.equal(/unknown field \\?"dta\\?"/.test(String(answer.headers.warning)), warned, `${validation}: ${answer.headers.warning}`)
-      t.notOk(answer.text.includes('dta'), 'it is not kept')
+      t.notOk(answer.text.includes('dta'), 'the unknown field is dropped')
     }
     t.strictSame(await everything(), before)
   })
 
-  await t.test('kubectl says it in its words', async t => {
+  await t.test('kubectl prints its usual error messages for bad input', async t => {
     const file = path.join(dataDir, 'bad.yaml')
     const cases: [body: string, says: RegExp][] = [
       ['a: [1,\nb: {', /error parsing|error converting YAML/],
@@ -87,7 +87,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
     t.strictSame(await everything(), before)
   })
 
-  await t.test('who has no certificate is anonymous and sees health; who has one of another authority is nobody', async t => {
+  await t.test('a client without a certificate can read only health and version, and a certificate from another CA gets 401', async t => {
     const { server, ca } = admin
     const other = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
     const strangers = [
@@ -109,7 +109,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
     t.strictSame(await everything(), before)
   })
 
-  await t.test('nothing listens beyond loopback; keys and the control socket are the owner’s', async t => {
+  await t.test('the cluster listens only on loopback, and only the owner can access keys and the control socket', async t => {
     t.ok(listenersOf(cluster.process.pid as number).length > 0)
     for (const address of listenersOf(cluster.process.pid as number)) t.match(address, /^127\./)
     const open = filesOf(dataDir).filter(file => (statSync(file).mode & 0o077) !== 0)
@@ -121,7 +121,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
     t.equal(statSync(path.join(dataDir, 'kubeconfig')).mode & 0o777, 0o600)
   })
 
-  await t.test('a watch of a past that is gone ends with 410', async t => {
+  await t.test('a watch from an expired resource version ends with 410', async t => {
     const { json: start } = await send({ path: configMaps })
     for (let i = 0; i < 24; i++) {
       const changes = Array.from({ length: 50 }, (_, j) => ({ i, j }))
@@ -150,7 +150,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
     t.match(status, { kind: 'Status', code: 410, reason: 'Expired', message: /too old resource version/ })
   })
 
-  await t.test('no crash', async t => {
+  await t.test('the bad input has crashed no actor', async t => {
     const { actors } = await cluster.status()
     t.strictSame(
       actors.filter(({ restarts }) => restarts > 0).map(({ address }) => address),
@@ -159,7 +159,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
     t.notMatch(readFileSync(path.join(dataDir, 'logs', 'control-0', 'apiserver.log'), 'utf8'), /request failed|"failed"/)
   })
 
-  await t.test('a damaged log, a torn one: their members say so and are back; nothing is lost', async t => {
+  await t.test('store members report a corrupt or torn log and recover without data loss', async t => {
     session.close()
     const { json: last } = await overHttp1(admin, { path: `${configMaps}/kept` })
     await cluster.end('SIGTERM')
@@ -177,7 +177,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
       t.equal(answer.status, 201, answer.text)
     }
     await until('the member rejoined', async () => /rejoined/.test(log('control-1')))
-    const member = await until('it follows', async () =>
+    const member = await until('the member has a Raft role', async () =>
       (await running.status()).actors.find(({ address, role }) => address === 'control-1/store' && role !== undefined)
     )
     t.match(member, { state: 'running', role: /follower|leader/ })
@@ -189,7 +189,7 @@ function listenersOf(pid: number): string[] {
   for (const fd of readdirSync(`/proc/${pid}/fd`)) {
     try {
       own.add(readlinkSync(`/proc/${pid}/fd/${fd}`))
-    } catch {} // It was closed meanwhile.
+    } catch {} // The descriptor was closed after it was listed.
   }
   const found: string[] = []
   for (const table of ['tcp', 'tcp6', 'udp', 'udp6']) {
@@ -211,12 +211,12 @@ const filesOf = (directory: string): string[] =>
 function segmentOf(dataDir: string, machine: string): string {
   const directory = path.join(dataDir, 'disks', machine, 'store')
   const segments = readdirSync(directory)
-    .filter(name => /^segment-\d+$/.test(name)) // Beside them is a spare.
+    .filter(name => /^segment-\d+$/.test(name)) // The directory also holds a spare segment.
     .sort()
   return path.join(directory, segments.at(-1) as string)
 }
 
-/** Segments are filled with zeros ahead of what is written. */
+/** Returns the length of a segment's data, without the preallocated zeros at its end. */
 function writtenBytes(bytes: Buffer): number {
   let length = bytes.length
   while (length > 0 && bytes[length - 1] === 0) length--
@@ -230,7 +230,7 @@ function flipMiddle(file: string): void {
   writeFileSync(file, bytes)
 }
 
-/** One more save was begun, and never came to its end. A log that is cut before its mark would be damaged instead. */
+/** Imitates a write that started but never finished. Truncating the log before its end mark would count as corruption instead. */
 function tear(file: string): void {
   const bytes = readFileSync(file)
   const end = writtenBytes(bytes)

@@ -1,4 +1,4 @@
-// Requests: what a client of the API sends itself, over TLS, when kubectl would not: HTTP/1.1 and HTTP/2, with any certificate.
+// Sends raw API requests that kubectl would not send. They go over TLS, with HTTP/1.1 or HTTP/2 and with any client certificate.
 
 import * as http2 from 'node:http2'
 import * as https from 'node:https'
@@ -20,7 +20,7 @@ export interface Answered {
   readonly status: number
   readonly headers: Readonly<Record<string, unknown>>
   readonly text: string
-  /** The body as JSON; undefined if it is none. */
+  /** The parsed body, or undefined if the body is not JSON. */
   readonly json: any
 }
 
@@ -34,7 +34,7 @@ export function overHttp1({ server, ca, cert, key }: Kubeconfig, { method = 'GET
   return new Promise((resolve, reject) => {
     const { hostname, port } = server
     const identity = cert === undefined || key === undefined ? {} : { cert, key }
-    // Node sends the length of a body by itself for some methods only; without it a DELETE has none.
+    // Node sets Content-Length automatically only for some methods. Without the header, the server sees no body in a DELETE.
     const length = body === undefined ? {} : { 'content-length': String(Buffer.byteLength(body)) }
     const all = { ...headers, ...length }
     const options = { hostname, port, method, path, headers: all, ca, ...identity, agent: false as const, timeout: timeoutMs }
@@ -52,7 +52,7 @@ export function overHttp1({ server, ca, cert, key }: Kubeconfig, { method = 'GET
 export function connectHttp2({ server, ca, cert, key }: Kubeconfig): http2.ClientHttp2Session {
   const identity = cert === undefined || key === undefined ? {} : { cert, key }
   const session = http2.connect(server.href, { ca, ...identity })
-  session.on('error', () => undefined) // Each stream tells of its own end.
+  session.on('error', () => undefined) // Each stream reports its own error.
   return session
 }
 

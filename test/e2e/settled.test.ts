@@ -1,4 +1,5 @@
-// cluster.settled() and cluster.reset(). Nothing here waits for a condition: what is read after `settled()` has to be there.
+// Tests `cluster.settled()` and `cluster.reset()`. The tests do not poll for their results, because the expected state
+// must exist as soon as `settled()` returns.
 
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +10,7 @@ import { startRegistry } from './containers/registry.js'
 import { whyNoContainers } from './containers/system.js'
 
 const minuteMs = 60_000
-// Every delay here is longer than `settled()` waits, so none can have passed in real time.
+// Every delay in this file is longer than the timeout of `settled()`, so no delay can have elapsed in real time.
 const cluster = await startCluster({ runtime: 'simulated', threads: 'one', podDelayMs: minuteMs })
 t.teardown(() => cluster.stop())
 t.afterEach(() => cluster.reset({ clock: true, faults: true }))
@@ -29,13 +30,13 @@ const pods = () => client.list('v1', 'Pod')
 const phases = async (): Promise<string[]> =>
   (await pods()).map(({ metadata, status }) => (metadata.deletionTimestamp ? 'Terminating' : status.phase))
 
-/** How far the cluster's clock is ahead, in whole minutes. */
+/** Returns how far the cluster's clock is ahead of real time, in whole minutes. */
 async function minutesAhead(): Promise<number> {
   const { metadata } = await client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { generateName: 'now-' } })
   return Math.abs(Math.round((Date.parse(metadata.creationTimestamp) - Date.now()) / minuteMs))
 }
 
-t.test('pods start and stop without real time, and the clock stays', async t => {
+t.test('settled() skips the start and stop delays of pods without advancing the clock', async t => {
   const set = await client.create(workload('StatefulSet'))
   await cluster.settled({ skipWaits: false })
   t.strictSame(await phases(), ['Pending'])
@@ -51,30 +52,30 @@ t.test('pods start and stop without real time, and the clock stays', async t => 
   t.equal(await minutesAhead(), 0)
 })
 
-t.test('a probe that has failed is not waited for', async t => {
+t.test('settled() does not wait for a probe that has failed', async t => {
   const metadata = { name: 'a', annotations: { 'kabuki.dev/failing-probes': 'readiness' } }
   const pod = await client.create({ apiVersion: 'v1', kind: 'Pod', metadata, spec: template.spec })
   await cluster.settled()
   t.hasStrict((await client.read(pod)).status, { phase: 'Running', containerStatuses: [{ ready: false }] })
 })
 
-t.test('minReadySeconds moves the clock, and reset takes it back', async t => {
+t.test('settled() advances the clock for minReadySeconds, and reset() can restore the clock', async t => {
   const deployment = await client.create(workload('Deployment', { minReadySeconds: 120 }))
   await cluster.settled()
   t.equal((await client.read(deployment)).status.availableReplicas, 2)
   t.equal(await minutesAhead(), 2)
   await cluster.reset()
-  t.equal(await minutesAhead(), 2, 'only if it is asked to')
+  t.equal(await minutesAhead(), 2, 'reset() does not restore the clock by default')
   await cluster.reset({ clock: true })
   t.equal(await minutesAhead(), 0)
 
   await cluster.advance(11_000)
   await cluster.settled()
   const [lease] = await client.list('coordination.k8s.io/v1', 'Lease', { namespace: 'kube-node-lease' })
-  t.ok(Date.parse(lease?.spec.renewTime) < Date.now() + minuteMs, 'the node renews its Lease: timers have kept their lengths')
+  t.ok(Date.parse(lease?.spec.renewTime) < Date.now() + minuteMs, 'the node still renews its Lease, because timers keep their durations')
 })
 
-t.test('nothing of a test comes after its reset', async t => {
+t.test('work that started before reset() causes no writes after it', async t => {
   await client.create(workload('Deployment', { replicas: 30 }))
   await client.until({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' } }, made => made?.status?.observedGeneration)
   await cluster.reset()
@@ -86,7 +87,7 @@ t.test('nothing of a test comes after its reset', async t => {
   )
 })
 
-t.test('what a rule holds is no work, and reset ends the rule', async t => {
+t.test('settled() does not wait for a request that a fault rule holds, and reset() removes the rule', async t => {
   const rule = await cluster.chaos.api({ targets: ['scheduler'], verb: 'create', resource: 'pods/binding', hold: 'before' })
   await client.create(workload('StatefulSet'))
   await cluster.settled()
@@ -95,7 +96,7 @@ t.test('what a rule holds is no work, and reset ends the rule', async t => {
   t.strictSame((await cluster.chaos.list()).faults, [])
 })
 
-t.test('a client that goes on is named', async t => {
+t.test('settled() times out and names a client that keeps writing', async t => {
   let isWriting = true
   const writing = (async () => {
     while (isWriting) await minutesAhead()
@@ -107,16 +108,20 @@ t.test('a client that goes on is named', async t => {
   await t.rejects(cluster.settled({ quietMs: -1 }), /quietMs must be between 0 and 30000/)
 })
 
-t.test('a program whose child computes in silence is not quiet', { skip: process.platform !== 'linux' && 'only Linux tells' }, async t => {
-  const program = await cluster.run(['sh', '-c', '(i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > {dir}/done); sleep 600'])
-  t.teardown(() => program.stop())
-  await cluster.settled({ quietMs: 10 })
-  t.ok(existsSync(`${program.dir}/done`))
-})
+t.test(
+  'settled() waits for a program whose child process is using the CPU',
+  { skip: process.platform !== 'linux' && 'only Linux reports the CPU activity of child processes' },
+  async t => {
+    const program = await cluster.run(['sh', '-c', '(i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > {dir}/done); sleep 600'])
+    t.teardown(() => program.stop())
+    await cluster.settled({ quietMs: 10 })
+    t.ok(existsSync(`${program.dir}/done`))
+  }
+)
 
 const skip = unlessLong
 
-t.test('on threads of their own, with stand-ins and three stores', { skip }, async t => {
+t.test('settled() and reset() work with worker threads, stand-ins and three store members', { skip }, async t => {
   const whole = await startCluster({ stores: 3, nodes: 2 })
   t.teardown(() => whole.stop())
   const nginx = { name: 'a', image: 'nginx', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 60 } }
@@ -136,22 +141,26 @@ t.test('on threads of their own, with stand-ins and three stores', { skip }, asy
   t.hasStrict(await whole.check(), { ok: true })
 })
 
-t.test('a real server that fails its first probe is waited for', { skip: skip || (whyNoContainers() ?? false) }, async t => {
-  const cache = mkdtempSync(`${tmpdir()}/kabuki-settled-`)
-  process.env.XDG_CACHE_HOME = cache
-  const [registry, real] = await Promise.all([startRegistry(['busybox']), startCluster({ runtime: 'runc', nodes: 1 })])
-  t.teardown(async () => {
-    await Promise.all([registry.stop(), real.stop()])
-    rmSync(cache, { recursive: true })
-  })
-  const command = ['sh', '-c', 'sleep 1; exec httpd -f']
-  const server = { name: 'a', image: registry.image('busybox'), command, readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 3 } }
-  const pod = await real.client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [server] } })
-  await real.settled({ timeoutMs: minuteMs })
-  t.hasStrict((await real.client.read(pod)).status, { containerStatuses: [{ ready: true }] })
-})
+t.test(
+  'settled() waits for a real container that fails its first readiness probe',
+  { skip: skip || (whyNoContainers() ?? false) },
+  async t => {
+    const cache = mkdtempSync(`${tmpdir()}/kabuki-settled-`)
+    process.env.XDG_CACHE_HOME = cache
+    const [registry, real] = await Promise.all([startRegistry(['busybox']), startCluster({ runtime: 'runc', nodes: 1 })])
+    t.teardown(async () => {
+      await Promise.all([registry.stop(), real.stop()])
+      rmSync(cache, { recursive: true })
+    })
+    const command = ['sh', '-c', 'sleep 1; exec httpd -f']
+    const server = { name: 'a', image: registry.image('busybox'), command, readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 3 } }
+    const pod = await real.client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [server] } })
+    await real.settled({ timeoutMs: minuteMs })
+    t.hasStrict((await real.client.read(pod)).status, { containerStatuses: [{ ready: true }] })
+  }
+)
 
-t.test('the store forgets the tests before the last', { skip }, async t => {
+t.test("reset() compacts the store's history from before the previous reset", { skip }, async t => {
   const first = await cluster.reset()
   const listThen = () => client.request('GET', `/api/v1/configmaps?resourceVersionMatch=Exact&resourceVersion=${first}`)
   for (let count = 0; count < 1_100; count++) await minutesAhead()
@@ -160,6 +169,6 @@ t.test('the store forgets the tests before the last', { skip }, async t => {
   await cluster.reset()
   await t.rejects(listThen(), { status: 410 })
   const files = readdirSync(cluster.dataDir, { recursive: true, encoding: 'utf8' })
-  t.equal(files.filter(name => /snapshot-\d+$/.test(name)).length, 1, 'and a snapshot has replaced its log')
+  t.equal(files.filter(name => /snapshot-\d+$/.test(name)).length, 1, "a snapshot has replaced the store's log")
   t.hasStrict(await cluster.check(), { ok: true })
 })

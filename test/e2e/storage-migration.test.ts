@@ -1,4 +1,4 @@
-// StorageVersionMigrations rewrite what is stored: after a change of the encryption key, and of a CRD's storage version.
+// Tests that a StorageVersionMigration rewrites stored objects after the encryption key or a CRD's storage version has changed.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -29,7 +29,7 @@ async function restart(...names: string[]): Promise<void> {
   cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated', threads: 'one', dataDir: `${home}/data`, flags })
 }
 
-/** Resolves to the message of its end. */
+/** Runs a migration to its end, and returns the message of its final condition. */
 async function migrate(group: string, resource: string, waitMs = 0): Promise<string | undefined> {
   const head = { apiVersion: 'storagemigration.k8s.io/v1', kind: 'StorageVersionMigration', metadata: { name: '', generateName: 'm-' } }
   const made = await cluster.client.create({ ...head, spec: { resource: { group, resource } } })
@@ -40,7 +40,7 @@ async function migrate(group: string, resource: string, waitMs = 0): Promise<str
 
 t.before(() => restart('old'))
 
-t.test('the old key can go', { skip, timeout: 120_000 }, async t => {
+t.test('the old encryption key can be removed after a migration', { skip, timeout: 120_000 }, async t => {
   await cluster.client.apply(
     Array.from({ length: 20 }, (_, index) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: `s${index}` } }))
   )
@@ -50,7 +50,7 @@ t.test('the old key can go', { skip, timeout: 120_000 }, async t => {
   t.equal((await cluster.client.list('v1', 'Secret', { namespace: 'default' })).length, 20)
 })
 
-t.test('the old version can go, but not after a failure', { timeout: 120_000 }, async t => {
+t.test("a CRD's old stored version is removed only after a successful migration", { timeout: 120_000 }, async t => {
   const { client } = cluster
   const crd = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', metadata: { name: 'gears.example.com' } }
   const define = (stored: string) => {
@@ -63,7 +63,7 @@ t.test('the old version can go, but not after a failure', { timeout: 120_000 }, 
     return client.apply({ ...crd, spec: { group: 'example.com', scope: 'Namespaced', names: { plural: 'gears', kind: 'Gear' }, versions } })
   }
   await define('v1')
-  const gear = await until('a gear', () =>
+  const gear = await until('a Gear can be created', () =>
     client.create({ apiVersion: 'example.com/v1', kind: 'Gear', metadata: { name: 'a' } }).catch(() => undefined)
   )
   await define('v2')
@@ -87,7 +87,7 @@ t.test('the old version can go, but not after a failure', { timeout: 120_000 }, 
   t.match(findCondition(status.conditions, 'StorageMigrating'), { status: 'False', reason: 'MigrationSucceeded' })
 })
 
-t.test('what cannot be migrated fails', { timeout: 120_000 }, async t => {
+t.test('a migration fails for a resource that is unknown or cannot be listed', { timeout: 120_000 }, async t => {
   t.match(await migrate('', 'bindings'), /does not support discovery operations/)
   t.equal(await migrate('example.com', 'absent', 60_000), 'resource does not exist in discovery')
 })

@@ -1,4 +1,5 @@
-// The store as a user keeps it: its state saved, and restored as another cluster; moved to other machines; a real disk that fills up under it.
+// Tests how a user operates the store: saving a snapshot and restoring it as another cluster, moving the store to other
+// machines, and running out of space on a real disk.
 
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
@@ -13,7 +14,7 @@ import { Etcdctl, etcdctlMissing, freePorts } from './etcdctl.js'
 const scratch = mkdtempSync(path.join(tmpdir(), 'kabuki-store-'))
 t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
 
-/** By a file: an argument may have 128 KiB. */
+/** Creates a ConfigMap from a file, because a command-line argument is limited to 128 KiB. */
 async function create(cluster: TestCluster, name: string, value = 'v'): Promise<Output> {
   const file = path.join(scratch, `${name}.json`)
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { key: value } }))
@@ -29,7 +30,7 @@ async function up(t: import('tap').Test, dataDir: string, ...args: string[]): Pr
 const names = async (cluster: TestCluster): Promise<string[]> =>
   (await cluster.get('configmaps')).items.map((item: any) => item.metadata.name as string)
 
-t.test('the state of a cluster is saved, running or stopped, and restored as another', { timeout: 600_000 }, async t => {
+t.test('a running or stopped cluster can be saved, and restored as a new cluster', { timeout: 600_000 }, async t => {
   const directory = scratch
   const [file, stopped, broken] = ['running.snap', 'stopped.snap', 'broken.snap'].map(name => path.join(directory, name)) as [
     string,
@@ -46,7 +47,7 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   t.ok(last > saved.revision)
   await source.end()
   const again = JSON.parse(await source.kabukiOk('store', 'save', stopped, '-o', 'json'))
-  t.ok(again.revision > last, 'of a stopped cluster everything that was answered is saved')
+  t.ok(again.revision > last, 'the snapshot of a stopped cluster has every acknowledged write')
 
   const refused = await runNode([command, 'store', 'restore', file, '--data-dir', source.dataDir])
   t.match([refused.code, refused.stderr], [1, /already holds a cluster/])
@@ -56,26 +57,29 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   const dataDir = path.join(directory, 'two')
   const damaged = await runNode([command, 'store', 'restore', broken, '--data-dir', dataDir])
   t.match([damaged.code, damaged.stderr], [1, /cannot be restored/])
-  t.notOk(existsSync(dataDir), 'nothing is begun with a damaged file')
+  t.notOk(existsSync(dataDir), 'a corrupt snapshot creates no data directory')
 
   const restored = await runNode([command, 'store', 'restore', file, '--data-dir', dataDir, '--stores', '1', '-o', 'json'])
   t.hasStrict(JSON.parse(restored.stdout), { stores: 1, revision: saved.revision, from: saved.clusterId })
   t.not(JSON.parse(restored.stdout).clusterId, saved.clusterId)
   const copy = await up(t, dataDir, '--stores', '1')
   const found = await names(copy)
-  t.ok(found.includes('before') && !found.includes('after'), `exactly the state as of the save: ${found}`)
+  t.ok(found.includes('before') && !found.includes('after'), `the restored state is the state at the time of the save: ${found}`)
   t.equal((await copy.get('configmap', 'before')).data.key.length, 200_000)
   t.equal((await create(copy, 'later')).code, 0)
-  t.ok(Number((await copy.get('configmap', 'later')).metadata.resourceVersion) > saved.revision, 'revisions go on')
+  t.ok(
+    Number((await copy.get('configmap', 'later')).metadata.resourceVersion) > saved.revision,
+    'revisions continue from the saved revision'
+  )
   await copy.end()
   for (const { warnings } of [saved, JSON.parse(restored.stdout)]) t.match(warnings.join(), /but not the files in volumes/)
 
-  await t.test('files that are lost are told at once, and only who accepts the loss saves what is left', async t => {
+  await t.test('lost store files are reported at startup, and saving the remaining data needs --accept-loss', async t => {
     truncateSync(path.join(dataDir, 'disks/control-0/store/segment-00000001'), 1_000)
     await t.rejects(up(t, dataDir), /the store cannot start\. control-0\/store: .*segment 1 was cut short.*--accept-loss/)
     rmSync(path.join(dataDir, 'disks/control-0/store'), { recursive: true })
     writeFileSync(path.join(dataDir, 'disks/control-0/store'), '')
-    await t.rejects(up(t, dataDir), /control-0\/store: the disk cannot be read: EEXIST/, 'what a port knows is told too')
+    await t.rejects(up(t, dataDir), /control-0\/store: the disk cannot be read: EEXIST/, 'the message includes the underlying disk error')
     for (const machine of ['control-0', 'control-2']) rmSync(path.join(source.dataDir, 'disks', machine), { recursive: true })
     const save = (...flags: string[]) => runNode([command, 'store', 'save', broken, '--data-dir', source.dataDir, ...flags])
     const whole = await save()
@@ -85,7 +89,7 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   })
 })
 
-t.test('the store moves to other machines while it serves, and is there when the cluster starts again', { skip: unlessLong }, async t => {
+t.test('the store keeps serving while it moves to other machines, and stays on them after a restart', { skip: unlessLong }, async t => {
   const dataDir = path.join(scratch, 'moved')
   const cluster = await up(t, dataDir)
   t.equal((await create(cluster, 'before')).code, 0)
@@ -98,14 +102,14 @@ t.test('the store moves to other machines while it serves, and is there when the
   const made = ['before']
   for (let i = 0; isMoving || i < 2; i++) {
     const { code, stderr } = await create(cluster, `during-${i}`)
-    t.equal(code, 0, `a write meanwhile: ${stderr}`)
+    t.equal(code, 0, `a write succeeds during the move: ${stderr}`)
     made.push(`during-${i}`)
   }
   t.strictSame(members(await moving), voters(3, 4, 5))
   t.strictSame(
     members(await cluster.kabukiOk('store', 'replace', '--remove', 'control-0,control-1,control-2', '-o', 'json')),
     voters(3, 4, 5),
-    'once'
+    'repeating the command changes nothing'
   )
   for (const [args, message] of [
     [['--remove', 'control-9'], /member not found: .*control-9\/store: `kabuki store members --data-dir [^`]+` lists them/],
@@ -118,31 +122,31 @@ t.test('the store moves to other machines while it serves, and is there when the
   }
   t.ok(
     JSON.parse(await cluster.kabukiOk('store', 'save', path.join(scratch, 'moved.snap'), '-o', 'json')).revision > 0,
-    'whoever is a member is asked'
+    'store save reads from the new members'
   )
   await cluster.end()
   const port = await freePorts(8)
   const again = await up(t, dataDir, '--etcd-port', String(port))
   const urls = [3, 4, 5].map(index => `https://127.0.0.1:${port + index}`)
-  t.match(again.output, `etcdctl --endpoints ${urls.join(',')} `, 'gateways are beside those that there are')
+  t.match(again.output, `etcdctl --endpoints ${urls.join(',')} `, 'the etcd gateways run on the machines of the current members')
   t.strictSame((await again.status()).etcd, urls)
   const found = await names(again)
   t.ok(
     made.every(name => found.includes(name)),
-    `all that was written: ${found}`
+    `every written object exists: ${found}`
   )
   t.strictSame(
     members(await again.kabukiOk('store', 'replace', '--add', '2', '-o', 'json')),
     voters(3, 4, 5, 6, 7),
-    'it grows by two at once'
+    'one command adds two members'
   )
   t.equal((await create(again, 'after')).code, 0)
   await again.end()
 })
 
-t.test('over a full disk a cluster is read-only, nothing dies, and with space it takes writes again', { timeout: 600_000 }, async t => {
+t.test('a full disk makes the cluster read-only without a crash, and writes resume when space is freed', { timeout: 600_000 }, async t => {
   const disk = SmallDisk.mount(64)
-  if (disk === undefined) return void t.pass('full disk', { skip: 'only root can mount a small disk' })
+  if (disk === undefined) return void t.pass('the cluster survives a full disk', { skip: 'only root can mount a small disk' })
   t.teardown(() => disk.unmount())
   const missing = etcdctlMissing()
   if (missing !== undefined) t.comment(`alarm list: ${missing}`)
@@ -160,33 +164,34 @@ t.test('over a full disk a cluster is read-only, nothing dies, and with space it
   disk.fill(true)
   const taken: string[] = []
   for (let i = 0; ; i++) {
-    const { code, stderr } = await create(cluster, `filler-${i}`, randomBytes(450_000).toString('hex')) // What repeats itself is packed.
+    // The data is random, because repetitive data would be compressed.
+    const { code, stderr } = await create(cluster, `filler-${i}`, randomBytes(450_000).toString('hex'))
     if (code === 0) taken.push(`filler-${i}`)
     else {
-      t.match(stderr, /database space exceeded/, 'a write is refused for what is wrong')
+      t.match(stderr, /database space exceeded/, 'the write is rejected with an out-of-space error')
       break
     }
-    if (i === 20) return t.fail('20 MB found room on a full disk')
+    if (i === 20) return t.fail('the store accepted 20 MB although the disk is full')
   }
-  t.ok(await isFull(), 'its status says so')
+  t.ok(await isFull(), 'the status shows the NOSPACE alarm')
   if (missing === undefined) {
     await until('all three members are listed', async () => (await alarms()).length === 3)
     for (const line of await alarms()) t.match(line, /^memberID:\d+ alarm:NOSPACE/)
-    t.equal(await etcd.ok('alarm', 'disarm'), '', 'that is not for anybody to lower')
+    t.equal(await etcd.ok('alarm', 'disarm'), '', 'a client cannot disarm the alarm of a full disk')
     t.match(await etcd.error('put', 'a', 'b'), 'database space exceeded')
   }
   const found = await names(cluster)
   t.ok(
     ['kept', ...taken].every(name => found.includes(name)),
-    'reads are served, and have all that was answered'
+    'reads are served, and include every acknowledged write'
   )
   disk.fill(false)
   await until('there is space again', async () => !(await isFull()))
   if (missing === undefined) await until('no alarm is listed', async () => (await alarms()).length === 0)
-  await until('a write is taken', async () => (await create(cluster, 'after')).code === 0)
+  await until('a write is accepted', async () => (await create(cluster, 'after')).code === 0)
   const after = await cluster.status()
   const lives = ({ actors }: typeof after): unknown =>
     actors.filter(({ actor }) => actor === 'store').map(({ address, restarts }: any) => [address, restarts])
-  t.strictSame(lives(after), lives(before), 'no member of the store died of it')
+  t.strictSame(lives(after), lives(before), 'no store member has restarted')
   await cluster.end()
 })

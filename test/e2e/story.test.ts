@@ -1,4 +1,5 @@
-// What a fault cost, as commands tell it: `--wait`, `up` in the foreground, and `chaos run` with a workload of the user's.
+// Tests how commands report the impact of a fault. It covers `--wait`, `kabuki up` in the foreground, and `chaos run`
+// against a user's workload.
 
 import t from 'tap'
 import { unlessLong } from '../long.js'
@@ -6,7 +7,7 @@ import { command, runNode, TestCluster, until } from './cluster.js'
 
 const skip = unlessLong
 
-t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
+t.test('commands report the impact of faults on a cluster with a workload', { skip, timeout: 600_000 }, async t => {
   const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--nodes', '2'] })
   t.teardown(() => cluster.end('SIGKILL'))
   const chaos = async (words: string) => {
@@ -18,53 +19,59 @@ t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
   await cluster.kubectlOk('expose', 'deployment', 'web', '--port', '80')
   await cluster.kubectlOk('rollout', 'status', 'deployment/web', '--timeout', '60s')
 
-  await t.test('--wait tells the four times, and so does up', async t => {
-    const { code, said } = await chaos('kill store:leader --for 2s --wait')
-    t.equal(code, 0)
-    t.ok(said.noticedAfterMs > 0 && said.noticedAfterMs <= said.newLeaderAfterMs && said.newLeaderAfterMs < said.firstWriteAfterMs)
-    t.ok(said.allWellAfterMs >= 2_000, 'not before the fault has ended')
-    t.not(said.newLeader, said.targets[0])
-    await until('up has told it', async () => /new leader after .*\nfirst write after .*\nrecovered after/.test(cluster.output))
-  })
+  await t.test(
+    '--wait reports the times to detection, new leader, first write and recovery, and kabuki up prints the recovery too',
+    async t => {
+      const { code, said } = await chaos('kill store:leader --for 2s --wait')
+      t.equal(code, 0)
+      t.ok(said.noticedAfterMs > 0 && said.noticedAfterMs <= said.newLeaderAfterMs && said.newLeaderAfterMs < said.firstWriteAfterMs)
+      t.ok(said.allWellAfterMs >= 2_000, 'recovery is not reported before the fault has ended')
+      t.not(said.newLeader, said.targets[0])
+      await until('kabuki up has printed the recovery times', async () =>
+        /new leader after .*\nfirst write after .*\nrecovered after/.test(cluster.output)
+      )
+    }
+  )
 
-  await t.test('the first write is one through the API', async t => {
+  await t.test('the time to the first write is measured through the API server', async t => {
     for (const fault of ['kill apiserver', 'pause apiserver', 'cut control-0', 'pause control-1,control-2', 'api --fail 503']) {
       const { said } = await chaos(`${fault} --for 2s --wait`)
-      t.ok(said.firstWriteAfterMs >= 1_990, `${fault}: not while it is in force`)
+      t.ok(said.firstWriteAfterMs >= 1_990, `${fault}: no write succeeds while the fault is active`)
     }
   })
 
-  await t.test('--wait does not use up a rule', async t => {
+  await t.test("the requests of --wait do not count against an API rule's --times limit", async t => {
     const { said } = await chaos('api --user kubernetes-admin --fail 500 --times 1 --wait --timeout 1s')
     t.match((await chaos(`heal ${said.id}`)).said.done, /never fired/)
   })
 
-  await t.test('--wait writes by itself, and a full store refuses that too', async t => {
-    await chaos('fill-disk control-0,control-1,control-2') // Before: a write that is under way as the disks fill may still pass.
+  await t.test('--wait sends its own writes, which a full store also rejects', async t => {
+    // Fill the disks first, because a write that is in flight while they fill may still succeed.
+    await chaos('fill-disk control-0,control-1,control-2')
     const { said } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')
-    t.equal(said.firstWriteAfterMs, null, 'not while the disks are full')
-    t.type((await chaos('heal --all --wait')).said.firstWriteAfterMs, 'number', 'but afterwards')
+    t.equal(said.firstWriteAfterMs, null, 'no write succeeds while the disks are full')
+    t.type((await chaos('heal --all --wait')).said.firstWriteAfterMs, 'number', 'a write succeeds after the fault is healed')
   })
 
-  await t.test('--wait does not miss a node that was removed', async t => {
+  await t.test('--wait does not report a removed node as a problem', async t => {
     await cluster.kabukiOk('node', 'add')
     await cluster.kabukiOk('node', 'remove', 'worker-3')
     t.strictSame((await chaos('heal --all --wait')).said.problems, [])
   })
 
-  await t.test('--wait is bounded, and leaves the fault in force', async t => {
+  await t.test('--wait times out and leaves the fault active', async t => {
     const { code, said } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')
     t.equal(code, 1)
     t.hasStrict(said, { allWellAfterMs: null, isInForce: true, problems: [{ text: 'worker-1/kube-proxy is paused' }] })
     t.equal((await chaos('heal --all --wait')).code, 0)
   })
 
-  await t.test('a probe sees the outages of a pod that is killed, and a seed draws the same twice', async t => {
+  await t.test('a probe reports the outages of a killed pod, and the same seed generates the same faults', async t => {
     t.match((await chaos('run --probe service/other')).stderr, /there is no such Service. No faults were injected/)
     const { code, said } = await chaos('run --probe service/web --faults crash --for 2s --seed 1')
     t.equal(code, 0)
     const [{ share, outages, longestOutageMs }] = said.probes
-    t.ok(share > 0 && share < 1, `${share} of the calls`)
+    t.ok(share > 0 && share < 1, `some but not all calls succeed (share: ${share})`)
     t.match(
       outages.find(({ lastedMs }: { lastedMs: number }) => lastedMs === longestOutageMs),
       { fault: /^crash of a pod .*pod\/default\/web-/, isOver: true }
@@ -74,10 +81,10 @@ t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
     await cluster.kubectlOk('rollout', 'status', 'deployment/web', '--timeout', '60s')
   })
 
-  await t.test('a Deployment that is not whole afterwards fails the run', async t => {
+  await t.test('chaos run fails if a Deployment has not recovered afterwards', async t => {
     await cluster.kubectlOk('cordon', 'worker-1', 'worker-2')
     const run = chaos('run --probe service/web --faults slow --for 10s --seed 1')
-    await until('it has begun', async () => Object.keys((await cluster.status()).slowMs ?? {}).length > 0)
+    await until('the first fault is active', async () => Object.keys((await cluster.status()).slowMs ?? {}).length > 0)
     await cluster.kubectlOk('delete', 'pods', '--all')
     const { code, said } = await run
     t.equal(code, 1)

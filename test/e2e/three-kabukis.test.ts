@@ -1,7 +1,9 @@
-// Three kabukis on three members of etcd, one of each to a machine of a lab, with clocks that differ by minutes. Clients write and watch
-// through all of them, while each machine in turn is killed and cut off.
+// Tests a highly available control plane on three lab machines. Each runs a kabuki process and an etcd member, and
+// their clocks differ by minutes. Clients write and watch through all three, while each machine in turn is killed and
+// disconnected.
 //
-// `ONLY=killed` chooses the faults whose titles have one of these texts. `LOGS=folder` keeps the members' logs.
+// `ONLY=killed` selects the faults whose titles contain one of the comma-separated strings. `LOGS=folder` saves the
+// members' logs.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -55,7 +57,7 @@ async function must(...args: Parameters<typeof ask>): Promise<any> {
   return result.value
 }
 
-/** What throws does not hold yet. */
+/** Polls until the condition is true. A condition that throws counts as not yet true. */
 async function until(t: Test, what: string, holds: () => Promise<unknown>): Promise<void> {
   const startMs = performance.now()
   for (let last: unknown; ; await sleep(250)) {
@@ -86,17 +88,21 @@ async function isRolledOut(): Promise<boolean> {
   return status.observedGeneration === metadata.generation && counts.every(count => count === spec.replicas)
 }
 
-// One cluster ---------------------------------------------------------------------------------------------
+// Without faults ------------------------------------------------------------------------------------------
 
-t.test('they are one cluster, on three clocks', { timeout }, async t => {
-  await until(t, 'the Service kubernetes leads to all', () => isServedBy(members))
+t.test('three members with different clocks form one cluster', { timeout }, async t => {
+  await until(t, 'the kubernetes Service lists all members', () => isServedBy(members))
   for (const [index, member] of members.entries()) {
     const made = await must(member, 'POST', `${own}/serviceaccounts`, { metadata: { name: `robot-${index}` } })
-    t.equal(Math.round((Date.parse(made.metadata.creationTimestamp) - Date.now() - member.skewMs) / minuteMs) || 0, 0, 'by its own clock')
+    t.equal(
+      Math.round((Date.parse(made.metadata.creationTimestamp) - Date.now() - member.skewMs) / minuteMs) || 0,
+      0,
+      'the member takes creationTimestamp from its own clock'
+    )
     const { token } = (await must(member, 'POST', `${own}/serviceaccounts/robot-${index}/token`, { spec: {} })).status
     for (const other of without(member)) {
       const { status } = await must(other, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } })
-      t.ok(status.authenticated, `${other.machine.name} takes a token of ${member.machine.name}`)
+      t.ok(status.authenticated, `${other.machine.name} accepts a token issued by ${member.machine.name}`)
     }
   }
   const template = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
@@ -105,7 +111,7 @@ t.test('they are one cluster, on three clocks', { timeout }, async t => {
   await until(t, 'a Deployment runs', isRolledOut)
 })
 
-t.test('a pod reaches the API through its Service, on whichever machine', { timeout }, async t => {
+t.test('a pod reaches the API through the kubernetes Service, whichever member serves the request', { timeout }, async t => {
   const tokens = '/var/run/secrets/kubernetes.io/serviceaccount'
   const call = `curl -sS -m 10 --cacert ${tokens}/ca.crt https://kubernetes.default.svc/livez`
   const containers = [{ name: 'c', image: 'curlimages/curl', command: ['sh', '-c', `for i in 1 2 3 4 5 6 7 8 9; do ${call}; done`] }]
@@ -113,11 +119,13 @@ t.test('a pod reaches the API through its Service, on whichever machine', { time
     metadata: { name: 'caller' },
     spec: { nodeName: 'm1-worker-1', restartPolicy: 'Never', containers }
   })
-  await until(t, 'it ends', async () => /Succeeded|Failed/.test((await must(members[1], 'GET', `${own}/pods/caller`)).status.phase))
+  await until(t, 'the pod terminates', async () =>
+    /Succeeded|Failed/.test((await must(members[1], 'GET', `${own}/pods/caller`)).status.phase)
+  )
   t.equal(await must(members[1], 'GET', `${own}/pods/caller/log`), 'ok'.repeat(9))
 })
 
-t.test('Actors are those of the member that is asked', { timeout }, async t => {
+t.test('the Actor API lists only the actors of the member that serves the request', { timeout }, async t => {
   const actors = '/apis/kabuki.dev/v1/actors'
   const { metadata, items } = await must(members[1], 'GET', actors)
   t.strictSame(new Set(items.map(({ status }: any) => status.machine)), new Set(['m1-control-0', 'm1-worker-1', 'root']))
@@ -125,10 +133,14 @@ t.test('Actors are those of the member that is asked', { timeout }, async t => {
   const watching = clients
     .get(members[2])
     ?.watch(`${actors}?watch=1&resourceVersion=${metadata.resourceVersion}`, requestMs, line => !lines.push(line))
-  t.equal((await watching)?.code ?? JSON.parse(lines[0] ?? '{}').object?.code, 410, 'a watch that moves to another has to list anew')
+  t.equal(
+    (await watching)?.code ?? JSON.parse(lines[0] ?? '{}').object?.code,
+    410,
+    'a watch that resumes on another member gets 410 and must relist'
+  )
 })
 
-t.test('nothing is given away twice, and a quota holds, when all are asked at once', { timeout }, async t => {
+t.test('concurrent requests to all members allocate no IP or port twice, and do not exceed a quota', { timeout }, async t => {
   const space = '/api/v1/namespaces/scarce'
   await must(members[0], 'POST', '/api/v1/namespaces', { metadata: { name: 'scarce' } })
   const create = async (count: number, spec: (at: number) => object, prefix: string): Promise<any[]> => {
@@ -145,7 +157,11 @@ t.test('nothing is given away twice, and a quota holds, when all are asked at on
   t.equal((await create(6, () => ({ type: 'NodePort', ports: [{ port: 80, nodePort: 30077 }] }), 'port-')).length, 1)
   await must(members[1], 'POST', `${space}/resourcequotas`, { metadata: { name: 'few' }, spec: { hard: { services: '14' } } })
   for (const member of members)
-    await until(t, 'the quota counts', async () => (await must(member, 'GET', `${space}/resourcequotas/few`)).status.used.services === '2')
+    await until(
+      t,
+      'the quota counts the existing Services',
+      async () => (await must(member, 'GET', `${space}/resourcequotas/few`)).status.used.services === '2'
+    )
   const made = await create(24, () => ({ type: 'NodePort', ports: [{ port: 80 }] }), 'any-')
   t.strictSame([made.length, new Set(made.map(({ spec }) => spec.ports[0].nodePort)).size], [12, 12])
   await must(members[2], 'DELETE', space)
@@ -155,7 +171,10 @@ t.test('nothing is given away twice, and a quota holds, when all are asked at on
 
 const connect = (protocol: 'HTTP/1.1' | 'HTTP/2') => new Balancer(members.map(credentials), protocol)
 const round = new Round({ credentials: credentials(members[0]), namespace: 'round', seed: 32, nodes: 3, isStopped: () => false, connect })
-/** The round's users change and delete what they write. These are written once, so each has to be there in the end. */
+/**
+ * The names of the ConfigMaps whose creation was acknowledged. Unlike the objects of `round`, they are never changed or
+ * deleted, so each must exist at the end.
+ */
 const acknowledged: string[] = []
 let isWriting = true
 
@@ -186,11 +205,11 @@ interface Fault {
 }
 
 async function standsBack(t: Test, member: Member): Promise<void> {
-  t.match(await readyz(member), '[-]etcd failed', 'it says that it is not ready')
+  t.match(await readyz(member), '[-]etcd failed', 'the member reports that it is not ready')
   const { actors } = JSON.parse((await member.machine.attempt(plane.command(member, 'status', '-o', 'json'))).stdout)
   t.notOk(
     actors.some(({ leader }: any) => leader === true),
-    'nothing leads there'
+    'no actor on the member is a leader'
   )
 }
 
@@ -204,7 +223,7 @@ const blackholes = (verb: 'add' | 'delete') => (member: Member) =>
 const faults: readonly Fault[] = [
   { title: 'killed', turns: 3, begin: ({ machine }) => machine.kill(), end: member => plane.boot(member) },
   { title: 'cut off', turns: 3, begin: ({ machine }) => machine.cut(), meanwhile: standsBack, end: ({ machine }) => machine.reconnect() },
-  // Clients still reach it, and could be told what is no longer so.
+  // Clients can still reach an isolated member, so there is a risk that it serves stale data.
   { title: 'isolated', turns: 1, begin: blackholes('add'), meanwhile: standsBack, end: blackholes('delete') }
 ]
 
@@ -213,19 +232,21 @@ async function play(t: Test, { begin, meanwhile, end }: Fault, victim: Member, s
   const through = others[0] as Member
   await begin(victim)
   const patch = { spec: { template: { metadata: { labels: { stamp } } } } }
-  await until(t, 'the others take a write', () => must(through, 'PATCH', `${deployments}/web`, patch))
-  await until(t, 'the others lead', async () => (await leaders(through)).every(one => one !== undefined && one !== victim))
-  await until(t, 'the Service kubernetes leads to the others', () => isServedBy(others))
+  await until(t, 'the other members accept a write', () => must(through, 'PATCH', `${deployments}/web`, patch))
+  await until(t, 'the other members hold the leader Leases', async () =>
+    (await leaders(through)).every(one => one !== undefined && one !== victim)
+  )
+  await until(t, 'the kubernetes Service lists only the other members', () => isServedBy(others))
   const pods = `${own}/pods?labelSelector=stamp=${stamp}`
-  await until(t, 'pods are made and bound', async () => (await must(through, 'GET', pods)).items.some(({ spec }: any) => spec.nodeName))
+  await until(t, 'pods are created and bound', async () => (await must(through, 'GET', pods)).items.some(({ spec }: any) => spec.nodeName))
   await meanwhile?.(t, victim)
   await end(victim)
-  await until(t, 'it is ready again', async () => (await readyz(victim)) === 'ok')
-  await until(t, 'the Service kubernetes leads to all', () => isServedBy(members))
+  await until(t, 'the affected member is ready again', async () => (await readyz(victim)) === 'ok')
+  await until(t, 'the kubernetes Service lists all members', () => isServedBy(members))
   await until(t, 'the rollout finishes', isRolledOut)
 }
 
-t.test('clients begin', { timeout }, async () => {
+t.test('the background clients start', { timeout }, async () => {
   await round.start()
   void writeLedger()
 })
@@ -233,8 +254,8 @@ t.test('clients begin', { timeout }, async () => {
 for (const fault of faults.filter(({ title }) => process.env.ONLY?.split(',').some(text => title.includes(text)) ?? true)) {
   const spared = new Set(members)
   for (let turn = 1; turn <= fault.turns; turn++)
-    t.test(`a machine is ${fault.title}, ${turn} of ${fault.turns}`, { timeout }, async t => {
-      // Where it can, the fault hits who leads.
+    t.test(`the cluster keeps working while a machine is ${fault.title} (${turn} of ${fault.turns})`, { timeout }, async t => {
+      // Target a leader if there is one that this fault has not targeted yet.
       const victim = (await leaders(members[0])).findLast(one => one !== undefined && spared.has(one)) ?? ([...spared][0] as Member)
       spared.delete(victim)
       t.comment(victim.machine.name)
@@ -242,44 +263,47 @@ for (const fault of faults.filter(({ title }) => process.env.ONLY?.split(',').so
     })
 }
 
-t.test('a kabuki that is stopped gives its leases back', { timeout }, async t => {
+t.test('a member releases its Leases when it is stopped', { timeout }, async t => {
   const leader = (await leaders(members[0]))[1] as Member
   const others = without(leader)
   t.equal(await leader.kabuki?.stop('SIGINT'), 0)
-  t.notOk((await leaders(others[0] as Member)).includes(leader), 'it does not lead')
-  await until(t, 'the Service kubernetes leads to the others', () => isServedBy(others))
+  t.notOk((await leaders(others[0] as Member)).includes(leader), 'the stopped member holds no leader Lease')
+  await until(t, 'the kubernetes Service lists only the other members', () => isServedBy(others))
   await plane.startKabuki(leader)
 })
 
-// Verdict -------------------------------------------------------------------------------------------------
+// Final checks --------------------------------------------------------------------------------------------
 
-t.test('the checkers pass, no acknowledged write is lost, and nobody acted without the Lease', { timeout }, async t => {
+t.test('the checkers pass, no acknowledged write is lost, and no component wrote without holding its Lease', { timeout }, async t => {
   isWriting = false
   t.strictSame(await round.verdict(), [])
   const answered = round.recorder.operations.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed')
-  t.ok(answered.length > 100 && acknowledged.length > 20, `of ${answered.length} answers, and ${acknowledged.length} entries`)
+  t.ok(
+    answered.length > 100 && acknowledged.length > 20,
+    `the clients made enough progress: ${answered.length} responses and ${acknowledged.length} entries`
+  )
   for (const member of members) t.strictSame(await lostAt(member), [], `${member.machine.name} has every entry`)
   const acts = members.flatMap(actsOf)
-  t.strictSame(withoutLease(acts), [], `of ${acts.length} writes of schedulers and controllers`)
+  t.strictSame(withoutLease(acts), [], `all ${acts.length} writes of schedulers and controllers came from the Lease holder`)
   for (const role of roles) {
     const actors = new Set(acts.filter(act => act.role === role && !act.isOfLease).map(({ member }) => member))
     t.ok(actors.size > 1, `${actors.size} members have acted as ${role}`)
   }
 })
 
-t.test('each of these verdicts can fail', { timeout }, async t => {
+t.test('each final check detects a planted violation', { timeout }, async t => {
   const name = acknowledged[0] as string
   await members[0].machine.run(['etcdctl', '--endpoints', plane.etcdUrls.join(), 'del', `/registry/configmaps/default/${name}`])
-  t.strictSame(await lostAt(members[1]), [name], 'an entry that etcd has lost')
+  t.strictSame(await lostAt(members[1]), [name], 'an entry that etcd has lost is detected')
   const acts = members.flatMap(actsOf)
   const stray = { ...(acts.findLast(({ isOfLease }) => !isOfLease) as (typeof acts)[number]), member: 'another' }
-  t.strictSame(withoutLease([...acts, stray]), [stray], 'a write of a member that does not lead')
+  t.strictSame(withoutLease([...acts, stray]), [stray], 'a write by a member that is not the leader is detected')
   for (const { watches } of round.recorder.sessions) for (const { events } of watches) events.splice(1, 1)
   t.match(
     checkApi(round.recorder, true)
       .map(({ guarantee }) => guarantee)
       .join(),
     'miss nothing',
-    'watches that drop an event'
+    'a watch that drops an event is detected'
   )
 })

@@ -1,4 +1,5 @@
-// Clients inside pods: a module with the official client and a shell with curl read the API as who they are; and tokens of Secrets and of a file.
+// Tests token authentication. Two pods read the API as their service account, one with the official client and one with
+// curl. Tokens from Secrets and from a token file are also tested.
 
 import * as path from 'node:path'
 import t from 'tap'
@@ -56,7 +57,7 @@ const manifest = {
   ]
 }
 
-t.test('clients in pods, and tokens by hand', { timeout: 300_000 }, async t => {
+t.test('clients authenticate with tokens from pods, Secrets and a token file', { timeout: 300_000 }, async t => {
   const directory = t.testdir({
     'lister.mjs': lister,
     'all.json': JSON.stringify(manifest),
@@ -69,24 +70,24 @@ t.test('clients in pods, and tokens by hand', { timeout: 300_000 }, async t => {
   await cluster.kubectlOk('create', 'rolebinding', 'view', '--clusterrole=view', '--serviceaccount=default:default')
   await cluster.kubectlOk('apply', '-f', file('all.json'))
   const logged = (pod: string, what: RegExp): Promise<string> =>
-    until(`${pod} says ${what}`, async () => {
+    until(`${pod} logs ${what}`, async () => {
       const { stdout } = await cluster.kubectl('logs', pod)
       return what.test(stdout) && stdout
     })
 
-  await t.test('a module with the official client', async t => {
+  await t.test('a module in a pod lists pods with the official client, and sees updates to a mounted ConfigMap', async t => {
     t.match(await logged('lister', /colour red/), /^pods lister,shell$/m)
     await cluster.kubectlOk('patch', 'configmap', 'settings', '-p', '{"data":{"colour":"blue"}}')
     await logged('lister', /colour blue/)
   })
 
-  await t.test('a shell with curl may what its account may', async t => {
+  await t.test('curl in a pod has exactly the permissions of its service account', async t => {
     const log = await logged('shell', /"code": ?403/)
     t.match(log, /"kind": ?"PodList"/)
     t.match(log, /User \\"system:serviceaccount:default:default\\" cannot list resource \\"secrets\\"/)
   })
 
-  await t.test('a Secret gets a token, and goes with its account', async t => {
+  await t.test('a service account Secret gets a working token, and is deleted if its account does not exist', async t => {
     const token = await until('the token is there', async () => (await cluster.get('secret', 'of-default')).data?.token)
     const server = await cluster.kubectlOk('config', 'view', '-o', 'jsonpath={.clusters[0].cluster.server}')
     const whoAmI = (text: string) => {
@@ -97,7 +98,9 @@ t.test('clients in pods, and tokens by hand', { timeout: 300_000 }, async t => {
     t.match(await whoAmI(text), { code: 0, stdout: /system:serviceaccount:default:default/ })
     await cluster.kubectlOk('delete', 'secret', 'of-default')
     t.match(await whoAmI(text), { code: 1, stderr: /Unauthorized/ })
-    await until('no Secret of nobody', async () => (await cluster.kubectl('get', 'secret', 'of-nobody')).stderr.includes('NotFound'))
-    t.match(await whoAmI('ann-token'), { code: 0, stdout: /ann[\s\S]*system:masters/ }, 'who stands in the file')
+    await until('the Secret of the missing account is deleted', async () =>
+      (await cluster.kubectl('get', 'secret', 'of-nobody')).stderr.includes('NotFound')
+    )
+    t.match(await whoAmI('ann-token'), { code: 0, stdout: /ann[\s\S]*system:masters/ }, 'a user from the token file is authenticated')
   })
 })

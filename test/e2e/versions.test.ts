@@ -1,4 +1,5 @@
-// Versions of Kubernetes: how one is chosen, what a cluster says of it, and how its data goes from one to the next.
+// Tests how a Kubernetes version is selected, how a cluster reports it, and how the cluster's data is upgraded from one
+// version to the next.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'
@@ -9,7 +10,7 @@ import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 const small = ['--nodes=0', '--stores=1']
 const policies = (version: string) => `/apis/admissionregistration.k8s.io/${version}/mutatingadmissionpolicies`
 
-t.test('a test chooses its version, and every component has it', { timeout: 300_000 }, async t => {
+t.test('every component reports the Kubernetes version that was passed to startCluster', { timeout: 300_000 }, async t => {
   await t.rejects(startCluster({ kubernetesVersion: '1.33' }), /1\.34, 1\.35, 1\.36, 1\.37 or latest/)
   const cluster = await startCluster({ kubernetesVersion: 'latest' })
   t.teardown(() => cluster.stop())
@@ -25,7 +26,7 @@ t.test('a test chooses its version, and every component has it', { timeout: 300_
   await cluster.settled()
 })
 
-t.test('a cluster names the version that its clients need, and is upgraded to it', { timeout: 300_000 }, async t => {
+t.test('a cluster suggests the Kubernetes version that its clients need, and can be upgraded to it', { timeout: 300_000 }, async t => {
   const beta = ['--feature-gates=MutatingAdmissionPolicy=true', '--runtime-config=admissionregistration.k8s.io/v1beta1']
   let cluster = await TestCluster.up({ args: [...small, ...beta] })
   const { dataDir } = cluster
@@ -47,8 +48,8 @@ t.test('a cluster names the version that its clients need, and is upgraded to it
   const driver = { metadata: { name: 'a' }, spec: { serviceAccountTokenInSecrets: true } }
   await t.rejects(request('POST', '/apis/storage.k8s.io/v1/csidrivers?fieldValidation=Strict', driver), /unknown field/)
   await t.rejects(request('GET', policies('v1')), /could not find the requested resource/)
-  await until('up names 1.36', async () => /version\s1\.36/.test(cluster.output))
-  t.strictSame(cluster.output.match(/(?<=--kubernetes-version\s)1\.\d+/g), ['1.35', '1.36'], 'each flag is named once')
+  await until('kabuki up suggests version 1.36', async () => /version\s1\.36/.test(cluster.output))
+  t.strictSame(cluster.output.match(/(?<=--kubernetes-version\s)1\.\d+/g), ['1.35', '1.36'], 'each version is suggested once')
   t.match(await cluster.kabukiOk('status'), /HostnameOverride,\s+CSIServiceAccountTokenSecrets,\s+MutatingAdmissionPolicy.*1\.36/s)
 
   const spec = {
@@ -65,7 +66,7 @@ t.test('a cluster names the version that its clients need, and is upgraded to it
   const isRefused = async (version: string, stderr: RegExp) => {
     const before = files()
     t.match(await runNode([command, 'up', '--data-dir', dataDir], { KABUKI_KUBERNETES_VERSION: version }), { code: 1, stderr })
-    t.strictSame(files(), before, 'nothing has changed')
+    t.strictSame(files(), before, 'the data directory is unchanged')
   }
   await isRefused('1.36', /cannot\sskip.*version\s1\.35/s)
   await isRefused('1.99', /KABUKI_KUBERNETES_VERSION: kabuki does not support Kubernetes "1.99"/)
@@ -81,7 +82,11 @@ t.test('a cluster names the version that its clients need, and is upgraded to it
   await cluster.kabukiOk('store', 'save', backup)
   await cluster.end()
   await runNode([command, 'store', 'restore', backup, '--data-dir', restored, '--stores=1'])
-  t.equal(JSON.parse(readFileSync(path.join(restored, 'cluster.json'), 'utf8')).kubernetesVersion, '1.36', 'a backup has its version')
+  t.equal(
+    JSON.parse(readFileSync(path.join(restored, 'cluster.json'), 'utf8')).kubernetesVersion,
+    '1.36',
+    'a backup records its Kubernetes version'
+  )
 
   const detached = await runNode([
     command,
@@ -94,7 +99,7 @@ t.test('a cluster names the version that its clients need, and is upgraded to it
     '--kubernetes-version=1.37'
   ])
   await runNode([command, 'down', '--data-dir', restored])
-  t.match(detached, { code: 0, stderr: /upgrading from Kubernetes 1.36 to 1.37/ }, 'an upgrade in the background is told too')
+  t.match(detached, { code: 0, stderr: /upgrading from Kubernetes 1.36 to 1.37/ }, 'an upgrade is also reported with --detach')
 
   cluster = await TestCluster.up({ dataDir, args: small })
   const policy = await request(
@@ -103,9 +108,9 @@ t.test('a cluster names the version that its clients need, and is upgraded to it
     { metadata: { labels: { a: 'a' } } },
     'application/merge-patch+json'
   )
-  t.hasStrict(policy, { apiVersion: 'admissionregistration.k8s.io/v1', spec }, 'the directory remembers its version')
+  t.hasStrict(policy, { apiVersion: 'admissionregistration.k8s.io/v1', spec }, 'the data directory keeps its Kubernetes version')
   t.strictSame(policy.metadata.managedFields.map(({ manager }) => manager).sort(), ['after', 'before'])
   await request('POST', policies('v1').replace(/ies$/, 'ybindings'), { metadata: { name: 'a' }, spec: { policyName: 'a' } })
   const secret = () => request('POST', '/api/v1/namespaces/default/secrets?dryRun=All', { metadata: { name: 'a' } })
-  await until('the policy of 1.34 acts', async () => (await secret()).type === 'changed')
+  await until('the policy that was created on 1.34 takes effect', async () => (await secret()).type === 'changed')
 })

@@ -1,5 +1,6 @@
-// Watchers: an informer of the usual client library, 200 watchers in the cluster's process and 20 of HTTP/2, while a writer changes
-// ConfigMaps and the store's leader, then the apiserver die. Each sees every event once and in order; in the end the informer knows what a list says.
+// Tests watches while first the store leader and then the API server are killed. A writer changes ConfigMaps, which are
+// watched by an informer of the official client, 200 watchers in the cluster's process and 20 over HTTP/2. Each watcher
+// must see every event once and in order, and the informer's cache must match a final list.
 
 import type * as http2 from 'node:http2'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -31,7 +32,7 @@ interface Seen {
   readonly name: string
 }
 
-/** A connection that is made again when it ends. */
+/** An HTTP/2 connection that reconnects after it has been closed. */
 class Connection {
   readonly #admin: Kubeconfig
   #session: http2.ClientHttp2Session | undefined
@@ -50,7 +51,7 @@ class Connection {
   }
 }
 
-/** One watch, resumed from the last revision it saw whenever its stream ends. */
+/** A watch that resumes from its last seen revision whenever its stream ends. */
 class Watcher {
   readonly seen: Seen[] = []
   readonly faults: string[] = []
@@ -99,7 +100,7 @@ class Watcher {
 
   #take({ type, object }: { type: string; object: any }): void {
     if (object.kind === 'Status') {
-      // While it begins, or loses its store, an apiserver may refuse; a past that is gone it may not.
+      // An API server may reject a watch while it starts or has lost its store, but it must not report the revision as expired.
       if (object.code === 410) this.faults.push(`${type}: ${object.message}`)
       return
     }
@@ -110,7 +111,7 @@ class Watcher {
   }
 }
 
-/** Changes ten objects in turn until it is told to stop; what was acknowledged is kept. */
+/** Changes ten objects in turn until it is stopped, and records the acknowledged writes. */
 class Writer {
   readonly acknowledged: { readonly revision: number; readonly name: string }[] = []
   refused = 0
@@ -131,7 +132,7 @@ class Writer {
       const name = `map-${i % 10}`
       const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { i: String(i) } })
       const path = `${configMaps}/${name}`
-      // Every fourth round of ten deletes; the one after it creates.
+      // Every fourth pass over the ten objects deletes them, and the next pass creates them again.
       const remove = i % 40 >= 30
       const request = remove ? { method: 'DELETE', path } : { method: 'PUT', path, headers: json, body }
       let answer = await overHttp2(connection.session, request).catch(() => undefined)
@@ -182,7 +183,7 @@ function untilInside(what: string, { runtime }: Cluster, holds: (progress: Progr
   })
 }
 
-/** The cluster in this process, with one actor more. */
+/** Starts a cluster in this process, with an actor catalog that includes the test's watcher actor. */
 async function start(): Promise<Cluster> {
   const local = (file: string): string => new URL(file, import.meta.url).href
   const cluster = await Cluster.start({
@@ -194,7 +195,7 @@ async function start(): Promise<Cluster> {
   return cluster
 }
 
-t.test('an informer and 200 watchers, through the death of the leader and of the apiserver', { timeout: 600_000 }, async t => {
+t.test('an informer and 220 watchers miss no event when the store leader and the API server are killed', { timeout: 600_000 }, async t => {
   const cluster = await start()
   t.teardown(() => cluster.stop())
   const kabuki = async (...args: string[]): Promise<string> => (await runNode([command, ...args, '--data-dir', cluster.dataDir])).stdout
@@ -228,7 +229,7 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
   await written(50)
   await writer.stop()
 
-  // A deletion does not tell its revision, and may have been the last.
+  // The last write may have been a deletion, which returns no revision. One more write gives us the final revision.
   const end = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'end' } })
   const ended = await overHttp2(own.session, { method: 'POST', path: configMaps, headers: json, body: end })
   t.equal(ended.status, 201)
@@ -237,9 +238,9 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
   t.strictSame(
     watchers.flatMap(({ faults }) => faults),
     [],
-    'in order, nothing twice'
+    'events arrive in order and without duplicates'
   )
-  const progress = await untilInside('those inside have, too', cluster, ({ revision }) => revision >= last)
+  const progress = await untilInside('every watcher in the actor has seen the last write', cluster, ({ revision }) => revision >= last)
   const seen = await cluster.runtime.call(inside, askTimeoutMs, 'seen')
   if (!seen.ok) throw new Error(`the watchers inside do not say what they saw: ${seen.error.code}`)
   t.strictSame(seen.value.faults, [])
@@ -249,17 +250,17 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
   t.equal(
     all.filter(events => JSON.stringify(events) === JSON.stringify(told)).length,
     watchersInside + watchers.length,
-    'all saw the same'
+    'all watchers saw the same events'
   )
   const revisions = new Set(reference.map(({ revision }) => revision))
   t.strictSame(
     writer.acknowledged.filter(({ revision }) => !revisions.has(revision)),
     [],
-    'all that was acknowledged'
+    'the watchers saw every acknowledged write'
   )
   t.ok(
     [...watchers.map(({ resumed }) => resumed), ...progress.resumed].every(resumed => resumed >= 1),
-    'each was interrupted'
+    'every watcher resumed at least once'
   )
   t.comment(`${reference.length} events each, ${writer.refused} writes refused or unanswered, ${watchers[0]?.resumed} resumptions`)
 
@@ -267,40 +268,45 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
   const facts = (items: readonly any[]): string[] =>
     items.map(({ metadata, data }) => `${metadata.name} ${metadata.resourceVersion} ${JSON.stringify(data)}`).sort()
   const expected = facts(list.json.items)
-  await until('the informer knows what a list says', async () => JSON.stringify(facts(informer.list())) === JSON.stringify(expected))
+  await until('the cache of the informer matches the list', async () => JSON.stringify(facts(informer.list())) === JSON.stringify(expected))
   t.strictSame(facts(informer.list()), expected)
   t.ok(informer.state.restarts >= 1, 'the informer was interrupted too')
 })
 
-// Node 20 aborts the whole process if it reads HTTP/2 sockets of a worker that was terminated: a killed thread closes its sockets first.
-t.test('the apiserver is killed while its connections are full: the process lives', { timeout: 600_000, skip: unlessLong }, async t => {
-  const cluster = await start()
-  t.teardown(() => cluster.stop())
-  const admin = readKubeconfig(cluster.kubeconfig)
-  const apiserver = 'control-0/apiserver'
-  let answered = 0
-  let stopped = false
-  const data = { ballast: 'x'.repeat(2_000) }
-  const put = async (connection: Connection, name: string): Promise<void> => {
-    const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data })
-    await overHttp2(connection.session, { method: 'PUT', path: `/api/v1/namespaces/default/configmaps/${name}`, headers: json, body })
-    answered++
-  }
-  const lanes = Array.from({ length: 6 }, async (_, lane) => {
-    const connection = new Connection(admin)
-    while (!stopped) {
-      const all = Array.from({ length: 8 }, (_, at) => put(connection, `map-${lane}-${at}`))
-      const failed = (await Promise.allSettled(all)).some(({ status }) => status === 'rejected')
-      if (failed) await sleep(5)
+// Node 20 aborts the whole process if it reads the HTTP/2 sockets of a terminated worker. A thread therefore closes its
+// sockets before it is killed.
+t.test(
+  'the process survives when the API server is killed with many requests in flight',
+  { timeout: 600_000, skip: unlessLong },
+  async t => {
+    const cluster = await start()
+    t.teardown(() => cluster.stop())
+    const admin = readKubeconfig(cluster.kubeconfig)
+    const apiserver = 'control-0/apiserver'
+    let answered = 0
+    let stopped = false
+    const data = { ballast: 'x'.repeat(2_000) }
+    const put = async (connection: Connection, name: string): Promise<void> => {
+      const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data })
+      await overHttp2(connection.session, { method: 'PUT', path: `/api/v1/namespaces/default/configmaps/${name}`, headers: json, body })
+      answered++
     }
-    connection.close()
-  })
-  for (let kill = 0; kill < killsOfReader; kill++) {
-    const target = answered + 100
-    await until('it answers', async () => answered >= target)
-    const thread = await until('it runs', async () => cluster.runtime.threadOf(apiserver))
-    t.ok(await cluster.runtime.killThread(thread, 'killed'), `kill ${kill}`)
+    const lanes = Array.from({ length: 6 }, async (_, lane) => {
+      const connection = new Connection(admin)
+      while (!stopped) {
+        const all = Array.from({ length: 8 }, (_, at) => put(connection, `map-${lane}-${at}`))
+        const failed = (await Promise.allSettled(all)).some(({ status }) => status === 'rejected')
+        if (failed) await sleep(5)
+      }
+      connection.close()
+    })
+    for (let kill = 0; kill < killsOfReader; kill++) {
+      const target = answered + 100
+      await until('the API server responds', async () => answered >= target)
+      const thread = await until('the API server runs', async () => cluster.runtime.threadOf(apiserver))
+      t.ok(await cluster.runtime.killThread(thread, 'killed'), `kill number ${kill} succeeds`)
+    }
+    stopped = true
+    await Promise.all(lanes)
   }
-  stopped = true
-  await Promise.all(lanes)
-})
+)

@@ -1,5 +1,5 @@
-// Watching: an actor that watches config maps many times over by message, as components do, and tells what each watcher saw. Also the roster
-// that has it beside the product's own.
+// A test actor that runs many ConfigMap watches over actor messages, as cluster components do, and reports what each
+// watcher saw. This module is also an actor catalog, which adds the test actor to the built-in ones.
 
 import type { RosterModule } from '../../lib/cluster/index.js'
 import { ApiClient, type ApiRef, resources } from '../../lib/kubernetes/client/index.js'
@@ -9,14 +9,17 @@ import { type Actor, type AnyActor, type Flow, sleep } from '../../lib/runtime/a
 export interface WatchingArgs {
   readonly apiserver: string
   readonly namespace: string
-  readonly from: number // A revision.
+  readonly from: number // The revision at which the watches start.
   readonly watchers: number
 }
 
 export interface WatchingProtocol {
-  /** How far the slowest is, and how often each went on after its stream had ended. */
+  /** Returns the revision of the slowest watcher, and how often each watcher resumed after its stream ended. */
   progress(): { readonly revision: number; readonly resumed: readonly number[] }
-  /** What each saw: `revision type name`, in the order it came; first what should not have happened. */
+  /**
+   * Returns any violations of the watch guarantees, and the events of each watcher in order of arrival. An event is
+   * formatted as "revision type name".
+   */
   seen(): { readonly faults: readonly string[]; readonly events: readonly (readonly string[])[] }
 }
 
@@ -72,7 +75,7 @@ function take(watcher: Watcher, text: string, faults: string[]): void {
     if (line === '') continue
     const { type, object } = JSON.parse(line) as { type: string; object: ApiObject & { code?: number } }
     if (type === 'ERROR') {
-      // While it begins, or loses its store, an apiserver may refuse; a past that is gone it may not.
+      // An API server may reject a watch while it starts or has lost its store, but it must not report the revision as expired.
       if (object.code === 410) faults.push(line)
       continue
     }

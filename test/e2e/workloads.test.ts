@@ -1,4 +1,4 @@
-// Workloads: one cluster, on which the topics of `workloads/` play side by side, each in a namespace of its own, with kubectl alone.
+// Runs the scenarios in `workloads/` concurrently on one cluster. Each scenario has its own namespace and is driven through kubectl.
 
 import { randomUUID } from 'node:crypto'
 import { mkdtempSync, writeFileSync } from 'node:fs'
@@ -12,10 +12,13 @@ import { guards } from './workloads/guarding.js'
 import { topics } from './workloads/index.js'
 import { ownScheduling } from './workloads/places.js'
 
-/** More at once are over no sooner where they want for processors, and have each answer later. */
+/**
+ * The number of scenarios that run at once. When CPUs are scarce, a higher number does not finish sooner and only
+ * delays each response.
+ */
 const topicsAtOnce = 7
 
-t.test('what people deploy, with the real kubectl', { timeout: 900_000, jobs: topicsAtOnce }, async t => {
+t.test('typical workloads can be deployed with the real kubectl', { timeout: 900_000, jobs: topicsAtOnce }, async t => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-e2e-'))
   const cluster = await TestCluster.up({
     dataDir,

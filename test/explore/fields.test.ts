@@ -1,4 +1,4 @@
-// Tests the edits that a schema suggests, and the cuts that shrink a finding.
+// Tests the field edits that are generated from a schema, and the removal of fields to shrink a finding.
 
 import t from 'tap'
 import { cutsOf, edited, editsOf, mergePatchOf, pathText, withoutCuts } from '../../lib/explore/analysis/index.js'
@@ -11,7 +11,7 @@ const textMap = { type: 'object', additionalProperties: string }
 const sampleOf = (spec: object): any => ({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'web' }, spec })
 const rootOf = (spec: object): any => object({ metadata: object({ name: string }), spec, status: object({ ready: boolean }) }, 'spec')
 
-/** Each edit with its first value. */
+/** Formats each generated edit with its first value. */
 const editsFor = (properties: object, spec = {}): string[] =>
   editsOf(sampleOf(spec), rootOf(object(properties))).map(
     ({ path, how, values }) => `${how} ${pathText(path.slice(1))} ${JSON.stringify(values[0])}`
@@ -42,11 +42,11 @@ const table: [string, object, object, string[]][] = [
     ['change .labels {"a":"b","example.com/kabuki":"kabuki-a"}', 'remove .labels undefined']
   ],
   ['an optional object', { tls: object({ on: boolean }) }, {}, ['empty .tls {}', 'set .tls.on true']],
-  ['no types', { any: { type: 'object' }, other: {} }, { any: { a: 1 } }, []]
+  ['fields without a specific type', { any: { type: 'object' }, other: {} }, { any: { a: 1 } }, []]
 ]
 for (const [title, properties, spec, expected] of table) t.strictSame(editsFor(properties, spec), expected, title)
 
-t.test('known and shallow fields come first, and a few fields stand for a container', async t => {
+t.test('well-known and shallow fields are edited first, and only a few fields of a container are edited', async t => {
   const container = object({ name: string, image: string, terminationMessagePath: string, stdin: boolean, workingDir: string }, 'name')
   const edits = editsFor({
     deep: object({ on: boolean }),
@@ -59,20 +59,20 @@ t.test('known and shallow fields come first, and a few fields stand for a contai
   t.notMatch(edits.join(), /workingDir|stdin/)
 })
 
-t.test('a missing parent gets its required fields, and the sample stays as it was', async t => {
+t.test('an edit creates a missing parent with its required fields, and does not mutate the sample', async t => {
   const root = rootOf(object({ users: list(object({ name: string, admin: boolean }, 'name')) }))
   const sample = Object.freeze(sampleOf(Object.freeze({})))
   t.strictSame(edited(sample, root, ['spec', 'users', 0, 'admin'], true), sampleOf({ users: [{ name: 'kabuki-a', admin: true }] }))
 })
 
-t.test('the merge patch leads from one version to the other', async t => {
+t.test('the generated merge patch transforms one version into the other', async t => {
   const versions = [{}, { a: { b: 1 } }, { a: { c: [1, 2] }, constructor: 'x' }, { a: {} }, { a: 0 }].map(sampleOf)
   for (const from of versions)
     for (const to of versions) t.strictSame((applyMergePatch(from, mergePatchOf(from, to) as any) as any).value, to)
   t.strictSame((mergePatchOf(versions[1], versions[0]) as any).spec, { a: null })
 })
 
-t.test('cuts keep the difference, required fields and the first item', async t => {
+t.test('shrinking keeps the differing field, required fields and the first list item', async t => {
   const root = rootOf(object({ size: integer, users: list(object({ name: string })) }, 'size', 'users'))
   const spec = { size: 1, note: 'long text', users: [{ name: 'a', admin: true }, { name: 'b' }, { name: 'c' }], tls: { on: true, ca: 'x' } }
   const versions = [sampleOf(spec), sampleOf({ ...spec, tls: { on: false, ca: 'x' } })] as const

@@ -1,10 +1,13 @@
-// Tests what is learned from runs without faults, and how alarms become findings.
+// Tests what is learned from runs without faults, and how anomalies become findings.
 
 import t from 'tap'
 import { fold, learn, type PlanKind, type Reference, type Run, splitOf, stateText, type Trial } from '../../lib/explore/analysis/index.js'
 import { Script } from './scripted-run.js'
 
-/** An operator that makes two Secrets, marks its widget and runs a command, but for what `flaws` says. */
+/**
+ * Builds the run of an operator that creates two Secrets, annotates its widget and runs a command. `flaws` lists the
+ * deviations from this behaviour.
+ */
 function played(flaws = '', plan?: `${PlanKind}:${string}`, facts = {}): Run {
   const s = new Script()
   const has = (flaw: string) => flaws.split(' ').includes(flaw)
@@ -29,19 +32,24 @@ function played(flaws = '', plan?: `${PlanKind}:${string}`, facts = {}): Run {
 
 const salt = 'Secret default/first .data.salt'
 
-t.test('learning', async t => {
+t.test('learning a reference masks random values and excludes outlier runs', async t => {
   const rows: [name: string, runs: string[], outliers: number[], masks: string[]][] = [
-    ['what differs by chance is masked', ['', '', ''], [], [salt]],
-    ['an object that one run lacks is not learnt', ['second', '', '', ''], [0], [salt]],
-    ['nor that two lack it', ['second', '', 'second', '', ''], [0, 2], [salt]],
-    ['nor a status that is not reached', ['', 'ready', '', ''], [1], [salt]],
-    ['nor a field that one run has not written yet', ['', '', 'mark', ''], [2], [salt]],
-    ['a run that leaves a command out is no reference', ['command', '', '', ''], [0], [salt]],
-    ['nor one that a bug struck', ['', 'back', '', ''], [1], [salt]],
-    ['even if it struck most', ['back', 'back', 'back', '', 'back', 'back'], [0, 1, 2, 4, 5], [salt]],
-    ['what happens every time is meant', Array(6).fill('back'), [], [salt]],
-    ['a field that comes and goes is masked', ['spare', '', ''], [], ['ConfigMap default/web .data.spare (may be absent)', salt]],
-    ['if commands never agree, states are enough', ['command', '', 'command', '', 'command', ''], [], [salt]]
+    ['random values are masked', ['', '', ''], [], [salt]],
+    ['a run that lacks an object is an outlier', ['second', '', '', ''], [0], [salt]],
+    ['two runs that lack an object are outliers', ['second', '', 'second', '', ''], [0, 2], [salt]],
+    ['a run that does not reach the status is an outlier', ['', 'ready', '', ''], [1], [salt]],
+    ['a run that has not written a field yet is an outlier', ['', '', 'mark', ''], [2], [salt]],
+    ['a run that omits a command is an outlier', ['command', '', '', ''], [0], [salt]],
+    ['a run that hit a bug is an outlier', ['', 'back', '', ''], [1], [salt]],
+    [
+      'runs that hit a bug are outliers even if they are the majority',
+      ['back', 'back', 'back', '', 'back', 'back'],
+      [0, 1, 2, 4, 5],
+      [salt]
+    ],
+    ['behaviour that occurs in every run is intended', Array(6).fill('back'), [], [salt]],
+    ['a field that only some runs have is masked', ['spare', '', ''], [], ['ConfigMap default/web .data.spare (may be absent)', salt]],
+    ['if the commands never agree, only the states are compared', ['command', '', 'command', '', 'command', ''], [], [salt]]
   ]
   for (const [name, flaws, outliers, masks] of rows) {
     const runs = flaws.map(one => played(one))
@@ -56,17 +64,17 @@ t.test('learning', async t => {
   })
 })
 
-t.test('more runs are in vain if no two have the same states', async t => {
+t.test('the step at which all runs diverge is found if no two runs have the same states', async t => {
   const rows: [name: string, runs: string[], step: string | undefined][] = [
-    ['each ends in its own way', ['', 'first', 'ready', 'first ready'], 'create'],
-    ['two part only later', ['', 'first', 'ready', 'back'], 'delete'],
-    ['two are alike', ['', 'first', 'ready', ''], undefined],
-    ['two differ only in their commands', ['', 'first', 'ready', 'command'], undefined]
+    ['all runs diverge in the create step', ['', 'first', 'ready', 'first ready'], 'create'],
+    ['two runs diverge only in the delete step', ['', 'first', 'ready', 'back'], 'delete'],
+    ['two runs are identical', ['', 'first', 'ready', ''], undefined],
+    ['two runs differ only in their commands', ['', 'first', 'ready', 'command'], undefined]
   ]
   for (const [name, flaws, step] of rows) t.equal(splitOf(flaws.map(one => played(one))), step, name)
 })
 
-t.test('a state is the same while only times are written', async t => {
+t.test('a state counts as unchanged if only timestamps change', async t => {
   const after = (status: object) => {
     const run = played()
     const [step] = run.steps.slice(1)
@@ -81,7 +89,7 @@ t.test('a state is the same while only times are written', async t => {
   t.not(text({}), text({ count: 2 }))
 })
 
-t.test('a number that grows by a timer', async t => {
+t.test('a counter that grows on a timer does not count as a state change', async t => {
   const ticking = (ticks: number, { field = 'checks', everyMs = 2_000, isWorking = false } = {}): Run => {
     const s = new Script()
     s.step('start')
@@ -96,20 +104,20 @@ t.test('a number that grows by a timer', async t => {
     return run
   }
   const learnt = (more = {}) => learn([ticking(5, more), ticking(5, more), ticking(5, more)]).reference as Reference
-  t.strictSame(learnt().masks, ['Widget default/web .status.checks'], 'is masked, even if all runs got equally far')
+  t.strictSame(learnt().masks, ['Widget default/web .status.checks'], 'the counter is masked even if all runs reached the same value')
   for (const more of [{ field: 'replicas' }, { everyMs: 50 }, { isWorking: true }])
-    t.strictSame(learnt(more).masks, [], `but not with ${JSON.stringify(more)}`)
+    t.strictSame(learnt(more).masks, [], `the counter is not masked with ${JSON.stringify(more)}`)
   const moves = (ticks: number, options = {}) => {
     const run = ticking(ticks)
     const [start, step] = run.steps
     const next = { ...step, objects: step?.objects.map(object => ({ ...object, status: { checks: ticks + 1 } })) }
     return stateText(run, options) !== stateText({ ...run, steps: [start, next] } as Run, options)
   }
-  t.equal(moves(1), true, 'is movement at first')
-  t.equal(moves(5), false, 'and not once it has shown what it is')
-  t.equal(moves(1, { reference: learnt() }), false, 'nor if the reference has it')
-  t.equal(moves(1, { ignore: ['.status.checks'] }), false, 'nor if it is ignored')
-  t.equal(moves(5, { reference: learnt({ everyMs: 50 }) }), true, 'but always if only a fault sets it off')
+  t.equal(moves(1), true, 'the first increments count as changes')
+  t.equal(moves(5), false, 'increments are ignored once the counter is recognized')
+  t.equal(moves(1, { reference: learnt() }), false, 'increments are ignored if the reference masks the counter')
+  t.equal(moves(1, { ignore: ['.status.checks'] }), false, 'increments are ignored if the user ignores the field')
+  t.equal(moves(5, { reference: learnt({ everyMs: 50 }) }), true, 'increments count as changes if the reference has no such counter')
 })
 
 const patient = { isPatient: true }
@@ -121,23 +129,27 @@ const replayed = (flaws: string, plan: `${PlanKind}:${string}`, replays = [flaws
 })
 const referenceWith = (...outliers: string[]) => learn(['', '', '', ...outliers].map(one => played(one))).reference as Reference
 
-t.test('folding', async t => {
+t.test('anomalies are grouped into findings by their cause', async t => {
   const second = 'missing:secret:default/second'
   const back = 'extra:widget:default/web'
   const rows: [name: string, trials: Trial[], findings: string[], outliers?: string[]][] = [
-    ['one cause in many plans', [once('second', 'lose:1'), replayed('second', 'kill:1')], [`finding ${second} kill:1 2/2 0/4 +1`]],
     [
-      'more is missing after an earlier write',
+      'one cause in several plans gives one finding',
+      [once('second', 'lose:1'), replayed('second', 'kill:1')],
+      [`finding ${second} kill:1 2/2 0/4 +1`]
+    ],
+    [
+      'an earlier fault with more missing objects joins the same finding',
       [replayed('second', 'kill:2'), once('first second ready', 'kill:1')],
       [`finding ${second} kill:2 2/2 0/4 +1`]
     ],
     [
-      'a consequence alone joins its cause',
+      'a consequence on its own joins the finding of its cause',
       [once('command', 'kill:2'), replayed('mark command', 'kill:1')],
       ['finding differs:widget:default/web:metadata.annotations.markedAt kill:1 2/2 0/4 +1']
     ],
     [
-      'two causes with one consequence stay two',
+      'two causes with the same consequence give two findings',
       [replayed('first ready', 'kill:1'), replayed('mark ready', 'kill:2')],
       [
         'finding missing:secret:default/first kill:1 2/2 0/5 +0',
@@ -145,26 +157,38 @@ t.test('folding', async t => {
       ]
     ],
     [
-      'a racy bug is blamed on the plan that repeats it',
+      'a race is attributed to the plan that reproduces it',
       [replayed('back', 'kill:1', ['', '']), replayed('back', 'late:1')],
       [`finding ${back} late:1 2/2 0/5 +1`]
     ],
     [
-      'and on none if none does',
+      'a race is attributed to no plan if none reproduces it',
       [replayed('back', 'kill:1', ['', '']), once('back', 'kill:2'), once('back', 'kill:3')],
       [`finding ${back} - 1/3 0/4 +3`]
     ],
-    ['nor if it is as common without', [replayed('back', 'kill:1', ['back'], ['back', 'back'])], [`finding ${back} - 2/2 2/5 +1`]],
-    ['a bug in a reference is a finding', [], [`finding ${back} - 0/0 1/4 +0`], ['back']],
-    ['a reference that was cut short is not', [], [`note ${second} - 0/0 1/4 +0`], ['second']],
-    ['an alarm before the fault is not its doing', [replayed('early back', 'kill:1', [''])], [`finding ${back} - 0/1 1/5 +0`]],
-    ['what heals with more patience is nothing', [replayed('second', 'refuse:1', ['slow']), once('second', 'refuse:2')], []],
     [
-      'but says nothing of another kind of fault',
+      'a race is attributed to no plan if it is as common without faults',
+      [replayed('back', 'kill:1', ['back'], ['back', 'back'])],
+      [`finding ${back} - 2/2 2/5 +1`]
+    ],
+    ['a bug in a reference run is a finding', [], [`finding ${back} - 0/0 1/4 +0`], ['back']],
+    ['an incomplete reference run is only a note', [], [`note ${second} - 0/0 1/4 +0`], ['second']],
+    [
+      'an anomaly before the fault is not attributed to the fault',
+      [replayed('early back', 'kill:1', [''])],
+      [`finding ${back} - 0/1 1/5 +0`]
+    ],
+    [
+      'an anomaly that disappears with a longer timeout is dropped',
+      [replayed('second', 'refuse:1', ['slow']), once('second', 'refuse:2')],
+      []
+    ],
+    [
+      'clean replays of one fault kind do not clear another kind',
       [replayed('second', 'refuse:1', ['', '']), once('second', 'kill:1')],
       [`unconfirmed ${second} kill:1 1/1 0/4 +1`]
     ],
-    ['what does not repeat is a note', [replayed('second', 'kill:1', ['', ''])], [`note ${second} kill:1 1/3 0/4 +0`]]
+    ['an anomaly that does not reproduce is only a note', [replayed('second', 'kill:1', ['', ''])], [`note ${second} kill:1 1/3 0/4 +0`]]
   ]
   for (const [name, trials, findings, outliers = []] of rows) {
     const lines = fold(referenceWith(...outliers), trials).map(
@@ -175,7 +199,7 @@ t.test('folding', async t => {
   }
 })
 
-t.test('the same mistake for two objects of the user is one finding', async t => {
+t.test('the same bug for two user objects gives one finding', async t => {
   const lacking = (lacked?: string) => {
     const s = new Script()
     s.step('create')
@@ -192,7 +216,7 @@ t.test('the same mistake for two objects of the user is one finding', async t =>
   )
 })
 
-t.test('no value of a Secret is in a finding, wherever it was copied to', async t => {
+t.test('findings contain no Secret values, even if they were copied elsewhere', async t => {
   const exits = [{ step: 'create', user: 'operator', code: 2, output: `panic: ${btoa('hunter2-wrong')} is not hunter2-wrong` }]
   const trials = [replayed('wrong', 'kill:1'), { first: played('wrong', 'kill:2', { exits }), replays: [], controls: [] }]
   const findings = fold(referenceWith(), trials).map(({ run: _, ...finding }) => finding)

@@ -18,20 +18,20 @@ function played({ token = '', size = '1', writesTwice = false, log = '' } = {}) 
 const { reference } = learn([played(), played(), played()])
 const holdsFor = (change: object, comparesPlans: boolean) => isCurrent(reference, [played(change), played(change)], comparesPlans)
 
-t.test('it holds only while the state, the masks and the plans are the same', async t => {
+t.test('a cached reference is valid only while the state, masks and plans are unchanged', async t => {
   t.ok(holdsFor({}, true))
-  t.notOk(holdsFor({ size: '2' }, false), 'another state')
-  t.notOk(holdsFor({ token: 'fixed' }, false), 'a masked value is no longer random')
-  t.notOk(holdsFor({ writesTwice: true }, true), 'a new write would get no plan')
-  t.ok(holdsFor({ writesTwice: true }, false), 'which does not matter to a replay')
+  t.notOk(holdsFor({ size: '2' }, false), 'a different state invalidates the reference')
+  t.notOk(holdsFor({ token: 'fixed' }, false), 'a masked value that is no longer random invalidates the reference')
+  t.notOk(holdsFor({ writesTwice: true }, true), 'a new write invalidates the reference, because it would get no plan')
+  t.ok(holdsFor({ writesTwice: true }, false), 'a new write does not matter for a replay')
 })
 
-t.test('one run is enough only for a replay without random values', async t => {
+t.test('one control run is enough only for a replay without random values', async t => {
   const plain = learn([1, 2, 3].map(() => played({ token: 'fixed' }))).reference
   t.strictSame([controlsNeeded(plain, false), controlsNeeded(plain, true), controlsNeeded(reference, false)], [1, 2, 2])
 })
 
-t.test('a run with an alarm is not kept', async t => {
+t.test('a run with an anomaly is not cached', async t => {
   const runs = [played(), played(), played()]
   t.strictSame(runsToKeep(learn([...runs, played({ log: 'panic: oops' })]).reference), runs)
 })

@@ -4,7 +4,7 @@ import { Script } from './scripted-run.js'
 
 const seen = { watched: ['widgets', 'secrets', 'configmaps'], listedAtAnyVersion: ['widgets'] }
 
-/** An operator with a finalizer or without, which makes a ConfigMap and a Secret whose name is by chance. */
+/** Builds the run of an operator that creates a ConfigMap and a Secret with a generated name, and optionally uses a finalizer. */
 function played({ hasFinalizer = false, isSlow = false } = {}): Run {
   const script = new Script()
   const { user, operator, kubernetes } = script
@@ -30,7 +30,7 @@ function played({ hasFinalizer = false, isSlow = false } = {}): Run {
   script.step('again', seen)
   make()
   const run = script.run()
-  // Whoever writes Widgets and is not the operator applies the steps.
+  // Attribute the Widget writes that are not the operator's to the user who applies the steps.
   for (const entry of run.history as any[])
     if (entry.resource === 'widgets' && entry.user === undefined)
       Object.assign(entry, { user: 'kubernetes-admin' }, run.steps[3]?.changes[0]?.revision === entry.revision && { verb: 'delete' })
@@ -46,7 +46,7 @@ function planned(runs: Run[]) {
 const idsOf = (runs: Run[], kind: string) => planned(runs).flatMap(plan => (plan.kind === kind ? [plan.id] : []))
 const three = (options = {}) => [played(options), played(options), played(options)]
 
-t.test('a write is named by its meaning, and planned once if all references have it', async t => {
+t.test('a write gets one plan with a descriptive id if all reference runs have it', async t => {
   const ids = [
     'kill:create:create:secrets:key-_:1',
     'kill:create:create:configmaps:web:1',
@@ -54,12 +54,12 @@ t.test('a write is named by its meaning, and planned once if all references have
     'kill:grow:update:configmaps:web:1'
   ]
   t.strictSame(idsOf(three(), 'kill'), ids)
-  t.strictSame(idsOf([played({ isSlow: true }), played(), played()], 'kill'), ids, 'a write of one run alone would not fire')
+  t.strictSame(idsOf([played({ isSlow: true }), played(), played()], 'kill'), ids, 'a write that occurs in only one run gets no plan')
   const [first] = planned(three())
   t.strictSame(first?.write, { verb: 'create', resource: 'secrets', namespace: 'default', name: 'key-*', nth: 1 })
 })
 
-t.test('ids are unique, safe in a shell, and the same each time', async t => {
+t.test('plan ids are unique, shell-safe and deterministic', async t => {
   const ids = planned(three()).map(({ id }) => id)
   t.equal(new Set(ids).size, ids.length)
   t.match(ids.join(''), /^[\w:.+-]+$/)
@@ -69,21 +69,21 @@ t.test('ids are unique, safe in a shell, and the same each time', async t => {
   )
 })
 
-t.test('the first plans are each of another kind', async t => {
+t.test('the first plans each have a different fault kind', async t => {
   const kinds = planned(three()).map(({ kind }) => kind)
   t.strictSame(kinds.slice(0, 9), ['kill', 'old-list', 'lose', 'lose-late', 'late', 'gap', 'break', 'down', 'restart'])
 })
 
-t.test('only faults that a real cluster can show are planned', async t => {
+t.test('only faults that can occur in a real cluster are planned', async t => {
   const skipping = (runs: Run[]) => planned(runs).flatMap(({ id, skips }) => (skips ? [id] : []))
   t.strictSame(skipping(three()), ['gap:delete:and:again', 'down:delete:and:again'])
-  t.strictSame(skipping(three({ hasFinalizer: true })), [], 'a finalizer holds a deletion until the operator has seen it')
+  t.strictSame(skipping(three({ hasFinalizer: true })), [], 'a finalizer delays a deletion until the operator has seen it')
   const resources = planned(three()).flatMap(({ kind, resource }) => (kind === 'old-list' ? [resource] : []))
-  t.strictSame([...new Set(resources)], ['widgets'], 'a consistent list is never old')
-  t.strictSame(idsOf(three(), 'leader'), [], 'without a lease there is no leader')
+  t.strictSame([...new Set(resources)], ['widgets'], 'a consistent list is never stale')
+  t.strictSame(idsOf(three(), 'leader'), [], 'an operator without a lease gets no leader plan')
 })
 
-t.test('an answer is lost behind a lagging watch only for a watched kind, and generated names come first', async t => {
+t.test('a lost response with a lagging watch is planned only for watched kinds, generated names first', async t => {
   const ids = idsOf(three(), 'lose-late')
   t.strictSame([ids[0], ids.length], ['lose-late:create:create:secrets:key-_:1', 4])
   const runs = three()
@@ -102,7 +102,7 @@ t.test('only an update, or a patch with a resource version, can conflict', async
   t.strictSame(idsOf(withPatch({ versioned: true }), 'conflict'), [update, 'conflict:grow:patch:configmaps:web:1'])
 })
 
-t.test('the first reads of an object fail, and the first after it was written', async t => {
+t.test('read faults target the first reads of an object and the first read after a write', async t => {
   const runs = three().map(run => {
     const [write] = run.steps[2].requests
     const reads = [-4, -3, -2, 1, 2].map(offset => ({ ...write, verb: 'get', sequence: write.sequence + offset }))
@@ -113,12 +113,12 @@ t.test('the first reads of an object fail, and the first after it was written', 
   t.strictSame(idsOf(runs, 'read'), [`${get}:1`, `${get}:4`, 'read:grow:list:secrets:all:1', `${get}:2`])
 })
 
-t.test('an old list can show a deletion after the object was made again', async t => {
+t.test('a stale list can show a deletion after the object was recreated', async t => {
   const plan = planned(three({ hasFinalizer: true })).find(({ id }) => id === 'old-list:again:widgets:in:delete')
   t.hasStrict(plan, { step: 'again', asOf: { step: 'delete', moment: 'applied' } })
 })
 
-t.test('a run goes past its fault where memory can still be wrong', async t => {
+t.test('a run continues past its fault if the in-memory state of the operator can still be wrong', async t => {
   const lastSteps = Object.fromEntries(planned(three()).map(({ id, lastStep }) => [id, lastStep]))
   t.equal(lastSteps['kill:create:create:configmaps:web:1'], undefined)
   t.equal(lastSteps['lose:create:create:configmaps:web:1'], 'grow')

@@ -18,20 +18,20 @@ const report = (explored = {}, reporting = {}) =>
     { accepted: [], asked: 'all', pointers: () => ({}), ...reporting }
   )
 
-t.test('it passes only if a fault fired and nothing is open', async t => {
+t.test('an exploration passes only if a fault fired and nothing is unresolved', async t => {
   const cases = [
     ['all passed', {}, 'passed'],
-    ['the time ended', { ended: 'time', plans: played('passed', 'not-played', 'not-fired') }, 'passed'],
+    ['time ran out', { ended: 'time', plans: played('passed', 'not-played', 'not-fired') }, 'passed'],
     ['a note', { findings: [finding({ verdict: 'note' })] }, 'passed'],
     ['a finding', { findings: [finding()] }, 'failed'],
     ['a finding before Ctrl-C', { ended: 'interrupted', findings: [finding()] }, 'failed'],
     ['Ctrl-C', { ended: 'interrupted' }, 'error'],
-    ['the time ended while it learnt', { ended: 'time', reference: undefined, plans: [] }, 'error'],
-    ['no plan was played', { ended: 'time', plans: played('not-played') }, 'error'],
+    ['time ran out while learning the reference', { ended: 'time', reference: undefined, plans: [] }, 'error'],
+    ['no plan was run', { ended: 'time', plans: played('not-played') }, 'error'],
     ['no fault fired', { plans: played('not-fired') }, 'error'],
-    ['no plan was made', { plans: [] }, 'error'],
+    ['no plan was generated', { plans: [] }, 'error'],
     ['an undecided plan', { plans: played('passed', 'undecided') }, 'error'],
-    ['an unconfirmed alarm', { findings: [finding({ verdict: 'unconfirmed' })] }, 'error']
+    ['an unconfirmed anomaly', { findings: [finding({ verdict: 'unconfirmed' })] }, 'error']
   ] as const
   for (const [name, explored, result] of cases) t.equal(report(explored).result, result, name)
   t.match(
@@ -40,13 +40,13 @@ t.test('it passes only if a fault fired and nothing is open', async t => {
   )
   t.equal(report({ plans: [] }, { asked: 'none' }).result, 'passed', '--plan none')
   const update = (outcome: string) => ({ plan: { id: 'update:a', text: '' }, outcome, ms: 1 })
-  t.equal(report({ plans: [update('passed')] }, { asked: 'some' }).result, 'passed', 'only an update was asked for')
-  t.equal(report({ plans: [update('not-fired')] }, { asked: 'some' }).result, 'error', 'that update could not be compared')
-  t.equal(report({ plans: [update('passed'), ...played('not-fired')] }).result, 'error', 'an update does not stand in for a fault')
+  t.equal(report({ plans: [update('passed')] }, { asked: 'some' }).result, 'passed', 'only an update plan was requested')
+  t.equal(report({ plans: [update('not-fired')] }, { asked: 'some' }).result, 'error', 'the requested update could not be compared')
+  t.equal(report({ plans: [update('passed'), ...played('not-fired')] }).result, 'error', 'a passing update does not count as a fired fault')
   t.hasStrict(report({ plans: played('not-played') }, { asked: 'list' }), { result: 'passed', ended: 'listed' })
 })
 
-t.test('when the time ends, it passes only after half of the plans, or 50', async t => {
+t.test('an exploration that runs out of time passes only after half of its plans, or 50', async t => {
   const cut = (passed: number, notPlayed: number, notFired = 0, more = {}) => {
     const outcomes = Object.entries({ passed, 'not-played': notPlayed, 'not-fired': notFired })
     return report({ ended: 'time', plans: played(...outcomes.flatMap(([outcome, count]) => Array(count).fill(outcome))), ...more })
@@ -65,17 +65,17 @@ t.test('when the time ends, it passes only after half of the plans, or 50', asyn
   for (const [passed, notPlayed, notFired, result] of rows)
     t.equal(cut(passed, notPlayed, notFired).result, result, `${passed} passed, ${notPlayed} not played, ${notFired} did not fire`)
   t.strictSame(cut(1, 56).doubts, ['time ran out after 1 of 57 plans, and passing requires 29; increase --for'])
-  t.equal(cut(1, 56, 0, { findings: [finding()] }).result, 'failed', 'a finding is a verdict, however early')
+  t.equal(cut(1, 56, 0, { findings: [finding()] }).result, 'failed', 'a finding fails the exploration however few plans ran')
 })
 
-t.test('the text says which kinds of fault were left out', async t => {
+t.test('the report lists the fault kinds whose plans were not run', async t => {
   const outcomes = { 'kill:a:1': 'passed', 'lose:a:1': 'passed', 'kill:a:2': 'not-played', 'old-list:a': 'not-played' }
   const plans = Object.entries(outcomes).map(([id, outcome]) => ({ plan: { ...plan, id }, outcome, ms: 5 }))
   t.match(reportText(report({ ended: 'time', plans })), '\nNot run: 1 of 2 kill, 1 of 1 old-list.\npassed: no findings in 2 of 4 plans')
   t.notMatch(reportText(report({ plans }, { asked: 'list' })), 'Not run')
 })
 
-t.test('findings come first, and unused permissions take one line unless they are asked for', async t => {
+t.test('findings come first, and unused permissions take one line unless they are requested', async t => {
   const unused = Array.from({ length: 30 }, (_, at) => ({ role: 'manager', resource: `things${at}`, verbs: ['get', 'list'] }))
   const failed = report({ findings: [finding({ verdict: 'note' }), finding()], rights: { lacked: [], unused } })
   t.match(reportText(failed), /^FINDING 1 .*\nUnused permissions: 60 \(see --show-unused\)\.\n\n/s)
@@ -83,17 +83,17 @@ t.test('findings come first, and unused permissions take one line unless they ar
   t.equal(reportText(failed, { listsUnused: true }).match(/manager: get, list things/g).length, 30)
 })
 
-t.test('a finding is accepted by any of its ids, and only a whole exploration misses one', async t => {
+t.test('a finding can be accepted by any of its ids, and only a complete exploration reports unused accepted ids', async t => {
   const accepted = ['missing:y', 'gone']
   const whole = report({ findings: [finding()] }, { accepted })
   t.strictSame([whole.result, whole.findings, whole.accepted.length, whole.notFound], ['passed', [], 1, ['gone']])
   t.strictSame(report({ ended: 'time' }, { accepted }).notFound, [])
   t.strictSame(report({}, { accepted, asked: 'some' }).notFound, [])
   const open = { ended: 'time', plans: played('passed', 'undecided'), findings: [finding({ verdict: 'unconfirmed', otherPlans: ['p1'] })] }
-  t.equal(report(open, { accepted }).result, 'passed', 'what is accepted needs no confirming')
+  t.equal(report(open, { accepted }).result, 'passed', 'an accepted finding needs no confirmation')
 })
 
-t.test('the text keeps to 80 columns, and what users wrote stays text there and in XML', async t => {
+t.test('the report wraps at 80 columns, and escapes user text in both text and XML', async t => {
   const hostile = `\x1b[2J</failure>\n::error::x ${'word '.repeat(40)}`
   const failed = report({ findings: [finding({ title: hostile, lines: [hostile], harm: hostile })] })
   const refused = refusedReport({ reason: 'exited', message: 'it ended', advice: 'Mend it.', output: '\x1b[2J\n::error::x' }, 0)
@@ -107,7 +107,7 @@ t.test('the text keeps to 80 columns, and what users wrote stays text there and 
   t.match(junitOf(refused), '<testsuites tests="1" failures="0" errors="1"')
 })
 
-t.test('the trace opens at the fault, and has no value of a Secret', async t => {
+t.test('the trace opens at the fault and contains no Secret values', async t => {
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's', namespace: 'default' }, data: { password: 'c2VzYW1l' } }
   const asked = { user: 'program-1', verb: 'create', apiGroup: '', resource: 'secrets', subresource: '', namespace: 'default', name: 's' }
   const write = { ...asked, atMs: 6_010, tookMs: 4, code: 201, changed: true, revision: 7, changes: [{ revision: 7 }] }
@@ -133,10 +133,13 @@ t.test('the trace opens at the fault, and has no value of a Secret', async t => 
     { from: 'operator/program-1', text: 'POST /api/v1/namespaces/default/secrets/s' }
   )
   const { fromUs, toUs } = reader.head.shown
-  t.ok(fromUs > 4_000_000 && fromUs < 5_000_000 && toUs > 5_011_000 && toUs < 6_000_000, 'the step, without the wait after it')
+  t.ok(
+    fromUs > 4_000_000 && fromUs < 5_000_000 && toUs > 5_011_000 && toUs < 6_000_000,
+    'the initial view covers the step, but not the wait after it'
+  )
 })
 
-t.test('the trace has no copy of such a value either', async t => {
+t.test('the trace redacts copies of Secret values in other objects', async t => {
   const object = (kind: string, more: object) => ({ apiVersion: 'v1', kind, metadata: { name: 'web', uid: kind }, ...more })
   const copy = object('ConfigMap', { data: { url: 'db://web:sesame@db', encoded: btoa('sesame') } })
   const steps = [{ name: 'a', requests: [], changes: [{ revision: 7, key: '/registry/configmaps/web', type: 'created', object: copy }] }]

@@ -6,7 +6,7 @@ import type { HistoryEntry } from '../../lib/kubernetes/apiserver/index.js'
 
 const rbac = 'rbac.authorization.k8s.io'
 
-/** `update widgets/status example.com` */
+/** Builds a history entry from text such as "update widgets/status example.com". */
 function entry(words: string, more: Partial<HistoryEntry> = {}): HistoryEntry {
   const [verb, path = '', apiGroup = ''] = words.split(' ')
   const [resource, subresource = ''] = path.split('/')
@@ -21,23 +21,38 @@ const rule = (verbs: string, resource: string, group = '', more = {}) => ({
   ...more
 })
 
-t.test('what was never used', async t => {
+t.test('permissions that no request used are reported', async t => {
   const generated = Array.from({ length: 300 }, (_, at) => entry('get pods', { name: `web-${at}` }))
   const table: readonly [string, ReturnType<typeof rule>, readonly HistoryEntry[], string][] = [
-    ['by verb', rule('get,list,delete', 'pods'), [entry('list pods')], 'get,delete pods'],
-    ['a denial is no use', rule('get', 'pods'), [denied('get pods')], 'get pods'],
-    ['by group', rule('get', 'events', 'events.k8s.io'), [entry('get events')], 'get events.events.k8s.io'],
-    ['a subresource', rule('update', 'jobs/status', 'batch'), [entry('update jobs batch')], 'update jobs.batch/status'],
-    ['any use of a wildcard', rule('*', '*', '*'), [entry('get pods/log')], ''],
-    ['a subresource of all', rule('get,update', '*/scale', 'apps'), [entry('get deployments/scale apps')], 'update *.apps/scale'],
-    ['another namespace', rule('get', 'pods'), [entry('get pods', { namespace: 'other' })], 'get pods'],
-    ['another name', rule('get', 'pods', '', { resourceNames: ['b'] }), [entry('get pods')], 'get pods'],
-    ['too many names to keep', rule('get', 'pods', '', { resourceNames: ['web-299'] }), generated, ''],
-    ['an apply that creates', rule('create,patch', 'pods'), [entry('patch pods', created)], ''],
-    ['no request asks for finalizers', rule('update', 'widgets/finalizers'), [], ''],
-    ['given away', rule('get,list', 'pods'), [entry(`create roles ${rbac}`, { ...created, granted: [rule('get', 'pods')] })], 'list pods'],
+    ['each verb is tracked separately', rule('get,list,delete', 'pods'), [entry('list pods')], 'get,delete pods'],
+    ['a denied request does not count as use', rule('get', 'pods'), [denied('get pods')], 'get pods'],
+    ['the API group must match', rule('get', 'events', 'events.k8s.io'), [entry('get events')], 'get events.events.k8s.io'],
+    ['the subresource must match', rule('update', 'jobs/status', 'batch'), [entry('update jobs batch')], 'update jobs.batch/status'],
+    ['any request uses a wildcard rule', rule('*', '*', '*'), [entry('get pods/log')], ''],
     [
-      'bound without holding',
+      'a wildcard resource with a subresource is matched',
+      rule('get,update', '*/scale', 'apps'),
+      [entry('get deployments/scale apps')],
+      'update *.apps/scale'
+    ],
+    ['the namespace must match', rule('get', 'pods'), [entry('get pods', { namespace: 'other' })], 'get pods'],
+    ['the resource name must match', rule('get', 'pods', '', { resourceNames: ['b'] }), [entry('get pods')], 'get pods'],
+    [
+      'a named rule counts as used if there are too many names to track',
+      rule('get', 'pods', '', { resourceNames: ['web-299'] }),
+      generated,
+      ''
+    ],
+    ['an apply that creates an object uses the create verb', rule('create,patch', 'pods'), [entry('patch pods', created)], ''],
+    ['finalizer permissions are never reported, because no request shows their use', rule('update', 'widgets/finalizers'), [], ''],
+    [
+      'granting a permission to others counts as use',
+      rule('get,list', 'pods'),
+      [entry(`create roles ${rbac}`, { ...created, granted: [rule('get', 'pods')] })],
+      'list pods'
+    ],
+    [
+      'creating a role binding uses the bind verb',
       rule('bind,escalate', 'roles', rbac),
       [entry(`create rolebindings ${rbac}`, created)],
       `escalate roles.${rbac}`
@@ -51,7 +66,7 @@ t.test('what was never used', async t => {
   }
 })
 
-t.test('what was lacked, and whether only under a fault', async t => {
+t.test('missing permissions are reported, with the plan if they were needed only under a fault', async t => {
   const rights = new Rights()
   rights.add([denied('create events'), denied('delete jobs batch')], 'first')
   rights.add([denied('delete jobs batch')], 'second')

@@ -1,4 +1,5 @@
-// Builds runs from a script instead of a cluster. The script says who writes what, and this file keeps the store and the history.
+// Builds runs from a script instead of a cluster. A test specifies each write and its author, and this file maintains
+// the resulting objects and request history.
 
 import type { Plan, Run } from '../../lib/explore/analysis/index.js'
 
@@ -9,7 +10,7 @@ const letters = 'bcdfghjklmnpqrstvwxz'
 const versions = { Widget: 'example.com/v1', Deployment: 'apps/v1', StatefulSet: 'apps/v1', ControllerRevision: 'apps/v1', Job: 'batch/v1' }
 const isMap = value => typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** A merge patch. */
+/** Applies a JSON merge patch. */
 function merged(object, patch) {
   const result = { ...object }
   for (const [name, value] of Object.entries(patch))
@@ -19,12 +20,12 @@ function merged(object, patch) {
 }
 
 export class Script {
-  /** Counts all runs, so that each has other names, times and addresses. */
+  /** A unique run number, which gives each run different names, times and addresses. */
   readonly number = ++runs
   readonly user = this.#writer()
   readonly kubernetes = this.#writer()
   readonly operator = this.#writer('operator')
-  /** Goes into the run as it is. */
+  /** Fields that are copied into the run unchanged. */
   readonly facts: any = { exits: [], broken: [], log: '', patienceMs: 4_000 }
   readonly #steps: any[] = []
   readonly #objects = new Map<string, any>()
@@ -33,7 +34,7 @@ export class Script {
   #revision = 100
   #words = 0
 
-  /** As generated names end. */
+  /** Returns five characters that look like the suffix of a generated name. */
   word = () => Array.from(String(10_000 + this.number * 37 + ++this.#words).slice(-5), digit => letters[digit]).join('')
   time = () => new Date(1_800_000_000_000 + this.number * 1_000).toISOString()
   get = (key: string) => this.#objects.get(key)
@@ -80,7 +81,7 @@ export class Script {
     return this.#phase
   }
 
-  /** Objects are named as `Secret web`, or outside `default` as `Secret shop/web`. */
+  /** An object's key has the form "Secret web", or "Secret shop/web" outside the default namespace. */
   #writer(user?: string) {
     const write = (verb: string, type: string, key: string, object) => {
       const revision = ++this.#revision

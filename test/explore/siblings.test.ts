@@ -5,7 +5,7 @@ import { fold, learn, type Reference, type Run } from '../../lib/explore/analysi
 import { Script } from './scripted-run.js'
 
 type Children = Record<string, object>
-/** What goes wrong, and for which child. */
+/** The kind of defect, followed by the key of the affected child. */
 type Flaw = `${'missing' | 'left' | 'wrong-x' | 'wrong-y'} ${string}`
 
 const spec = { users: ['alice', 'bob'], queues: [{ name: 'in' }, { name: 'out' }], mode: 'tls', store: 'key' }
@@ -27,7 +27,7 @@ function played(children: Children, flaw?: Flaw): Run {
   return s.run(flaw && { id: flaw, kind: 'refuse', step: s.facts.fired.step })
 }
 
-/** For each finding, the flaws that it stands for. */
+/** Returns the flaws that are grouped into each finding. */
 function folded(flaws: readonly Flaw[], data: Children = {}): string[][] {
   const children = { ...Object.fromEntries(flaws.map(flaw => [flaw.replace(/^\S+ /, ''), {}])), ...data }
   const reference = learn([played(children), played(children), played(children)]).reference as Reference
@@ -37,35 +37,39 @@ function folded(flaws: readonly Flaw[], data: Children = {}): string[][] {
 
 const [a, b] = ['Secret team-a/copy', 'Secret team-b/copy']
 
-t.test('one finding', async t => {
+t.test('the same bug in similar objects is reported as one finding', async t => {
   const rows: [name: string, flaws: Flaw[], data?: Children][] = [
     ['copies that are missing', [`missing ${a}`, `missing ${b}`, 'missing Secret copy']],
     ['copies that are left over', [`left ${a}`, `left ${b}`]],
     ['the same field of copies', [`wrong-x ${a}`, `wrong-x ${b}`]],
-    ['copies with values of their own', [`missing ${a}`, `missing ${b}`], { [a]: { z: 'MQ==' }, [b]: { z: 'Mg==' } }],
+    ['copies with different values', [`missing ${a}`, `missing ${b}`], { [a]: { z: 'MQ==' }, [b]: { z: 'Mg==' } }],
     ['children of two objects in two namespaces', ['missing Secret web-conf', 'missing Secret team-b/shop-conf']],
-    ['a namespace that is named as the object', ['missing Secret web/web-conf', 'missing Secret team-a/web-conf']],
-    ['one for each item of a list', ['missing Secret web-alice', 'missing Secret web-bob']],
-    ['one for each named item', ['left ConfigMap in-queue', 'left ConfigMap out-queue']],
-    ['one for each namespace, named after it', ['missing Secret token-team-a', 'missing Secret token-team-b']],
+    ['a namespace with the same name as the object', ['missing Secret web/web-conf', 'missing Secret team-a/web-conf']],
+    ['one child for each item of a list', ['missing Secret web-alice', 'missing Secret web-bob']],
+    ['one child for each named list item', ['left ConfigMap in-queue', 'left ConfigMap out-queue']],
+    ['one child named after each namespace', ['missing Secret token-team-a', 'missing Secret token-team-b']],
     ['names with colons', ['wrong-x ConfigMap team-a/web:reader', 'wrong-x ConfigMap team-b/web:reader']]
   ]
   for (const [name, flaws, data] of rows) t.strictSame(folded(flaws, data), [flaws], name)
 })
 
-t.test('two findings', async t => {
+t.test('different bugs are reported as separate findings', async t => {
   const rows: [name: string, flaws: Flaw[], data?: Children][] = [
     ['one copy is missing, another left over', [`missing ${a}`, `left ${b}`]],
-    ['other fields of copies', [`wrong-x ${a}`, `wrong-y ${b}`]],
-    ['other kinds', [`missing ${a}`, 'missing ConfigMap team-b/copy']],
-    ['other names', [`missing ${a}`, 'missing Secret team-b/cert']],
-    ['one name, but other fields', [`missing ${a}`, `missing ${b}`], { [b]: { z: 'MQ==' } }],
-    ['words of the user that are in no list', ['missing Secret web-tls', 'missing Secret web-key']],
+    ['different fields of the copies', [`wrong-x ${a}`, `wrong-y ${b}`]],
+    ['different kinds', [`missing ${a}`, 'missing ConfigMap team-b/copy']],
+    ['different names', [`missing ${a}`, 'missing Secret team-b/cert']],
+    ['the same name with different fields', [`missing ${a}`, `missing ${b}`], { [b]: { z: 'MQ==' } }],
+    ['names from spec values that are not in a list', ['missing Secret web-tls', 'missing Secret web-key']],
     ['items of two lists', ['missing Secret web-alice', 'missing Secret web-in']],
-    ['an item, and a word of the operator', ['missing Secret web-alice', 'missing Secret web-admin']],
-    ['items, but other children of them', ['missing Secret alice-password', 'missing Secret bob-cert']],
-    ['items, but other fields', ['missing Secret web-alice', 'missing Secret web-bob'], { 'Secret web-bob': { z: 'MQ==' } }],
-    ['items that are only parts of words', ['missing Secret login', 'missing Secret logout']]
+    ['a list item and a name that the operator chose', ['missing Secret web-alice', 'missing Secret web-admin']],
+    ['different children of two list items', ['missing Secret alice-password', 'missing Secret bob-cert']],
+    [
+      'children of list items with different fields',
+      ['missing Secret web-alice', 'missing Secret web-bob'],
+      { 'Secret web-bob': { z: 'MQ==' } }
+    ],
+    ['list items that are only substrings of the names', ['missing Secret login', 'missing Secret logout']]
   ]
   for (const [name, flaws, data] of rows)
     t.strictSame(

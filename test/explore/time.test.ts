@@ -1,4 +1,4 @@
-// Tests the plans that need the cluster's clock, and what counts as wrong while time passes at rest.
+// Tests the plans that need the cluster's clock, and what counts as an anomaly while time passes in an idle cluster.
 
 import t from 'tap'
 import {
@@ -33,7 +33,7 @@ const writes = (times: number) => (s: Script) => {
   for (let count = 1; count <= times; count++) s.operator.put('ConfigMap web', { data: { count: `${count}` } })
 }
 
-t.test('at rest, nothing may be written in a loop, restart or disappear', async t => {
+t.test('write loops, restarts and deletions in an idle cluster are anomalies', async t => {
   const rows: [name: string, atRest: (s: Script) => void, title: string | undefined, step?: object][] = [
     ['a loop', writes(11), 'ConfigMap default/web is written in a loop while nothing changes'],
     ['a restart', s => s.kubernetes.replace('Pod web-0'), 'Pod default/web-0 restarts while nothing changes'],
@@ -69,7 +69,7 @@ t.test('an operator whose connection is silent may exit, but not panic', async t
   t.strictSame([oraclesOf('leader election lost'), oraclesOf('panic: nil map')], [[], ['crash']])
 })
 
-t.test('time passes only for an operator that follows the clock, and the report says so', async t => {
+t.test('time is advanced only for an operator that uses the cluster clock, and the report mentions other operators', async t => {
   const following = reference.runs.map(run => ({ ...run, followsClock: true as const }))
   const restsOf = (runs: Reference['runs']) => plansOf(outlineOf(runs, (_, name) => name)).filter(({ kind }) => kind === 'rest')
   t.match(restsOf(following), [{ id: 'rest:create' }])
@@ -78,6 +78,6 @@ t.test('time passes only for an operator that follows the clock, and the report 
   t.strictSame([realTimeNotices(following, undefined), realTimeNotices(reference.runs, false)], [[], []])
 })
 
-t.test('a wait is skipped to its end and no further', async t => {
+t.test('time is advanced exactly to the end of a wait', async t => {
   t.strictSame([firstMs(ms => ms >= 4_000, 65_000), firstMs(() => false, 65_000), firstMs(() => true, 65_000)], [4_000, 65_000, 1])
 })

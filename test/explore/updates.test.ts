@@ -32,10 +32,10 @@ function created(size: string, work: Work): Script {
 const { reference } = learn([1, 2, 3].map(() => created('small', nothing).run()))
 
 interface Story {
-  /** What the operator does for a new object with each spec. */
+  /** What the operator does when an object is created with spec A or spec B. */
   readonly a?: Work
   readonly b?: Work
-  /** What it does on the way from A to B, and back. */
+  /** What the operator does for the update from A to B, and for the update back to A. */
   readonly update?: Work
   readonly undo?: Work
 }
@@ -62,74 +62,98 @@ const broken = pod('False', { image: 'missing' })
 const refusal = { type: 'Applied', status: 'False', message: 'the size cannot be changed' }
 
 const stories: [string, Story, string[]][] = [
-  ['a right operator', { a: data('1'), b: data('2'), update: data('2'), undo: data('1') }, []],
-  ['an ignored update', { a: data('1'), b: data('2') }, ['not-applied:configmap:default/web:data.key']],
-  ['a field that stays', { a: data(null), b: data('2'), update: data('2') }, ['left-behind:configmap:default/web:data.key']],
-  ['a wrong value', { a: data('1'), b: data('2'), update: data('1,2') }, ['misapplied:configmap:default/web:data.key']],
-  ['an object that stays', { b: data('2'), update: data('2') }, ['left-behind:configmap:default/web']],
-  ['an object that is never created', { b: data('2') }, ['not-applied:configmap:default/web']],
+  ['a correct operator has no symptoms', { a: data('1'), b: data('2'), update: data('2'), undo: data('1') }, []],
+  ['an ignored update is reported', { a: data('1'), b: data('2') }, ['not-applied:configmap:default/web:data.key']],
+  ['a leftover field is reported', { a: data(null), b: data('2'), update: data('2') }, ['left-behind:configmap:default/web:data.key']],
   [
-    'a status that stays',
+    'a wrongly applied value is reported',
+    { a: data('1'), b: data('2'), update: data('1,2') },
+    ['misapplied:configmap:default/web:data.key']
+  ],
+  ['a leftover object is reported', { b: data('2'), update: data('2') }, ['left-behind:configmap:default/web']],
+  ['an object that is never created is reported', { b: data('2') }, ['not-applied:configmap:default/web']],
+  [
+    'an outdated status is reported',
     { a: status({ type: 'Big', status: 'False' }), b: status({ type: 'Big', status: 'True' }) },
     ['not-applied:widget:default/web:status.conditions.Big.status']
   ],
-  ['a random value', { a: data('1'), b: script => data(script.word())(script), update: data('other'), undo: data('1') }, []],
-  ['the time of a restart', { a: annotated(null), b: annotated(null), update: script => annotated(script.time())(script) }, []],
-  ['a revision number', { a: annotated('1'), b: annotated('1'), update: annotated('2'), undo: annotated('3') }, []],
-  ['a condition that only an update sets', { update: status({ type: 'Updated', status: 'True' }) }, []],
+  ['a random value is ignored', { a: data('1'), b: script => data(script.word())(script), update: data('other'), undo: data('1') }, []],
+  ['a restart timestamp is ignored', { a: annotated(null), b: annotated(null), update: script => annotated(script.time())(script) }, []],
+  ['a revision number is ignored', { a: annotated('1'), b: annotated('1'), update: annotated('2'), undo: annotated('3') }, []],
+  ['a condition that only an update sets is ignored', { update: status({ type: 'Updated', status: 'True' }) }, []],
   [
-    'an annotation from the spec',
+    'an outdated annotation with a value from the spec is reported',
     { a: annotated('small'), b: annotated('large') },
     ['not-applied:configmap:default/web:metadata.annotations.mark']
   ],
   [
-    'an annotation of its own',
+    'an outdated internal annotation is only a note',
     { a: annotated('x1'), b: annotated('x2') },
     ['note not-applied:configmap:default/web:metadata.annotations.mark']
   ],
-  ['an immutable field', { a: claims('1'), b: claims('2') }, ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']],
   [
-    'a claim that is kept',
+    'an unchanged immutable field is only a note',
+    { a: claims('1'), b: claims('2') },
+    ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']
+  ],
+  [
+    'a retained claim is only a note',
     { b: put('PersistentVolumeClaim web'), update: put('PersistentVolumeClaim web') },
     ['note left-behind:persistentvolumeclaim:default/web']
   ],
-  ['an object of the update', { update: data('backup') }, ['note left-behind:configmap:default/web']],
-  ['a refusal in the status', { a: data('1'), b: data('2'), update: status(refusal) }, ['note not-applied:configmap:default/web:data.key']],
+  ['an object that only the update creates is only a note', { update: data('backup') }, ['note left-behind:configmap:default/web']],
   [
-    'a condition that says all is well',
+    'an update that the status rejects is only a note',
+    { a: data('1'), b: data('2'), update: status(refusal) },
+    ['note not-applied:configmap:default/web:data.key']
+  ],
+  [
+    'a healthy condition does not excuse an ignored update',
     { a: data('1'), b: data('2'), update: status({ type: 'Degraded', status: 'False' }) },
     ['not-applied:configmap:default/web:data.key']
   ],
   [
-    'a spec that the operator rewrites',
+    'a spec that the operator rewrites is only a note',
     { a: data('1'), b: data('2'), update: put('Widget web', { spec: { size: 'small' } }) },
     ['note not-applied:widget:default/web:spec.size']
   ],
-  ['another image', { a: running('a:1'), b: running('a:2') }, ['not-applied:pod:default/web-N:spec.containers.a.image']],
   [
-    'another container',
+    'an unapplied image change is reported',
+    { a: running('a:1'), b: running('a:2') },
+    ['not-applied:pod:default/web-N:spec.containers.a.image']
+  ],
+  [
+    'an unapplied new container is only a note',
     { a: running('a:1'), b: running('a:1', 'b:1') },
     ['image', 'name'].map(field => `note not-applied:pod:default/web-N:spec.containers.b.${field}`)
   ],
-  ['a recovery', { a: pod('True', { image: 'good' }), b: broken, update: broken, undo: pod('True', { image: 'good' }) }, []],
-  ['a broken spec that is not applied', { a: pod('True', { image: 'good' }), b: broken }, []],
-  ['no recovery', { a: pod('True', { image: 'good' }), b: broken, update: broken }, ['unrecovered:pod:default/web-N:spec.image']],
   [
-    'an error that stays in the status',
+    'recovering from a broken spec has no symptoms',
+    { a: pod('True', { image: 'good' }), b: broken, update: broken, undo: pod('True', { image: 'good' }) },
+    []
+  ],
+  ['not applying a broken spec has no symptoms', { a: pod('True', { image: 'good' }), b: broken }, []],
+  [
+    'failing to recover from a broken spec is reported',
+    { a: pod('True', { image: 'good' }), b: broken, update: broken },
+    ['unrecovered:pod:default/web-N:spec.image']
+  ],
+  [
+    'an error that stays in the status is reported',
     { b: status({ type: 'Failed', status: 'True' }), update: status({ type: 'Failed', status: 'True' }) },
     ['unrecovered:widget:default/web:status.conditions.Failed.status']
   ]
 ]
 for (const [title, story, expected] of stories) t.strictSame(summary(story), expected, title)
 
-t.test('a spec that pauses the operator, or that it cannot read, is only undone', async t => {
+t.test('for a guessed or pausing spec, only the state after the undo is checked', async t => {
   const story = { a: data('1') }
   t.strictSame(summary(story), ['left-behind:configmap:default/web'])
   t.strictSame(summary(story, { isGuess: true }), [])
   t.strictSame(summary(story, { isPausing: true }), [])
 })
 
-t.test('a crash is found in either run', async t => {
+t.test('a crash is detected in both the fresh run and the updated run', async t => {
   const crash: Work = ({ facts }) => facts.exits.push({ step: 'create', user: 'operator', code: 2, signal: null, output: 'panic: nil map' })
   t.strictSame(summary({ b: crash }), ['crash:nil.map'])
   t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log: 'panic: nil map' }) }), ['crash:nil.map'])
@@ -138,27 +162,27 @@ t.test('a crash is found in either run', async t => {
   t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log }) }), ['crash:nil.map:web.*Site.scale'])
 })
 
-t.test('a value has no effect only if neither run shows one', async t => {
+t.test('a value counts as having no effect only if neither run shows an effect', async t => {
   t.equal(verdictFor({}).hasNoEffect, true)
   t.equal(verdictFor({ a: data('1'), b: data('2'), update: data('2'), undo: data('1') }).hasNoEffect, false)
   t.equal(verdictFor({ update: script => script.exec('web-0', 'reload') }).hasNoEffect, false)
 })
 
-t.test('no text has the value of a Secret', async t => {
+t.test('symptom descriptions contain no Secret values', async t => {
   const secret = (value: string): Work => both(put('Secret web', { data: { key: btoa(value) } }), data(value))
   const { symptoms } = verdictFor({ a: secret('first-secret'), b: secret('second-secret') })
   t.equal(symptoms.length, 2)
   t.notMatch(JSON.stringify(symptoms.map(({ title, line }) => [title, line])), /(first|second)-secret/)
 })
 
-t.test('only a real difference is worth the full patience', async t => {
+t.test('only a difference that would be a finding waits for the full timeout', async t => {
   const waits = (story: Story) => [false, true].map(hasWaited => !isOver(verdictFor(story), 'update', hasWaited))
   t.strictSame(waits({}), [false, false])
   t.strictSame(waits({ a: claims('1'), b: claims('2') }), [true, false])
   t.strictSame(waits({ a: data('1'), b: data('2') }), [true, true])
 })
 
-t.test('a run with a fault is not blamed for being right where the reference is wrong', async t => {
+t.test('a run with a fault is not reported for being correct where the reference is wrong', async t => {
   const played = (work: Work): Script => {
     const script = created('small', data('1'))
     script.step('update')

@@ -1,4 +1,4 @@
-// Tests how the takeover by an operator's new version is judged.
+// Tests the checks that apply when a new version of an operator takes over from the old one.
 
 import t from 'tap'
 import { alarmsOf, learn } from '../../lib/explore/analysis/index.js'

@@ -1,4 +1,4 @@
-// Tests that the API keeps its guarantees and the simulated cluster converges while every kind of API rule hits its clients.
+// Tests that the API keeps its guarantees and the simulated cluster converges while every kind of API fault rule affects its clients.
 
 import t from 'tap'
 import { find } from '../../actors/roster.js'
@@ -27,7 +27,10 @@ const effects: readonly ApiRule['effect'][] = [
   { is: 'watch', how: 'hold', delayMs: 400 }
 ]
 
-/** All effects at once, for users and for components, anew every round, until the calm at the end of a run. */
+/**
+ * Installs new rules with all effects in every round, for users and for components, until the fault-free period at the
+ * end of the run.
+ */
 function* enforce(counter: RuleCounter, apiservers: readonly string[], seed: number, hits: number[]): Flow<void> {
   yield* sleep('real', roundMs)
   for (let round = 0; (round + 2) * roundMs <= forMs - 10_000; round++) {
@@ -64,13 +67,13 @@ function castWithRules(seed: number, hits: number[]): ClusterCast {
   }
 }
 
-t.test('no promise is broken', { skip, timeout: 600_000 }, async t => {
+t.test('the API keeps its guarantees under every kind of API fault rule', { skip, timeout: 600_000 }, async t => {
   const hits = effects.map(() => 0)
   for (let seed = 1; seed <= seeds; seed++) {
-    // Every other seed has its own faults besides; the others only kill apiservers, which must not lose the rules.
+    // Even seeds also inject the workload's usual faults. Odd seeds only kill apiservers, which must not lose the rules.
     const options = seed % 2 === 0 ? { forMs } : { forMs, faults: ['killApiserver'], plan: { thinkMs: 200 } }
     const { result } = workloads.kubernetes.run(seed, castWithRules(seed, hits), options)
-    t.strictSame(result.violations, [], `seed ${seed}`)
+    t.strictSame(result.violations, [], `seed ${seed} has no violations`)
   }
   for (const [at, effect] of effects.entries()) t.ok((hits[at] as number) > 0, `${JSON.stringify(effect)} fired ${hits[at]} times`)
 })

@@ -5,7 +5,7 @@ import { readFault, sentenceOf } from '../../lib/faults/index.js'
 
 const read = (rule: object) => readFault({ action: 'api', ...rule })
 
-t.test('a rule that could not do what it says is refused', async t => {
+t.test('an API rule with invalid or contradictory options is rejected', async t => {
   for (const [rule, message, path] of [
     [{ user: 'ann' }, /needs an effect/, []],
     [{ fail: 500, loseAnswer: true }, /has one effect/, ['loseAnswer']],
@@ -34,7 +34,7 @@ t.test('a rule that could not do what it says is refused', async t => {
     t.throws(() => read(rule), { message, path }, JSON.stringify(rule))
 })
 
-t.test('a rule in words', async t => {
+t.test('an API rule is described by an English sentence', async t => {
   for (const [rule, sentence] of [
     [{ user: 'ann', verb: 'create', resource: 'configmaps', fail: 500, times: 1 }, 'one request (create configmaps) of ann fail with 500'],
     [

@@ -6,7 +6,7 @@ import { atOnce, NotingHost, topology } from './cluster.js'
 
 const cutsOf = ({ conditions: { links } }: NotingHost): string[] => Object.keys(links).filter(way => links[way].cut === true)
 
-t.test('a fault ends on time, and another on the same link stays', async t => {
+t.test('a timed fault expires without ending other faults on the same link', async t => {
   const host = new NotingHost()
   const cut = { action: 'cut', targets: ['leader', 'worker-1'] }
   t.strictSame(host.inject({ ...cut, for: '1s' }), {
@@ -24,7 +24,7 @@ t.test('a fault ends on time, and another on the same link stays', async t => {
   t.hasStrict(atOnce(host.injector.list()), { faults: [{ id: 'slow-2' }], ended: [{ id: 'cut-1', endedMs: 1_000 }, { id: 'cut-3' }] })
 })
 
-t.test('how two faults on one target combine, and what is left when one of them ends', async t => {
+t.test('two faults on one target combine, and one keeps its effect when the other ends', async t => {
   const way = 'control-0>worker-1'
   const link = { targets: ['control-0', 'worker-1'], oneWay: true }
   const machine = { targets: ['control-0'] }
@@ -78,7 +78,7 @@ t.test('how two faults on one target combine, and what is left when one of them 
   }
 })
 
-t.test('each node of a shutdown stays off for its own time', async t => {
+t.test('the duration of a shutdown counts separately for each node, from when it turns off', async t => {
   const host = new NotingHost()
   const stateOf = () => [Object.keys(host.conditions.shuttingDown), Object.keys(host.conditions.parts), host.ids]
   host.inject({ action: 'shutdown', targets: ['worker-1,worker-2'], for: '2s' })
@@ -92,7 +92,7 @@ t.test('each node of a shutdown stays off for its own time', async t => {
   t.strictSame(stateOf(), [[], [], []])
 })
 
-t.test('a fault lists only what it still holds', async t => {
+t.test('a partly resumed fault lists only the targets that are still paused', async t => {
   const host = new NotingHost()
   host.inject({ action: 'pause', targets: ['control-0'] })
   t.throws(() => host.inject({ action: 'resume', targets: ['control-0/job-controller'] }), /resume control-0\/controller-manager/)
@@ -100,7 +100,7 @@ t.test('a fault lists only what it still holds', async t => {
   t.strictSame(host.injector.inForce[0].targets, ['control-0/apiserver', 'control-0/controller-manager'])
 })
 
-t.test('what each way of healing ends', async t => {
+t.test('each form of heal and resume ends exactly the faults that it matches', async t => {
   const table: [object, string[]][] = [
     [{ action: 'heal', all: true }, []],
     [{ action: 'heal' }, ['pause-4', 'kill-5']],
@@ -121,11 +121,11 @@ t.test('what each way of healing ends', async t => {
     host.seen = { ...topology, parts: topology.parts.map(part => ({ ...part, leads: part.address === 'control-2/store' })) }
     host.inject(mending)
     t.strictSame(host.ids, left, JSON.stringify(mending))
-    t.strictSame(host.conditions, host.injector.conditions, 'the host was told')
+    t.strictSame(host.conditions, host.injector.conditions, 'the host has the same conditions as the injector')
   }
 })
 
-t.test('a part of a fault is healed, and the rest stays', async t => {
+t.test('healing one link of a fault leaves its other links cut', async t => {
   const host = new NotingHost()
   host.inject({ action: 'cut', targets: ['worker-1', 'control-0,control-1'] })
   t.equal(host.inject({ action: 'heal', targets: ['control-0', 'worker-1'] }).done, 'healed control-0 and worker-1')
@@ -135,20 +135,20 @@ t.test('a part of a fault is healed, and the rest stays', async t => {
   t.throws(() => host.inject({ action: 'heal', targets: ['cut-2'] }), /there is no fault cut-2/)
 })
 
-t.test('the wrong way of healing says what is left', async t => {
+t.test('a heal that does not end a pause reports that the pause is still active', async t => {
   const host = new NotingHost()
   host.inject({ action: 'pause', targets: ['scheduler'] })
   t.match(host.inject({ action: 'heal', targets: ['scheduler'] }).done, /\nstill active: pause-1; `kabuki chaos heal pause-1` ends it$/)
   t.equal(host.inject({ action: 'heal', targets: ['worker-1'] }).done, 'healed worker-1 and all others')
 })
 
-t.test('a fault that is refused for one of its targets breaks none', async t => {
+t.test('a fault that is rejected for one target affects none of its targets', async t => {
   const host = new NotingHost()
   t.throws(() => host.inject({ action: 'pause', targets: ['worker-1/kubelet,root/fabric'] }), /cannot be paused/)
   t.strictSame([host.performed, host.ids], [[], []])
 })
 
-t.test('a fault that is healed while it begins does not stay', async t => {
+t.test('a fault that is healed during its injection does not stay active', async t => {
   const host = new NotingHost()
   const steps = host.injector.inject({ action: 'pause', targets: ['worker-1'] })
   let step = steps.next()
@@ -158,7 +158,7 @@ t.test('a fault that is healed while it begins does not stay', async t => {
   t.strictSame([host.conditions, host.ids], [noConditions(), []])
 })
 
-t.test('an id of one’s own makes it safe to ask twice', async t => {
+t.test('injecting a fault with a client-chosen id is idempotent', async t => {
   const host = new NotingHost()
   const fault = { action: 'pause', targets: ['worker-1'], id: 'mine' }
   host.inject(fault)
@@ -167,7 +167,7 @@ t.test('an id of one’s own makes it safe to ask twice', async t => {
   t.throws(() => host.inject({ ...fault, targets: ['worker-2'] }), /another active fault has the id mine/)
 })
 
-t.test('at the limit only healing works', async t => {
+t.test('at the limit of active faults, new faults are rejected but healing works', async t => {
   const host = new NotingHost()
   for (let at = 0; at < 1_000; at++) host.inject({ action: 'pause', targets: ['worker-1'] })
   t.throws(() => host.inject({ action: 'pause', targets: ['worker-1'] }), /1000 faults are active/)
@@ -175,20 +175,23 @@ t.test('at the limit only healing works', async t => {
   t.strictSame([host.ids, host.conditions], [[], noConditions()])
 })
 
-t.test('a partition stays silent beside a cut, and isolates a machine only from all others', async t => {
-  const [partition, cut] = ['partition worker-1 control-0', 'cut worker-1 control-0']
-  const silent = { cut: true, silent: true }
-  const rows: [string[], object][] = [
-    [[partition], silent],
-    [[partition, cut], silent],
-    [[cut, partition], silent],
-    [[partition, cut, 'heal partition-1'], { cut: true }],
-    [['partition worker-1', partition], { ...silent, isolates: ['worker-1'] }],
-    [['partition worker-1', 'partition control-0'], { ...silent, isolates: ['worker-1', 'control-0'] }]
-  ]
-  for (const [faults, wanted] of rows) {
-    const host = new NotingHost()
-    for (const [action, ...targets] of faults.map(text => text.split(' '))) host.inject({ action, targets })
-    t.strictSame(host.conditions.links['worker-1>control-0'], wanted, faults.join('; '))
+t.test(
+  'a partition keeps dropping packets silently when combined with a cut, and marks a machine as isolated only if it has no peer target',
+  async t => {
+    const [partition, cut] = ['partition worker-1 control-0', 'cut worker-1 control-0']
+    const silent = { cut: true, silent: true }
+    const rows: [string[], object][] = [
+      [[partition], silent],
+      [[partition, cut], silent],
+      [[cut, partition], silent],
+      [[partition, cut, 'heal partition-1'], { cut: true }],
+      [['partition worker-1', partition], { ...silent, isolates: ['worker-1'] }],
+      [['partition worker-1', 'partition control-0'], { ...silent, isolates: ['worker-1', 'control-0'] }]
+    ]
+    for (const [faults, wanted] of rows) {
+      const host = new NotingHost()
+      for (const [action, ...targets] of faults.map(text => text.split(' '))) host.inject({ action, targets })
+      t.strictSame(host.conditions.links['worker-1>control-0'], wanted, faults.join('; '))
+    }
   }
-})
+)

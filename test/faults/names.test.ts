@@ -9,11 +9,11 @@ import { workloads } from '../../lib/workloads/index.js'
 const read = (text: string, own: readonly string[]): string[] => readFaultNames(text, { own, whyNot: name => `not ${name}` })
 const drawers = [liveFaultKinds, ...Object.values(workloads).map(({ faults }) => faults)]
 
-t.test('a released name keeps its meaning, so its seeds draw the same', async t => {
+t.test('released fault names keep their meaning, so existing seeds generate the same faults', async t => {
   for (const own of drawers) t.strictSame(read(own.join(','), own), own)
 })
 
-t.test('each form that a command draws is covered by a name of the catalogue', async t => {
+t.test('a catalogue name covers each fault that a command can generate', async t => {
   const known = [...catalogue.map(({ name }) => name), 'kill --power']
   const others = new Set(drawers.flatMap(catalogueNamesOf).filter(name => !known.includes(name)))
   t.strictSame([...others], ['clock-jump', 'clock-drift', 'loseFiles', 'strand'], 'the catalogue has no such faults')
@@ -29,13 +29,13 @@ t.test('each name of power loss means power loss in each command', async t => {
   }
 })
 
-t.test('what a command cannot draw is rejected, with what it can', async t => {
+t.test('a command rejects a fault that it cannot generate, and lists those that it can', async t => {
   t.throws(() => read('cut,exhaust', workloads.kv.faults), /^not exhaust\. Use a list of kill, /)
   t.throws(() => read('heal', liveFaultKinds), /^heal is not a fault: it ends faults/)
   t.throws(() => read('constructor', liveFaultKinds), /^there is no fault "constructor"/)
 })
 
-t.test('every command draws partitions, and in the simulator `cut` still includes them', async t => {
+t.test('every command can generate partitions, and in the simulator `cut` includes them', async t => {
   t.strictSame([read('partition', liveFaultKinds), read('cut', liveFaultKinds), faultsOf('partition')], [['partition'], ['cut'], ['cut']])
   t.strictSame(read('cut', workloads.kv.faults), ['isolate', 'partition', 'oneWay'])
 })

@@ -1,4 +1,4 @@
-// Tests which pairs of pods, machines and the outside a link fault hits.
+// Tests which links between pods, machines and the outside a link fault affects.
 
 import t from 'tap'
 import { noConditions, routeBetween } from '../../lib/faults/index.js'
@@ -15,7 +15,7 @@ function after(commands: string, host = new NotingHost()): NotingHost {
   return host
 }
 
-t.test('a fault separates web-0 from exactly these peers', async t => {
+t.test('each link fault separates a pod from exactly the expected peers', async t => {
   for (const [commands, wanted] of Object.entries({
     'partition pod/web-0': 'web1 db later node api outside',
     'partition pod/web-1': 'web1',
@@ -39,7 +39,7 @@ t.test('a fault separates web-0 from exactly these peers', async t => {
   }
 })
 
-t.test('each fault counts once, and adds to those of the nodes', async t => {
+t.test('the delay of each pod link fault applies once, and adds to the delay of the node', async t => {
   const { conditions } = after('slow pod/app=web pod/app=web; slow worker-1; slow pod/web-0 --one-way')
   t.strictSame(routeBetween(conditions, web0, later), { out: { delayMs: 150 }, back: { delayMs: 100 } })
 })
@@ -50,7 +50,7 @@ t.test('healing a pod ends its faults', async t => {
   t.throws(() => after('cut pod/web-0; heal pod/web-0 worker-2'), /no active fault names both/)
 })
 
-t.test('a fault rejects or names what it cannot reach', async t => {
+t.test('a link fault is rejected or gives a warning for traffic that it cannot affect', async t => {
   const host = new NotingHost()
   const bypasses = [{ node: db.node, pod: db, traffic: 'datagrams' }]
   host.seen = { ...topology, pods: [web0, { ...web1, hostNetwork: true }, db], bypasses }
@@ -62,7 +62,7 @@ t.test('a fault rejects or names what it cannot reach', async t => {
   t.equal(warningsOf('pod/web-0', 'worker-2'), undefined)
 })
 
-t.test('active link faults warn about traffic that is found later', async t => {
+t.test('an active link fault gains a warning when traffic is found to bypass it', async t => {
   const { injector } = after('cut worker-1; slow worker-1; cut worker-2 worker-3')
   injector.warnOfBypasses({ bypasses: [{ node: 'worker-1', traffic: 'datagrams' }] })
   injector.warnOfBypasses({ bypasses: [{ node: 'worker-1', traffic: 'connections' }] }, ['slow'])

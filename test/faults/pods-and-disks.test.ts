@@ -10,7 +10,7 @@ function withPod(change: Partial<PodInfo>): NotingHost {
   return host
 }
 
-/** `down`: it does not run, and was a follower. */
+/** Builds a host with one store member per listed status. `down` means a follower that is not running. */
 function withStore(standings: string): NotingHost {
   const host = new NotingHost()
   const parts = standings.split(' ').map((standing, at): PartInfo => {
@@ -21,7 +21,7 @@ function withStore(standings: string): NotingHost {
   return host
 }
 
-t.test('a label stays a label, and a glob becomes names', async t => {
+t.test('a pod fault keeps a label selector, but resolves a glob to pod names', async t => {
   const host = new NotingHost()
   host.inject({ action: 'crash', targets: ['pod/app=web'], exitCode: 3, container: 'c' })
   host.inject({ action: 'kill', targets: ['pod/web-*'], forMs: 1000 })
@@ -50,7 +50,7 @@ t.test('resume ends the pause of a pod and no other fault, and heal ends both', 
   t.strictSame(host.ids, [])
 })
 
-t.test('what cannot have its effect is refused', async t => {
+t.test('a pod or disk fault that cannot take effect is rejected', async t => {
   const waiting = { name: 'c', probes: ['liveness'] as const, isInit: false, isRunning: false }
   const rows: [Partial<PodInfo>, object, RegExp][] = [
     [{}, { action: 'fail-probe' }, /^pod\/web-0 has no readiness probe: add one/],
@@ -69,7 +69,7 @@ t.test('what cannot have its effect is refused', async t => {
   for (const [pod, fault, message] of rows) t.throws(() => withPod(pod).inject({ targets: ['pod/web-0'], ...fault }), message)
 })
 
-t.test('a corruption needs a whole majority beside it, or --accept-loss', async t => {
+t.test('corrupt-disk requires a healthy majority of other members, or --accept-loss', async t => {
   const rows: [string, string, RegExp?][] = [
     ['leader follower follower', 'control-0'],
     ['leader follower follower removed', 'control-0'],

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { catalogue, type FieldPath, formatFault, optionsOf, readFault } from '../../lib/faults/index.js'
 
-t.test('as people write it, as programs do, and as a command', async t => {
+t.test('readFault accepts human-readable and normalized options, and formatFault prints them as a command', async t => {
   const table: [object, object, string][] = [
     [{ action: 'slow', targets: ['a'], by: '1.5s', for: '2m' }, { delayMs: 1500, forMs: 120_000 }, 'slow a --by 1500ms --for 2m'],
     [{ action: 'slow', targets: ['a'] }, { delayMs: 50 }, 'slow a --by 50ms'],
@@ -24,7 +24,7 @@ t.test('as people write it, as programs do, and as a command', async t => {
   }
 })
 
-t.test('what is wrong, and where', async t => {
+t.test('readFault reports the reason and the field path for an invalid fault', async t => {
   const kill = { action: 'kill', targets: ['a'] }
   const table: [unknown, FieldPath, RegExp][] = [
     [null, [], /a fault must be an object/],
@@ -66,12 +66,12 @@ t.test('what is wrong, and where', async t => {
   }
 })
 
-t.test('every fault takes a time, and a field has one type in all of them', async t => {
+t.test('every fault accepts a duration, and each option has the same type in all faults', async t => {
   const types = new Map<string, string>()
   for (const kind of catalogue) {
     t.equal('forMs' in optionsOf(kind), kind.mends !== true, kind.name)
     for (const [field, { type }] of Object.entries(optionsOf(kind))) {
-      t.equal(types.get(field) ?? type, type, `${field} of ${kind.name}`)
+      t.equal(types.get(field) ?? type, type, `the option ${field} of ${kind.name} has the same type as in other faults`)
       types.set(field, type)
     }
   }

@@ -10,11 +10,11 @@ import { hourMs, Model, stepMs } from './stacking/model.js'
 const seedsOf = (count: number): number[] =>
   process.env.SEED === undefined ? Array.from({ length: count }, (_, at) => at + 1) : [Number(process.env.SEED)]
 
-/** What must not answer is given this long. What must answer is asked again and again, up to the bound. */
+/** An actor that must not reply is given `silenceMs`. An actor that must reply is retried for up to `boundMs`. */
 const silenceMs = 100
 const attemptMs = 2_000
 const boundMs = 60_000
-/** A kill without a time keeps a machine down for a second at most. */
+/** A kill without a duration keeps a machine down for at most a second. */
 const restartMs = 2_000
 const simulatedTrips = 7
 
@@ -68,13 +68,13 @@ async function differences(host: Host, model: Model): Promise<string[]> {
     )
   ]
   const found: (string | undefined)[] = []
-  // A world runs only while it is asked, so its looks take turns.
+  // The simulator only advances during a request, so its checks must run one at a time.
   if (host.isSimulated) for (const look of looks) found.push(await look())
   else found.push(...(await Promise.all(looks.map(look => look()))))
   return found.filter(one => one !== undefined)
 }
 
-/** Returns the commands so far and the first wrong effects, or nothing. */
+/** On the first mismatch, returns the commands so far and the wrong effects. Returns an empty list on success. */
 async function play(host: Host, seed: number, steps: number): Promise<string[]> {
   const model = new Model(host.actors, seed)
   const commands: string[] = []
@@ -99,11 +99,13 @@ async function play(host: Host, seed: number, steps: number): Promise<string[]> 
   }
 }
 
-t.test('in the simulator', { timeout: 600_000 }, async t => {
-  for (const seed of seedsOf(isLong ? 1_000 : 30)) t.strictSame(await play(simulatedHost(seed), seed, 40), [], `seed ${seed}`)
+t.test('overlapping faults have the effects that the model predicts, in the simulator', { timeout: 600_000 }, async t => {
+  for (const seed of seedsOf(isLong ? 1_000 : 30))
+    t.strictSame(await play(simulatedHost(seed), seed, 40), [], `seed ${seed} matches the model`)
 })
 
-t.test('on threads', { timeout: 3_600_000 }, async t => {
+t.test('overlapping faults have the effects that the model predicts, on threads', { timeout: 3_600_000 }, async t => {
   const bundled = await bundle('../../faults/stacking/roster.js')
-  for (const seed of seedsOf(isLong ? 20 : 1)) t.strictSame(await play(await threadsHost(bundled), seed, 40), [], `seed ${seed}`)
+  for (const seed of seedsOf(isLong ? 20 : 1))
+    t.strictSame(await play(await threadsHost(bundled), seed, 40), [], `seed ${seed} matches the model`)
 })

@@ -41,8 +41,8 @@ function simulatedSubject(): Subject {
     sleep: async ms => world.run(world.nowMs + ms),
     async advance(ms) {
       advancedMs += ms
-      world.run(world.nowMs + 20) // What was told before arrives before.
-      world.cluster.jump(ms) // At once: every heartbeat on the way would cost more than the rest of the table.
+      world.run(world.nowMs + 20) // Deliver the messages in flight before the clock jumps.
+      world.cluster.jump(ms) // Jump in one step, because simulating every heartbeat would take longer than the rest of the table.
       world.clocksChanged()
     },
     nowMs: () => beganMs + advancedMs + world.nowMs,
@@ -82,4 +82,4 @@ t.test('every fault has a row for each kind of target that it takes', async t =>
     )
 })
 
-t.test('each has its effect, and heals', { timeout: 600_000 }, t => runTable(t, simulatedSubject()))
+t.test('every fault in the table takes effect and can be healed', { timeout: 600_000 }, t => runTable(t, simulatedSubject()))

@@ -7,17 +7,17 @@ import { namesHit } from '../../lib/faults/words.js'
 import { matchesGlob } from '../../lib/runtime/std/index.js'
 import { topology } from './cluster.js'
 
-/** As a plain `kill`, it lasts only if it is given a time. */
+/** Resolves targets for a fault that, like a plain `kill`, only stays active if it has a duration. */
 const hitOf = (takes: Takes, targets: string[], more = {}, seen = topology) =>
   aim({ takes, lasts: () => false }, { action: 'any', targets, ...more }, seen)
 const named = (takes: Takes, target: string, more = {}): string => namesHit(hitOf(takes, [target], more)).join(' ')
 
-t.test('a fault that lasts also holds what is down now, unless it picks', async t => {
+t.test('a fault with a duration also targets components that are down, unless it uses --pick', async t => {
   t.match(named('part', 'worker-*/kubelet', { forMs: 1 }), /worker-4/)
   t.notMatch(named('part', 'worker-*/kubelet', { forMs: 1, pick: '100%' }), /worker-4/)
 })
 
-t.test('what a target stands for', async t => {
+t.test('each form of target resolves to the expected machines, components or pods', async t => {
   const table: [Takes, string, string][] = [
     ['part', 'worker-1', 'worker-1'],
     ['part', 'node/worker-1', 'worker-1'],
@@ -44,11 +44,19 @@ t.test('what a target stands for', async t => {
     ['future pod', 'pod/app=next', 'pod/default/app=next']
   ]
   for (const [takes, target, names] of table) t.equal(named(takes, target), names, target)
-  t.strictSame(hitOf('pod', ['pod/app=web']).selections, [{ namespace: 'default', selector: 'app=web' }], 'a label hits later pods too')
-  t.equal(hitOf('pod', ['pod/app=web'], { pick: 1 }).selections[0].selector, undefined, 'what was picked does not')
+  t.strictSame(
+    hitOf('pod', ['pod/app=web']).selections,
+    [{ namespace: 'default', selector: 'app=web' }],
+    'a label selector also matches future pods'
+  )
+  t.equal(
+    hitOf('pod', ['pod/app=web'], { pick: 1 }).selections[0].selector,
+    undefined,
+    'a selection made with --pick does not match future pods'
+  )
 })
 
-t.test('a foreign node is hit only by its name, and only on its link to the API', async t => {
+t.test('an external node is only targeted by its exact name, and only on its link to the API', async t => {
   const far = { ...topology.pods[0], name: 'web-far', node: 'far-1', isForeign: true }
   const foreign = [
     { name: 'far-1', isOfKabuki: false },
@@ -68,7 +76,7 @@ t.test('a foreign node is hit only by its name, and only on its link to the API'
     ['api', '*'],
     ['kill', 'pod/app=web']
   ])
-    t.notMatch(JSON.stringify(hit(action, target)), /far/, `${action} ${target} passes over it`)
+    t.notMatch(JSON.stringify(hit(action, target)), /far/, `${action} ${target} skips the external node and its pods`)
   for (const { name, takes } of catalogue.filter(({ name }) => !['partition', 'cut', 'api', 'heal', 'release'].includes(name))) {
     if (takes.endsWith('pod')) t.throws(() => hit(name, 'pod/web-far'), /web-far is on far-1, whose kubelet runs outside/, name)
     t.throws(() => hit(name, 'far-1'), new RegExp(`^${name} cannot hit far-1`), name)
@@ -77,17 +85,17 @@ t.test('a foreign node is hit only by its name, and only on its link to the API'
   t.throws(() => hit('cut', 'm1-worker-1'), /belongs to another kabuki process/)
 })
 
-t.test('links: one way, to all others, between groups', async t => {
+t.test('a link target resolves to links in one direction, to all other machines, or between groups', async t => {
   t.strictSame(hitOf('link', ['leader', 'worker-1']).ways, ['control-1>worker-1', 'worker-1>control-1'])
   t.strictSame(hitOf('link', ['zone/a', 'control-0'], { oneWay: true }).ways, ['worker-1>control-0', 'worker-3>control-0'])
   const { ways } = hitOf('link', ['zone/a'])
   t.equal(ways.length, 2 * 5 * 2)
-  t.notOk(ways.includes('worker-1>worker-3'), 'a group stays whole')
+  t.notOk(ways.includes('worker-1>worker-3'), 'links within a group are not affected')
   const many = { ...topology, machines: Array.from({ length: 500 }, (_, at) => ({ name: `worker-${at}`, isNode: true })) }
   t.throws(() => hitOf('link', ['*', '*'], {}, many), /the limit is 100000/)
 })
 
-t.test('a seed draws the same, in whichever order a host lists its parts', async t => {
+t.test('a seed picks the same targets regardless of the order in which the host lists components', async t => {
   const reversed = { ...topology, parts: topology.parts.toReversed() }
   const seeds = Array.from({ length: 20 }, (_, seed) => seed)
   const drawn = (target: string, seen = topology) => seeds.map(seed => namesHit(hitOf('part', [target], { pick: 1, seed }, seen)).join())
@@ -98,7 +106,7 @@ t.test('a seed draws the same, in whichever order a host lists its parts', async
   t.equal(hitOf('node', ['worker-*'], { pick: '1%' }).machines.length, 1)
 })
 
-t.test('what is not there gets the nearest that are', async t => {
+t.test('the error for an invalid target explains it and suggests the closest matches', async t => {
   const table: [Takes, string, RegExp, object?][] = [
     ['part', 'schedular', /"schedular": the nearest is scheduler;/],
     ['part', 'deployment', /the nearest is deployment-controller/],
@@ -122,7 +130,7 @@ t.test('what is not there gets the nearest that are', async t => {
   t.throws(() => hitOf('part', ['leader'], {}, electing), /no store leader now/)
 })
 
-t.test('a glob of many stars takes no time', async t => {
+t.test('a glob with many wildcards matches without exponential backtracking', async t => {
   t.notOk(matchesGlob(`${'*a'.repeat(100)}b`, 'a'.repeat(200)))
   t.ok(matchesGlob('*-?*/k*t', 'worker-12/kubelet'))
   t.notOk(matchesGlob('*', 'worker-1/kubelet'))

@@ -1,4 +1,4 @@
-// A fault reports the parts of its target that it does not reach.
+// Tests that a fault warns about the parts of its target that it cannot affect.
 
 import t from 'tap'
 import { NotingHost, topology } from './cluster.js'
@@ -10,22 +10,26 @@ const skew = { action: 'skew', targets: ['worker-1'], by: '1h' }
 const web = { targets: ['pod/app=web'] }
 
 const cases: [string, object, object, string?][] = [
-  ['skew reaches stand-ins', skew, { runtimes: ['stand-in'] }],
-  ['a control plane machine has no containers to miss', { ...skew, targets: ['control-0'] }, { runtimes: ['runc'] }],
+  ['skew gives no warning for stand-ins', skew, { runtimes: ['stand-in'] }],
   [
-    'skew misses every program that asks the kernel',
+    'skew gives no warning for a control plane machine, which has no containers',
+    { ...skew, targets: ['control-0'] },
+    { runtimes: ['runc'] }
+  ],
+  [
+    "skew warns that programs which read the kernel's clock are not affected",
     skew,
     { runtimes: ['runc', 'program', 'module'] },
     'the clock and timers of real containers, JS modules and your own programs keep the true time'
   ],
   [
-    'a power loss misses volumes',
+    'a power loss warns that the volumes of real containers are not affected',
     { action: 'kill', targets: ['worker-1'], power: true },
     { runtimes: ['runc'] },
     'the volumes of real containers lose no unsynced data'
   ],
   [
-    'a power loss of the runtime alone also misses volumes',
+    'a power loss of only the container runtime also warns about volumes',
     { action: 'kill', targets: ['worker-1/runc'], power: true },
     { runtimes: ['runc'], parts: [{ address: 'worker-1/runc', thread: 'worker-1/runc', role: 'runc', state: 'running' }] },
     'the volumes of real containers lose no unsynced data'
@@ -49,7 +53,7 @@ const cases: [string, object, object, string?][] = [
     'the fault misses pods that have no readiness probe: pod/default/web-0'
   ],
   [
-    'a label misses the pods of real nodes',
+    'a fault on a label selector warns that pods on real nodes are not affected',
     { action: 'crash', ...web },
     withSecondPod({ isForeign: true }),
     'the fault misses pods that run outside this process: pod/default/web-1'

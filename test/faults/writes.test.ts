@@ -6,7 +6,7 @@ import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'
 
 const rule = (more: Partial<ApiRule>): ApiRule => ({ id: 'api-1', effect: { is: 'fail', code: 500 }, ...more })
 
-t.test('only rules that hit every write of the administrator hold up the first write', async t => {
+t.test('only rules that match every write by the administrator delay the first write', async t => {
   for (const more of [
     {},
     { user: 'kubernetes-admin' },
@@ -21,7 +21,7 @@ t.test('only rules that hit every write of the administrator hold up the first w
   t.equal(writeDelayMs([delay, delay, rule({ effect: { is: 'watch', how: 'hold' } })]), 200)
 })
 
-t.test('a fault concerns writes if it hits an apiserver or the store', async t => {
+t.test('a fault can block writes only if it affects an apiserver or the store', async t => {
   const addresses = ['a/apiserver', 'a/scheduler', 'a/store', 'b/store', 'node/kubelet']
   const parts = addresses.map(address => ({ address, thread: address, actor: address.split('/')[1] as string }))
   const concerns = (command: string): boolean => {

@@ -1,4 +1,4 @@
-// The named-files port: a log that grows, is set aside, and keeps so many files; settings that are read anew.
+// Tests the named-files port, which appends to and rotates logs, and rereads configuration files.
 
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { PortHarness } from './port-harness.js'
 const harness = await PortHarness.start('named-files', async () => namedFiles, {})
 t.teardown(() => harness.kill())
 
-t.test('a log is set aside before it is too long', async t => {
+t.test('a log is rotated before it exceeds its size limit', async t => {
   const directory = t.testdir({ 'audit-notes.txt': 'mine' })
   const path = join(directory, 'logs', 'audit.log')
   const rotation: LogRotation = { bytesMax: 10, backupsMax: 2, ageMsMax: 0 }
@@ -19,20 +19,20 @@ t.test('a log is set aside before it is too long', async t => {
   for (const text of ['12345\n', '678\n', 'too long for ten\n', 'a\n', 'b\n']) {
     t.hasStrict(await harness.ask('append', { path, text, rotation }), { ok: true })
     if (text === '678\n') writeFileSync(join(directory, 'logs', old), 'long ago')
-    await new Promise(resolve => setTimeout(resolve, 2)) // Files are named by the millisecond.
+    await new Promise(resolve => setTimeout(resolve, 2)) // Backup names have millisecond resolution.
   }
   const names = readdirSync(join(directory, 'logs')).sort()
-  t.equal(names.length, 3, `${names}`)
-  t.notOk(names.includes(old), 'the oldest goes')
+  t.equal(names.length, 3, `the log and two backups remain: ${names}`)
+  t.notOk(names.includes(old), 'the oldest backup is deleted')
   t.strictSame(
     names.map(name => readFileSync(join(directory, 'logs', name), 'utf8')),
     ['12345\n678\n', 'too long for ten\n', 'a\nb\n']
   )
-  t.equal(statSync(path).mode & 0o777, 0o600, 'only its owner reads it')
+  t.equal(statSync(path).mode & 0o777, 0o600, 'only the owner can read the log')
   t.hasStrict(await harness.ask('append', { path: directory, text: 'x', rotation }), { ok: false, error: { code: 'io' } })
 })
 
-t.test('what is set aside is compressed', async t => {
+t.test('a rotated log is compressed', async t => {
   const directory = t.testdir({})
   const path = join(directory, 'audit.log')
   for (const text of ['12345\n', '678\n'])
@@ -42,7 +42,7 @@ t.test('what is set aside is compressed', async t => {
   t.equal(gunzipSync(readFileSync(join(directory, compressed() ?? ''))).toString(), '12345\n')
 })
 
-t.test('settings are read as they are now', async t => {
+t.test('a read returns the current content of a file', async t => {
   const path = join(t.testdir({ settings: 'a' }), 'settings')
   t.hasStrict(await harness.ask('read', { path }), { ok: true, value: 'a' })
   writeFileSync(path, 'b')

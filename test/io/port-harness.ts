@@ -1,4 +1,4 @@
-// PortHarness: one real port and its owner on this thread, with real time: what a test of a port needs of a host.
+// A minimal host for testing ports. It runs one real port and its owner on this thread, in real time.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'
@@ -53,7 +53,7 @@ export class PortHarness implements Shell, PortServices {
     this.clock.set(Date.now(), 1)
   }
 
-  /** `on`: what the owner accepts. */
+  /** `on` holds the message handlers of the port's owner. */
   static async start(
     kind: string,
     loader: PortLoader,
@@ -89,18 +89,18 @@ export class PortHarness implements Shell, PortServices {
     })
   }
 
-  /** An actor beside the owner; one that uses the port has its own. */
+  /** Starts another actor. If it uses the port, it gets its own instance. */
   startActor(address: string, actor: AnyActor, args?: unknown): void {
     this.dispatcher.start(address, actor, args, undefined)
     this.posted()
   }
 
-  /** A message to any actor, as from outside. */
+  /** Sends a message to any actor, from outside the actor system. */
   tell(to: string, type: string, body: unknown, from = ''): void {
     this.#deliver({ kind: 'tell', from, to, life: 0, id: 0, type, body, count: 0 })
   }
 
-  /** As `ask`, of what must not fail. */
+  /** Works like `ask`, but throws if the request fails. */
   async must<T = unknown>(type: string, body?: unknown): Promise<T> {
     const outcome = await this.ask<T>(type, body)
     if (!outcome.ok) throw new Error(`${type}: ${outcome.error.code} ${outcome.error.detail}`)
@@ -128,7 +128,7 @@ export class PortHarness implements Shell, PortServices {
     clearTimeout(this.#timer)
   }
 
-  // PortServices, Shell
+  // The members below implement `PortServices` and `Shell`.
   journal(owner: string): Journal {
     return new Journal(path.join(dataDir, 'disks', owner), new SharedArrayBuffer(syncedBytes))
   }

@@ -1,23 +1,25 @@
-// Animal: a bug planted on purpose, as a small change of one file's text, and who must notice it.
+// A mutation is a deliberately planted bug, defined as a small text replacement, together with the workload and the
+// guarantees that must detect it.
 //
-// Guarantee: the changed text is never written into the repository or what is built of it: mutant.ts makes a bundle of its own for each
-// animal, in a temporary directory. What is to be replaced must be there exactly once, so an animal that the code has left behind fails.
+// Guarantee: the mutated code is never written to the repository or its build output. `mutant.ts` builds a separate
+// bundle for each mutation in a temporary directory. The text to replace must occur exactly once, so an outdated
+// mutation fails.
 
 import type { HabitatName } from './habitats.js'
 
 export interface Animal {
-  /** What the changed code does wrong. */
+  /** Describes what the mutated code does wrong. */
   readonly name: string
-  /** A bug that somebody published, or the sentence of a paper that the change breaks; with its address. */
+  /** The published bug that this mutation imitates, or the statement in a paper that it violates, with a URL. */
   readonly modelledOn: string
   readonly file: string
-  /** In `file`, or in another one. */
+  /** The text replacements. Each applies to the mutation's `file` unless it names another. */
   readonly replace: readonly (readonly [from: string, to: string, file?: string])[]
   readonly habitat: HabitatName
-  /** Measured by census.ts: in how many of so many seeds it was caught. */
+  /** The detection rate that `census.ts` measured: the mutation was caught in `seeds` out of `of` seeds. */
   readonly caught: { readonly seeds: number; readonly of: number }
-  /** Within so many seeds, from 0 on, it must be caught. At least five times what it takes on average. */
+  /** The mutation must be caught within this many seeds, starting at 0. This is at least five times the average number needed. */
   readonly seedsMax: number
-  /** The guarantees, one of which is expected to be reported broken. Another one is told of, and is a catch too. */
+  /** One of these guarantees is expected to be violated. A violation of another guarantee is reported, but also counts as a catch. */
   readonly caughtBy: readonly string[]
 }

@@ -1,4 +1,4 @@
-// Auth seed: a run of the workload `auth`, for the zoo.
+// Runs one seed of the `auth` workload for the mutation tests.
 
 import type { StorePlan } from '../../lib/workloads/index.js'
 import type { Finding } from './habitats.js'

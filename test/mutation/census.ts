@@ -1,6 +1,7 @@
-// Census: how often an animal is caught, over as many seeds as wanted: what `caught`, `seedsMax` and `caughtBy` of an animal rest on.
+// Measures how many seeds detect each mutation. Use the output to set a mutation's `caught`, `seedsMax` and `caughtBy`.
 //
-// node dist/test/mutation/census.js [seeds, default 40] [part of a name or habitat] [habitat to look in instead]
+// node dist/test/mutation/census.js [seeds, default 40] [part of a mutation name, or a workload] [workload to run
+// instead]
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

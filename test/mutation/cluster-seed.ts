@@ -1,4 +1,4 @@
-// Cluster seed: a run of a whole cluster, for the zoo.
+// Runs one seed of a whole simulated cluster for the mutation tests.
 
 import { runSeed as run } from '../../lib/simulation/node/cluster-seed.js'
 import type { ClusterRunPlan } from '../../lib/workloads/index.js'

@@ -1,17 +1,19 @@
-// Habitats: where animals are looked for: a runner, from a seed to what it found broken, and what the runs are told beside the seed.
+// Defines the workloads that the mutation tests run. Each names a runner, which returns the violations for a seed, and
+// its settings.
 //
-// A habitat is a mixture of load, limits and faults under which a class of bugs shows itself soon. The code as it is passes all of them.
+// A workload combines load, limits and faults so that one class of bugs appears quickly. The unmodified code passes
+// every workload.
 
 import type { ClusterRunPlan, StoreMix, StorePlan } from '../../lib/workloads/index.js'
 import type { StormPlan } from '../store/raft/storm.js'
 import type { TalkPlan } from './talk-seed.js'
 
-/** What a runner gives, beside whatever else it tells. */
+/** The part of a runner's result that the mutation tests read. */
 export interface Finding {
   readonly violations: readonly { readonly guarantee: string; readonly excerpt: string }[]
 }
 
-/** Modules that export `runSeed(seed, overrides): Finding`. */
+/** The runner modules. Each exports `runSeed`, which takes a seed and overrides and returns a `Finding`. */
 export const runners = {
   raft: 'test/mutation/raft-seed.ts',
   talk: 'test/mutation/talk-seed.ts',
@@ -24,7 +26,7 @@ export const runners = {
 interface HabitatOf<R extends keyof typeof runners, Overrides> {
   readonly runner: R
   readonly overrides: Partial<Overrides>
-  /** What it is for. */
+  /** Describes the workload in the generated documentation. */
   readonly what: string
 }
 export type Habitat =
@@ -85,7 +87,7 @@ const deploying: ClusterRunPlan['mix'] = { deployment: 100, service: 0, own: 0, 
 
 const keeping: ClusterRunPlan['mix'] = { ...deploying, deployment: 0, managed: 100 }
 
-/** Controllers far from an apiserver, over links that let messages overtake. */
+/** Makes the controllers lag by connecting them to a remote API server over links that reorder messages. */
 const behind: Partial<ClusterRunPlan> = {
   shape: { ...small, nodes: 2, stores: 1, apiservers: 2 },
   args: { 'controller-manager': { apiservers: ['control-1/apiserver', 'control-0/apiserver'] } },
@@ -103,7 +105,7 @@ const behind: Partial<ClusterRunPlan> = {
   troubleEveryMs: 150
 }
 
-/** For leases: three members, and clients that are never cut off. */
+/** The base settings of the lease and auth workloads, with three members and clients that are never partitioned. */
 const three = {
   members: ['control-0/store', 'control-1/store', 'control-2/store'],
   stranded: 0,
@@ -123,13 +125,13 @@ export const habitats = {
       troubleEveryMs: 100,
       troubleLastsMsMax: 200
     },
-    what: 'actors that ask, answer late, die and are started again'
+    what: 'actors that send requests, reply late, crash and restart'
   },
-  storm: { runner: 'raft', overrides: {}, what: 'bare Rafts in storms, checked after every event' },
+  storm: { runner: 'raft', overrides: {}, what: 'Raft nodes under random faults, checked after every event' },
   elections: {
     runner: 'raft',
     overrides: { size: 3, crashes: 0, restarts: 0.5, cuts: 0, hints: 0.3, loss: 0, disorder: 1, tears: 0.3, limits: impatient },
-    what: 'bare Rafts that ask for votes all the time, die in the middle of their saves, and start again at once'
+    what: 'Raft nodes that hold constant elections, crash while saving and restart immediately'
   },
   coups: {
     runner: 'raft',
@@ -144,22 +146,22 @@ export const habitats = {
       disorder: 1,
       limits: { ...impatient, appendBytesMax: 1, inflightMessagesMax: 1 }
     },
-    what: 'bare Rafts that send one entry at a time, whose leaders die or are cut off soon: figure 8 of the paper, again and again'
+    what: 'Raft nodes that send one entry at a time and whose leaders soon crash or are isolated, as in figure 8 of the Raft paper'
   },
   migrations: {
     runner: 'raft',
     overrides: { size: 3, spares: 8, changes: 0.1, losses: 0.01, transfers: 0.01, coups: 0.002 },
-    what: 'bare Rafts whose members come and go, lose their disks and hand over'
+    what: 'Raft nodes with membership changes, lost disks and leadership transfers'
   },
   replacements: {
     runner: 'raft',
     overrides: { size: 3, spares: 8, changes: 0.2, joints: 0.8, transfers: 0.01, coups: 0.005, leaves: true },
-    what: 'bare Rafts of which several members are replaced at once, whose leaders die or are cut off'
+    what: 'Raft nodes that replace several members at once while leaders crash or are isolated'
   },
   replacers: {
     runner: 'store',
     overrides: { movesEveryMs: 100, replaceShare: 0.8, safetyMs: 8000 },
-    what: 'stores of which several members are replaced at once, again and again'
+    what: 'stores that repeatedly replace several members at once'
   },
   leaseReads: {
     runner: 'store',
@@ -176,14 +178,14 @@ export const habitats = {
       timeoutMs: 1000,
       args: { clusterId: 'zoo', leaseReads: true }
     },
-    what: 'stores that read by lease, whose leaders are paused, or cut off from the others but not from those who read'
+    what: 'stores with lease reads, whose leaders are paused, or isolated from their peers but not from readers'
   },
   movers: {
     runner: 'store',
     overrides: { movesEveryMs: 100, safetyMs: 8000 },
     what: 'stores whose members are added, promoted and removed, ten times a second'
   },
-  store: { runner: 'store', overrides: { safetyMs: 8000 }, what: 'the store’s ordinary runs, for 8 s' },
+  store: { runner: 'store', overrides: { safetyMs: 8000 }, what: 'the default store workloads, for 8 s' },
   leaders: {
     runner: 'store',
     overrides: {
@@ -197,7 +199,7 @@ export const habitats = {
       remoteClients: false,
       timeoutMs: 1000
     },
-    what: 'stores whose leaders are cut off, lose power or have slow clocks, again and again'
+    what: 'stores whose leaders are repeatedly isolated, lose power or have slow clocks'
   },
   disks: {
     runner: 'store',
@@ -223,7 +225,7 @@ export const habitats = {
       valueBytesMax: 1024,
       args: { clusterId: 'zoo', roomBytes: 8192 }
     },
-    what: 'stores that crash, over disks that are full now and then'
+    what: 'stores that crash and whose disks are sometimes full'
   },
   manyFullDisks: {
     runner: 'store',
@@ -237,7 +239,7 @@ export const habitats = {
       valueBytesMax: 1024,
       args: { clusterId: 'zoo', roomBytes: 8192 }
     },
-    what: 'stores of three whose disks are full, often all of them; one is left behind to the end'
+    what: 'three store members whose disks fill up, often all at once, and one of which is never healed'
   },
   outages: {
     runner: 'store',
@@ -267,7 +269,7 @@ export const habitats = {
       remoteClients: false,
       timeoutMs: 1000
     },
-    what: 'stores whose leaders have slow clocks and are cut off from the others, but not from those who read'
+    what: 'stores whose leaders have slow clocks and are isolated from their peers but not from readers'
   },
   schisms: {
     runner: 'store',
@@ -282,7 +284,7 @@ export const habitats = {
       remoteClients: false,
       timeoutMs: 1000
     },
-    what: 'stores of five members whose clocks differ, some of whom, often with their leader, are cut off from the others, but not from those who read'
+    what: 'five store members with clock drift, partitioned from each other but not from readers'
   },
   compactions: {
     runner: 'store',
@@ -292,7 +294,7 @@ export const habitats = {
   queries: {
     runner: 'store',
     overrides: { safetyMs: 4000, keys: 5, mix: querying, troubles: ['crashActor'], perSecond: 100 },
-    what: 'stores whose clients nest transactions, and read in other orders than that of the keys'
+    what: 'stores whose clients nest transactions and read ranges in various sort orders'
   },
   alarms: {
     runner: 'store',
@@ -309,7 +311,7 @@ export const habitats = {
       perSecond: 200,
       args: { clusterId: 'zoo', snapshots: { entriesMax: 5, bytesMax: 4096 }, raft: { tailEntriesMax: 0 } }
     },
-    what: 'stores that die often, with a snapshot every few entries, and alarms that come and go'
+    what: 'stores that crash often, take a snapshot every few entries, and raise and clear alarms'
   },
   decay: {
     runner: 'store',
@@ -323,7 +325,7 @@ export const habitats = {
       troubleLastsMsMax: 1000,
       restartMs: 50
     },
-    what: 'stores of which one has a disk that decays, while the others come and go'
+    what: 'stores with disk corruption on one member, while members crash or are isolated'
   },
   losses: {
     runner: 'store',
@@ -337,7 +339,7 @@ export const habitats = {
       troubleLastsMsMax: 1000,
       restartMs: 50
     },
-    what: 'stores of which one loses files, while the others come and go'
+    what: 'stores with lost files on one member, while members crash or are isolated'
   },
   leases: {
     runner: 'lease',
@@ -358,7 +360,7 @@ export const habitats = {
         meddle: 0.15
       }
     },
-    what: 'stores whose clients hold leases of a second, while leaders are slow, die or are cut off'
+    what: 'stores with one-second leases, whose leaders are slow, crash or are isolated'
   },
   deposedLeases: {
     runner: 'lease',
@@ -380,7 +382,7 @@ export const habitats = {
       },
       timeoutMs: 300
     },
-    what: 'stores whose leaders have slow clocks and are cut off from the others, but not from those who hold leases of a second'
+    what: 'stores with one-second leases, whose leaders have slow clocks and are isolated from their peers but not from lease holders'
   },
   checkpoints: {
     runner: 'lease',
@@ -427,7 +429,7 @@ export const habitats = {
       },
       args: { clusterId: 'zoo', snapshots: { entriesMax: 20, bytesMax: 65_536 }, raft: { tailEntriesMax: 0 } }
     },
-    what: 'stores whose administrators give and take rights all the time, and whose members come back from snapshots'
+    what: 'stores whose administrators constantly grant and revoke permissions, and whose members recover from snapshots'
   },
   apiservers: {
     runner: 'cluster',
@@ -464,7 +466,7 @@ export const habitats = {
       journey: [],
       troubles: []
     },
-    what: 'one apiserver, and many users who change, delete and create what they share'
+    what: 'one API server, and many users who update, delete and create shared objects'
   },
   definitions: {
     runner: 'cluster',
@@ -479,7 +481,7 @@ export const habitats = {
       journey: [],
       troubles: []
     },
-    what: 'a calm cluster in which somebody defines kinds that are gone at once, or cannot be converted'
+    what: 'a cluster without faults, with custom resource definitions that are deleted immediately or cannot be converted'
   },
   owners: {
     runner: 'cluster',
@@ -496,7 +498,7 @@ export const habitats = {
       journey: [],
       troubles: []
     },
-    what: 'one apiserver, and many users who make objects whose references to their owners are often wrong'
+    what: 'one API server, and many users who create objects whose owner references are often wrong'
   },
   holders: {
     runner: 'cluster',
@@ -517,13 +519,13 @@ export const habitats = {
       journeyEveryMs: 700,
       troubles: []
     },
-    what: 'informers, over an apiserver that dies again and again and a store that forgets soon'
+    what: 'informers, with an API server that crashes repeatedly and a store that compacts often'
   },
   schedulers: {
     runner: 'cluster',
     overrides: {
       shape: { ...small, nodes: 2, stores: 1, apiservers: 1, schedulers: 2 },
-      // The roles let a scheduler have one lease, and this is about two that lead.
+      // RBAC allows a scheduler only one Lease, but this workload needs two leading schedulers with a Lease each.
       args: { apiserver: { allowsAll: true }, 'control-1/scheduler': { election: { name: 'another' } } },
       holds: false,
       stranded: 0,
@@ -538,7 +540,7 @@ export const habitats = {
       journey: [],
       troubles: []
     },
-    what: 'two schedulers that do not know of each other, and bind the same pods'
+    what: 'two schedulers that both lead and bind the same pods'
   },
   rollouts: {
     runner: 'cluster',
@@ -560,7 +562,7 @@ export const habitats = {
       troubles: ['reorder'],
       troubleEveryMs: 150
     },
-    what: 'controllers far from their apiserver, over links that let messages overtake, and users who change deployments all the time'
+    what: 'controllers that reach their API server over links that reorder messages, and users who constantly change Deployments'
   },
   drains: {
     runner: 'cluster',
@@ -574,17 +576,17 @@ export const habitats = {
       deploymentsMax: 1,
       evictEveryMs: 200
     },
-    what: 'two who evict pods all the time, budgets that ask for some to stay, and a controller of budgets that is behind'
+    what: 'two clients that constantly evict pods covered by disruption budgets, with a lagging disruption controller'
   },
   works: {
     runner: 'cluster',
     overrides: { ...behind, users: 2, recoveryMs: 60_000, kept: ['work', 'errand', 'everywhere'] },
-    what: 'jobs and daemon sets, whose controllers are behind'
+    what: 'Jobs and DaemonSets with lagging controllers'
   },
   shelves: {
     runner: 'cluster',
     overrides: { ...behind, kept: ['volume', 'claim'], thinkMs: 100, forMs: 4000 },
-    what: 'claims that want the few volumes there are'
+    what: 'PersistentVolumeClaims that compete for a few volumes'
   },
   absences: {
     runner: 'cluster',
@@ -601,7 +603,7 @@ export const habitats = {
       journeyEveryMs: 8000,
       troubles: []
     },
-    what: 'nodes that are away for longer than they may be, with pods that have names'
+    what: 'nodes that run StatefulSet pods and are down for longer than their grace period'
   },
   crowds: {
     runner: 'cluster',

@@ -1,24 +1,27 @@
-// Hunt: runs seeds of one bundled runner one after the other, until something is found broken or all have been run.
+// Runs seeds of one bundled runner in sequence, either all of them or until one finds a violation.
 
 import { SeedPool } from '../../lib/runtime/threads/seed-pool.js'
 import type { Finding, Habitat } from './habitats.js'
 
 export interface Seen {
   readonly seed: number
-  /** Without repetition, in the order of their reports. */
+  /** The distinct violated guarantees, in the order in which they were reported. */
   readonly guarantees: readonly string[]
   readonly excerpt: string
 }
 
 export interface Hunt {
-  /** The runs in which something was found broken, in order of their seeds. */
+  /** The runs that found a violation, in seed order. */
   readonly seen: readonly Seen[]
   readonly runs: number
-  /** Runs that threw: neither a catch nor a pass. */
+  /** The runs that threw an exception. They count neither as a detection nor as a pass. */
   readonly crashes: readonly { readonly seed: number; readonly error: string }[]
 }
 
-/** On a thread of `among`, where a module that ran before is still warm, or on one of its own, which forgets the module. */
+/**
+ * Runs the seeds in `among`, whose threads keep modules loaded between searches. Without a pool, it uses a temporary
+ * thread, so the module is unloaded afterwards.
+ */
 export async function hunt(
   module: string,
   { overrides }: Habitat,

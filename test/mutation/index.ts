@@ -1,4 +1,4 @@
-// zoo: every animal. A new group is one file and one line here.
+// Lists all mutations. To add a group, create a file for it and add it to this list.
 
 import type { Animal } from './animal.js'
 import { actorAnimals } from './mutations/actor.js'

@@ -1,4 +1,4 @@
-// Lease seed: a run of the workload `lease`, for the zoo.
+// Runs one seed of the `lease` workload for the mutation tests.
 
 import type { StorePlan } from '../../lib/workloads/index.js'
 import type { Finding } from './habitats.js'

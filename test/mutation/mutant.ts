@@ -1,4 +1,4 @@
-// Mutant: a runner and all it imports as one module, bundled from the sources with an animal's change made on the way.
+// Bundles a runner and its imports from source into one module, and applies a mutation while the files are loaded.
 
 import { readFileSync } from 'node:fs'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -12,7 +12,7 @@ type Change = Pick<Animal, 'file' | 'replace'>
 
 export const filesOf = ({ file, replace }: Change): ReadonlySet<string> => new Set(replace.map(([, , other]) => other ?? file))
 
-/** That file's text with the change made. Throws if what is to be replaced is not there, or more than once. */
+/** Returns the file's text with the mutation applied. Throws unless each text to replace occurs exactly once. */
 export function mutated(text: string, path: string, { file, replace }: Change): string {
   const own = replace.filter(([, , other]) => (other ?? file) === path)
   return own.reduce((before, [from, to]) => {
@@ -22,13 +22,13 @@ export function mutated(text: string, path: string, { file, replace }: Change): 
   }, text)
 }
 
-/** Writes the runner to `outfile`, with the change, and gives the module's URL. */
+/** Writes the mutated runner to `outfile` and returns the module's URL. */
 export async function bundleRunner(runner: keyof typeof runners, outfile: string, change: Change): Promise<string> {
   const left = new Set(filesOf(change))
   const mutation: Plugin = {
     name: 'mutation',
     setup: ({ onLoad }) => {
-      // Whatever else it asked for would come by way of this process.
+      // The filters match only the mutated files, because esbuild calls back into this process for every match.
       for (const path of left)
         onLoad({ filter: new RegExp(`/${path.replaceAll('.', '\\.')}$`) }, ({ path: absolute }) => {
           if (absolute !== root + path) return undefined
@@ -47,7 +47,7 @@ export async function bundleRunner(runner: keyof typeof runners, outfile: string
     external: ['just-bash', 'piscina'],
     logLevel: 'silent',
     plugins: [mutation],
-    // What is read beside a module is beside the one that was built.
+    // Files that are located relative to a module must resolve to the build output, and not to the bundle's temporary directory.
     define: { 'import.meta.url': JSON.stringify(pathToFileURL(`${root}dist/lib/simulation/node/bundled.js`).href) },
     banner: { js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.filename);" }
   })

@@ -1,4 +1,5 @@
-// On store: runs of workloads on the store, as `lib/simulation/node/store-seed.ts`, without the roster: in a bundle it would bring every other actor.
+// Runs store workloads like `lib/simulation/node/store-seed.ts`, but without the actor catalog, which would pull every
+// other actor into the bundle.
 
 import { store } from '../../actors/store.js'
 import type { AnyActor } from '../../lib/runtime/actor/index.js'

@@ -1,4 +1,4 @@
-// Raft seed: one storm over bare Rafts. What is broken is the sentence of the assertion that failed.
+// Runs one seed of the Raft fuzzer. The message of a failed assertion is reported as the violated guarantee.
 
 import { type StormPlan, storm, stuck } from '../store/raft/storm.js'
 import type { Finding } from './habitats.js'

@@ -1,4 +1,5 @@
-// Store seed: a run of one of the workloads on the store, in turn by seed, or of `membership`, for the zoo.
+// Runs one seed of a store workload for the mutation tests. It uses `membership` if the plan changes members, and
+// otherwise picks the workload by seed.
 
 import type { StorePlan, WorkloadName } from '../../lib/workloads/index.js'
 import type { Finding } from './habitats.js'

@@ -1,5 +1,5 @@
-// Talk seed: actors that ask each other, answer late, die and are started again. What they promise each other (docs/internals/actor-model.md)
-// is checked by themselves: every question is like no other, and an answer says which it answers.
+// Runs one seed in which actors send requests, reply late, crash and restart. The actors check that each reply belongs
+// to its request, as docs/internals/actor-model.md guarantees. Every request is unique, and the reply echoes it.
 
 import { storePorts } from '../../lib/io/simulated/index.js'
 import { type Actor, ask, type Context, type Flow, type Ref, sleep } from '../../lib/runtime/actor/index.js'

@@ -1,8 +1,8 @@
-// The zoo: every bug planted on purpose is caught by the checkers within a stated number of seeds, and the code as it is passes where
-// they are looked for. A checker, a workload or a fault that stops working lets an animal out.
+// Tests that the checkers detect every mutation (a planted bug) within its seed limit, and that the unmodified code
+// passes the same workloads. If a checker, workload or fault stops working, a mutation goes undetected.
 //
-// `npm test` hunts a few for each runner, and runs the code as it is with the seeds that caught them. `npm run test:long` hunts all of them,
-// and runs the code as it is with more seeds (`KABUKI_LONG`).
+// `npm test` tries a few mutations per runner, and runs the unmodified code with the seeds that detected them.
+// `npm run test:long` (`KABUKI_LONG`) tries all mutations, and runs the unmodified code with more seeds.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -16,13 +16,13 @@ import { bundleRunner, filesOf, mutated } from './mutant.js'
 
 const lanes = 2
 const controlSeeds = { raft: 100, talk: 20, store: 4, lease: 10, auth: 6, cluster: 1 }
-const margin = 5 // Times the seeds that it takes on average.
-/** How many `npm test` hunts for each runner: a run of bare Rafts costs little, one of a whole cluster a second. */
+const margin = 5 // A mutation's seed limit must be at least this multiple of the average number of seeds needed to detect it.
+/** The number of mutations that `npm test` tries per runner. A Raft run is cheap, but a cluster run takes about a second. */
 const huntedOf = { raft: 6, talk: 1, store: 3, lease: 1, auth: 1, cluster: 1 }
 
 /**
- * Those that are caught soonest, each for a promise that none before it shows to be checked. But for bare Rafts, each in another habitat:
- * what costs most is to be as different as can be.
+ * Selects the mutations that are detected fastest, such that each covers a new guarantee. Except for the cheap Raft
+ * runner, each also uses a different workload, so that the expensive runs vary as much as possible.
  */
 function soonest(): Animal[] {
   const runsOf = ({ caught }: Animal): number => caught.of / caught.seeds
@@ -44,29 +44,37 @@ function soonest(): Animal[] {
 
 const hunted = isLong ? zoo : soonest()
 
-t.test('what an animal changes is there, once', async t => {
+t.test('the text that each mutation replaces occurs exactly once in the source', async t => {
   for (const animal of zoo) {
     for (const file of filesOf(animal)) t.doesNotThrow(() => mutated(readFileSync(file, 'utf8'), file, animal), animal.name)
   }
   const change = { file: 'a', replace: [['old', 'new'] as const] }
-  t.throws(() => mutated('another', 'a', change), { message: /has this 0 times/ }, 'one that the code has left behind is noticed')
+  t.throws(
+    () => mutated('another', 'a', change),
+    { message: /has this 0 times/ },
+    'a mutation whose text is missing from the source throws'
+  )
   t.throws(() => mutated('old, old', 'a', change), { message: /has this 2 times/ })
   t.equal(mutated('an old $&', 'a', { ...change, replace: [['old', '$&']] }), 'an $& $&')
 })
 
-t.test('an animal says who it is and how soon it is caught', async t => {
-  t.ok(zoo.length >= 20, `${zoo.length} animals`)
-  t.equal(new Set(zoo.map(({ name }) => name)).size, zoo.length, 'each has a name of its own')
+t.test('every mutation has a unique name, a published source and a sufficient seed limit', async t => {
+  t.ok(zoo.length >= 20, `there are at least 20 mutations (found ${zoo.length})`)
+  t.equal(new Set(zoo.map(({ name }) => name)).size, zoo.length, 'mutation names are unique')
   for (const { name, modelledOn, caught, seedsMax, caughtBy } of zoo) {
-    t.match(modelledOn, /https:\/\//, `${name}: modelled on something published`)
-    t.ok(caught.seeds > 0 && seedsMax >= (margin * caught.of) / caught.seeds, `${name}: its bound is ${margin} times what it takes`)
-    t.ok(caughtBy.length > 0, `${name}: somebody is expected to notice`)
+    t.match(modelledOn, /https:\/\//, `${name}: the mutation links to a published source`)
+    t.ok(
+      caught.seeds > 0 && seedsMax >= (margin * caught.of) / caught.seeds,
+      `${name}: the seed limit is at least ${margin} times the average needed`
+    )
+    t.ok(caughtBy.length > 0, `${name}: the mutation lists a guarantee that it violates`)
   }
 })
 
-t.test('no bug that was planted gets past the checkers', { timeout: 900_000 }, async t => {
+t.test('the checkers detect every selected mutation and pass the unmodified code', { timeout: 900_000 }, async t => {
   const directory = t.testdir()
-  const pool = new SeedPool({ threads: isLong ? lanes : 1 }) // For the code as it is: its runners share most of it.
+  // Runs of the unmodified code share this pool, because their runners load mostly the same modules.
+  const pool = new SeedPool({ threads: isLong ? lanes : 1 })
   t.teardown(() => pool.close())
   const runnerOf = (runner: keyof typeof runners): string => new URL(`./${runner}-seed.js`, import.meta.url).href
   const used = new Set(isLong ? hunted.map(({ habitat }) => habitat) : [])
@@ -81,7 +89,7 @@ t.test('no bug that was planted gets past the checkers', { timeout: 900_000 }, a
     const seeds = Array.from({ length: animal.seedsMax }, (_, seed) => seed)
     const found = await hunt(module, habitat, seeds, true)
     isCaught(t, animal, found)
-    if (isLong) return // The controls run these seeds and more.
+    if (isLong) return // In a long run, `controls` already tests the unmodified code.
     const caughtAt = found.seen.map(({ seed }) => seed)
     passes(t, animal.habitat, await hunt(runnerOf(habitat.runner), habitat, caughtAt, false, pool))
   })
@@ -89,21 +97,21 @@ t.test('no bug that was planted gets past the checkers', { timeout: 900_000 }, a
   await sideBySide([...controls, ...hunts])
   const { user, system } = process.cpuUsage(before)
   t.comment(
-    `${hunted.length} of ${zoo.length} animals and ${controls.length} controls: ${Math.round((user + system) / 1e6)} s of processor time`
+    `${hunted.length} of ${zoo.length} mutations and ${controls.length} controls: ${Math.round((user + system) / 1e6)} s of processor time`
   )
 })
 
 type Test = Pick<typeof t, 'ok' | 'same' | 'comment'>
 
 function passes(t: Test, habitat: string, { seen, runs, crashes }: Hunt): void {
-  t.strictSame(crashes, [], `${habitat}: no run of the code as it is throws`)
-  t.strictSame(seen, [], `${habitat}: ${runs} runs of the code as it is break no promise`)
+  t.strictSame(crashes, [], `${habitat}: no run of the unmodified code throws`)
+  t.strictSame(seen, [], `${habitat}: ${runs} runs of the unmodified code violate no guarantee`)
 }
 
 function isCaught(t: Test, { name, seedsMax, caughtBy }: Animal, { seen, runs, crashes }: Hunt): void {
   t.strictSame(crashes, [], `${name}: no run throws`)
   const [caught] = seen
-  t.ok(caught !== undefined, `${name}: caught within ${seedsMax} seeds, after ${runs}`)
+  t.ok(caught !== undefined, `${name}: the mutation is detected within ${seedsMax} seeds (ran ${runs})`)
   if (caught === undefined || caught.guarantees.some(guarantee => caughtBy.includes(guarantee))) return
   t.comment(`${name}: caught by others than expected: ${caught.guarantees.join('; ')}\n${caught.excerpt}`)
 }

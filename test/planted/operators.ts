@@ -11,13 +11,13 @@ export type Language = 'typescript' | 'go' | 'python'
 export interface Planted {
   readonly name: string
   readonly language: Language
-  /** A folder of `steps`. */
+  /** The name of a folder in `steps/`. */
   readonly steps: string
   /** The plans that expose its bug. */
   readonly plans: string
   /** The prefix of the ID of the finding that reports its bug. */
   readonly finding: string
-  /** It follows the cluster's clock. */
+  /** Set if the operator uses the cluster's clock. */
   readonly clock?: true
 }
 
@@ -64,7 +64,7 @@ const source = (path: string): string => built(`../../../test/planted/${path}`)
 export const crds = source('databases.yaml')
 export const stepsOf = ({ steps }: Planted): string => source(`steps/${steps}`)
 
-/** Why operators in that language cannot run here, for tap's `skip`. */
+/** Returns the reason why operators in this language cannot run here, or false if they can. The value is for tap's `skip` option. */
 export function whyMissing(language: Language): string | false {
   if (language === 'go' && spawnSync('go', ['version']).status !== 0) return 'there is no go'
   if (language === 'python' && spawnSync('python3', ['-c', 'import ssl']).status !== 0) return 'there is no python3 with ssl'
@@ -78,7 +78,8 @@ const programs: Record<Language, (hasClock: boolean) => string[]> = {
     execFileSync('go', ['build', '-buildvcs=false', ...(hasClock ? [goClockFlag()] : []), '-o', program, '.'], { cwd: source('go') })
     return [program]
   },
-  // The interpreter itself: what the PATH has may be a version manager's script, which is slow and needs its home.
+  // Resolve the interpreter itself. The `python3` on the PATH may be a version manager's shim, which is slow and needs
+  // the user's home directory.
   python() {
     const python = execFileSync('python3', ['-c', 'import sys; print(sys.executable)'], { encoding: 'utf8' }).trim()
     return [python, '-S', '-X', `pycache_prefix=${built('python')}`, source('python/main.py')]

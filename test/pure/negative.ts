@@ -1,5 +1,5 @@
-// Negative: what must not compile. Built by `tsc -b` with `types: []`, as lib and actors are, and never run or
-// shipped: a line that begins to compile fails the build, since its expectation of an error is then unused.
+// Code that must not compile. It is built by `tsc -b` with `types: []`, like lib and actors, and is never run or
+// shipped. If a line starts to compile, its expected-error directive becomes unused and the build fails.
 
 import { type Actor, ask, type Context, type Ref, type Sink, type Stream } from '../../lib/runtime/actor/index.js'
 

@@ -7,7 +7,7 @@ const uid = '00000000-0000-4000-8000-000000000000'
 const decoder = new TextDecoder()
 const encoder = new TextEncoder()
 
-/** On its way to a user. */
+/** Replaces the UID in each ConfigMap response on its way to a client. */
 function wireCopy(message: unknown): unknown {
   const { status, body } = (message ?? {}) as { status?: unknown; body?: unknown }
   if (status === undefined || !(body instanceof Uint8Array)) return message

@@ -12,9 +12,9 @@ interface Right {
 }
 
 const clusterStartMs = 1_767_225_600_000
-const startMs = 2_000 // Whoever begins later has been there before.
+const startMs = 2_000 // A member that starts later than this has been restarted.
 
-/** Anew for each run: it remembers who was started again. */
+/** Call this once per run, because the actor remembers which members were restarted. */
 export function flawedStore(): AnyActor {
   const again = new WeakSet<object>()
   const right = store as unknown as Right

@@ -1,6 +1,6 @@
-// Seeds of every workload. `KABUKI_SIM_SEEDS` asks for that many instead of 10.
+// Runs random seeds of every workload. The default is 10 seeds, and `KABUKI_SIM_SEEDS` overrides it.
 //
-// `npm run test:long` runs 96 (`KABUKI_LONG`), and the seeds that once found a bug.
+// `npm run test:long` (`KABUKI_LONG`) runs 96 seeds, plus the seeds that have found bugs before.
 
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -41,7 +41,7 @@ function lotOf(workload: WorkloadName): Lot {
   }
 }
 
-/** Seeds that say more than their number. */
+/** The regression seeds that need specific options. */
 const others = regressions.flatMap(({ workload, seed, options }): Lot[] =>
   options === undefined ? [] : [{ workload, seeds: [seed], twice: 0, options }]
 )
@@ -49,7 +49,7 @@ const others = regressions.flatMap(({ workload, seed, options }): Lot[] =>
 function judge(t: Test, { lot, results, crashed, rare }: LotFound): void {
   const { workload, options } = lot
   const say = (seed: number): string => commandOf({ workload, seed, options })
-  t.equal(results.length + crashed.length, lot.seeds.length, 'every seed once')
+  t.equal(results.length + crashed.length, lot.seeds.length, 'every seed has exactly one result')
   for (const { seed, violations, unknown } of results) {
     for (const { guarantee, excerpt } of violations) t.fail(`${say(seed)}: ${guarantee}\n${excerpt}`)
     if (unknown !== undefined) t.fail(`${say(seed)} is not decided: ${unknown}`)
@@ -59,7 +59,7 @@ function judge(t: Test, { lot, results, crashed, rare }: LotFound): void {
   t.strictSame(rare.map(rareText), [])
 }
 
-t.test('no seed breaks a promise, equal seeds give equal runs, and seeds exercise what they are for', { timeout: 1_800_000 }, async t => {
+t.test('no seed violates a guarantee, runs are deterministic, and the seeds cover the intended events', { timeout: 1_800_000 }, async t => {
   const { lots, processorMs, tookMs } = await search(here, moduleOf, [...names.map(lotOf), ...others], () => {})
   t.comment(`${Math.round(processorMs / 1000)} s of processor time, ${Math.round(tookMs / 1000)} s`)
   t.equal(lots.length, names.length + others.length)

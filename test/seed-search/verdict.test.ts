@@ -37,7 +37,7 @@ const answerOf = (seed: number, own: Partial<SeedAnswer> = {}): SeedAnswer => ({
   ...own
 })
 
-/** Answers as it is told to, and throws what it is told to. */
+/** Returns a runner that gets each seed's result from the callback, and reports a throw as a crash. */
 const runnerOf = (answer: (seed: number, time: number) => SeedAnswer): SeedRunner => ({
   async runAll<R>(tasks: Iterable<SeedTask>, onResult: (result: R, task: SeedTask) => void) {
     const times = new Map<number, number>()
@@ -71,16 +71,16 @@ const found = (lot: Lot, answer: (seed: number, time: number) => SeedAnswer): Pr
     () => {}
   )
 
-t.test('what all seeds exercise is enough', async t => {
+t.test('a search passes if all seeds cover the required events', async t => {
   const all = await found(lotOf(200, { twice: 20 }), seed => answerOf(seed))
   t.ok(isSound(all))
-  t.equal(all.lots[0]?.results.length, 200, 'those that ran twice count once')
+  t.equal(all.lots[0]?.results.length, 200, 'seeds that ran twice are counted once')
   t.equal(all.virtualMs, 220 * 3_600_000)
   t.match(summary(all, []), /200 seeds, 9d4h of virtual time/)
   t.match(summary(all, []), /No guarantee was violated in 200 seeds/)
 })
 
-t.test('a search that is stopped tells of the seeds it has', async t => {
+t.test('a stopped search reports the seeds that it completed', async t => {
   let done = 0
   const lots = [lotOf(50)]
   const runner = runnerOf(seed => answerOf(seed, { events: counts(wanted) }))
@@ -97,7 +97,7 @@ t.test('a search that is stopped tells of the seeds it has', async t => {
   t.match(summary(got, []), /^30 seeds/)
 })
 
-t.test('an event that fewer than a tenth of the seeds reached fails the search, from 20 seeds on', async t => {
+t.test('a search of at least 20 seeds fails if fewer than a tenth of them reach a required event', async t => {
   const rows: [count: number, having: number, rare: string[]][] = [
     [19, 0, []],
     [20, 1, ['election']],
@@ -113,10 +113,10 @@ t.test('an event that fewer than a tenth of the seeds reached fails the search, 
     if (rare.length > 0) t.match(summary(got, []), /too rare: election occurs in less than 10 % of seeds\n.*Failed/s)
   }
   const none = await found(lotOf(50, { options: { faults: [] } }), seed => answerOf(seed, { events: {}, inflicted: {} }))
-  t.ok(isSound(none), 'who takes faults away wants no events')
+  t.ok(isSound(none), 'no events are required if faults are disabled')
 })
 
-t.test('a kind of fault that is hardly ever inflicted fails the search, from 100 seeds on', async t => {
+t.test('a search of at least 100 seeds fails if a fault kind is almost never injected', async t => {
   const without = { ...counts(faults), corrupt: 0 }
   for (const [count, rare] of [
     [99, []],
@@ -125,7 +125,7 @@ t.test('a kind of fault that is hardly ever inflicted fails the search, from 100
     t.strictSame((await found(lotOf(count), seed => answerOf(seed, { inflicted: without }))).lots[0]?.rare, rare)
 })
 
-t.test('what fails is told: a broken promise, what was not decided, another hash, a crash', async t => {
+t.test('the summary reports violations, undecided seeds, nondeterminism and crashes', async t => {
   const got = await found(lotOf(4, { twice: 4 }), (seed, time) => {
     if (seed === 1) return answerOf(seed, { violations: [{ guarantee: 'all is well', excerpt: 'it was not' }], unknown: 'it gave up' })
     if (seed === 2) return answerOf(seed, { unknown: 'the search gave up' })
@@ -140,7 +140,7 @@ t.test('what fails is told: a broken promise, what was not decided, another hash
   t.match(text, /crashed: kabuki sim --workload kv --seed 4\n {4}Error: out of cheese/)
 })
 
-t.test('a failing seed has its files, and a search its record', async t => {
+t.test('a failing seed is written to files, and each search is appended to the record file', async t => {
   const directory = mkdtempSync(path.join(tmpdir(), 'kabuki-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
   const strike = { number: 3, atMs: 2500, kind: 'isolate', faults: [], lastsMs: 40 }
@@ -169,7 +169,7 @@ t.test('a failing seed has its files, and a search its record', async t => {
   const kept = path.join(directory, 'record.md')
   for (let time = 0; time < 2; time++) record(kept, got, [told], Date.UTC(2026, 0, 2, 3, 4))
   const sections = readFileSync(kept, 'utf8').split('\n## ')
-  t.equal(sections.length, 3, 'a head, and a section each time')
+  t.equal(sections.length, 3, 'the record has a heading and one section per search')
   t.match(sections[2], /^2026-01-02 03:04 UTC, .*\n\n1 seeds, 1\.0 virtual hours/)
   t.match(sections[2], /Found:\n- `kabuki sim --workload kv --seed 7 --for 1s --strikes 3`: all is well/)
   t.match(sections[2], /election +100 % +1/)

@@ -1,4 +1,4 @@
-// Others: whatever has no shelf and no process of its own, so that no test file is ever forgotten.
+// Runs every test file that has neither a suite nor its own process, so that no file is left out.
 
 import { shelf } from './shelf.js'
 

@@ -1,21 +1,23 @@
-// Shelf: runs the test files of some folders in one process, each as a test of its own. A process costs two seconds of a processor; most
-// files need less.
+// Runs the test files of some folders in one process, each as a subtest. Starting a process costs two seconds of CPU,
+// which is more than most files need.
 //
-// Each file also runs alone, and does not know the difference: while it is read, what it adds to the root is added to its own test.
+// A file also runs on its own, without changes. While it is being imported here, the tests that it adds to the root are
+// redirected to its subtest.
 
 import { readdirSync } from 'node:fs'
 import t from 'tap'
 
-delete process.env.NODE_OPTIONS // What `tap` loads into every Node that a test starts takes it longer than most have to do.
+// Otherwise `tap` would load its hooks into every Node process that a test starts, which takes longer than most of them run.
+delete process.env.NODE_OPTIONS
 
-/** Files that have a process of their own: they start clusters, use all cores, or end their process. */
+/** These files run in their own processes, because they start clusters, use all cores, or exit the process. */
 export const ownProcess = ['docs/', 'e2e/', 'mutation/', 'tidy.test.js', 'kubernetes/kubelet/real-host.test.js', 'containers/contract/']
 
 const root = new URL('../', import.meta.url)
 const names = readdirSync(root, { recursive: true, encoding: 'utf8' })
 const files = names.filter(name => name.endsWith('.test.js')).sort()
 
-/** Paths below `test`: all that begins with one of them, and with none of `without`. */
+/** Returns the test files whose path below `test` starts with one of `beginnings` and with none of `without`. */
 export function filesOf(beginnings: readonly string[], without: readonly string[] = []): string[] {
   const isIn = (list: readonly string[]) => (file: string) => list.some(beginning => file.startsWith(beginning))
   return files.filter(isIn(beginnings)).filter(file => !isIn(without)(file))
@@ -24,7 +26,7 @@ export function filesOf(beginnings: readonly string[], without: readonly string[
 export async function shelf(beginnings: readonly string[], { without = [] }: { readonly without?: readonly string[] } = {}) {
   const { test, teardown } = t
   const own = filesOf(beginnings, [...without, ...ownProcess, 'suites/'])
-  if (own.length === 0) t.fail(`no tests in ${beginnings.join(', ')}`)
+  if (own.length === 0) t.fail(`there should be tests in ${beginnings.join(', ')}`)
   for (const file of own)
     await test(file, async subtest => {
       t.test = (...args) => subtest.test(...args)

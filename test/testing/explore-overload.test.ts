@@ -1,4 +1,4 @@
-// Tests which errors `explore` takes for kabuki's own.
+// Tests which errors `explore` attributes to kabuki instead of to the user's input.
 
 import t from 'tap'
 import { isOwnFailure, ownFailure } from '../../lib/explore/runner/overload.js'
@@ -6,7 +6,7 @@ import { ApiError } from '../../lib/testing/client.js'
 
 const inFile = (cause: Error): Error => new Error(`crds: crd.yaml: ${cause.message}`, { cause })
 
-t.test('timeouts and broken connections are its own, and do not name the file that was being applied', async t => {
+t.test('timeouts and broken connections count as internal failures, and do not blame the file being applied', async t => {
   const hangUp = inFile(new Error('socket hang up'))
   t.ok(isOwnFailure(hangUp))
   t.notMatch(ownFailure(hangUp, 4).message, 'crd.yaml')
@@ -14,7 +14,7 @@ t.test('timeouts and broken connections are its own, and do not name the file th
   t.ok(isOwnFailure(new ApiError(429, { message: 'Too many requests, please try again later.' })))
 })
 
-t.test("what the API rejects, and a step's own wait, are the user's", async t => {
+t.test("API rejections and a step's own timeout are attributed to the user's input", async t => {
   const errors = [
     inFile(new ApiError(422, { message: 'spec.names.plural: Required value' })),
     new ApiError(500, { message: 'failed calling webhook "site.example.com": socket hang up' }),

@@ -11,7 +11,7 @@ const text = (...objects: object[]): string => objects.map(one => JSON.stringify
 const a = text(object('ConfigMap', 'a'))
 const outline = (given): string[] => readWorkload(given).steps.map(step => `${step.name}: ${step.objects.map(one => one.metadata.name)}`)
 
-t.test('a folder gives its manifests in the order of their names, each under a name that a shell takes', async t => {
+t.test("a folder's manifests become steps in the order of their names, each with a shell-safe name", async t => {
   const files = { '10-b.yml': a, '9-a.YAML': a, 'web.yaml': a, 'web-2.json': a, 'delete.yaml': a, 'für $(x).yaml': a }
   const others = {
     'empty.yaml': '# later\n',
@@ -24,14 +24,14 @@ t.test('a folder gives its manifests in the order of their names, each under a n
   t.strictSame(names, ['9-a', '10-b', 'delete-2', 'fur-x', 'web', 'web-2'])
 })
 
-t.test('an object that a file names again begins a step', async t => {
+t.test('an object that appears again in the same file starts a new step', async t => {
   const folder = t.testdir({
     'all.yaml': text(object('Secret', 's'), object('ConfigMap', 'a'), object('ConfigMap', 'a'), object('Pod', 'p'))
   })
   t.strictSame(outline(folder), ['all: s,a', 'all-2: a,p'])
 })
 
-t.test('what kubectl saved under PowerShell loses what no other cluster takes', async t => {
+t.test('kubectl output saved by PowerShell is read, without the metadata that other clusters reject', async t => {
   const saved = object('ConfigMap', 'a', { uid: 'u', resourceVersion: '7', managedFields: [], labels: { k: 'v' } })
   const list = Buffer.from(`\ufeff${JSON.stringify({ kind: 'List', items: [saved] }, null, 1).replaceAll('\n', '\r\n')}`, 'utf16le')
   t.strictSame(readWorkload(t.testdir({ 'a.json': list })).steps, [
@@ -39,7 +39,7 @@ t.test('what kubectl saved under PowerShell loses what no other cluster takes', 
   ])
 })
 
-t.test('CRDs, webhooks and namespaces that nobody makes are there before the first step', async t => {
+t.test('CRDs, webhooks and namespaces that no step creates are installed before the first step', async t => {
   const [crd, webhook] = [object('CustomResourceDefinition', 'c'), object('ValidatingWebhookConfiguration', 'w')]
   const objects = [object('Namespace', 'own'), object('Pod', 'p', { namespace: 'own' }), object('Pod', 'q', { namespace: 'shop' })]
   const workload = readWorkload([
@@ -49,7 +49,7 @@ t.test('CRDs, webhooks and namespaces that nobody makes are there before the fir
   t.strictSame(workload, { steps: [{ name: 'use', objects }], crds: [crd], webhooks: [webhook], namespaces: ['shop'] })
 })
 
-t.test('bad input is a report without a verdict, which names the place', async t => {
+t.test('bad input produces an error report that locates the problem', async t => {
   const folder = t.testdir({
     'good.yaml': a,
     'broken.yaml': 'a: [',
@@ -94,7 +94,7 @@ t.test('bad input is a report without a verdict, which names the place', async t
   }
 })
 
-t.test('of a long output the beginning, a panic and the end are shown', async t => {
+t.test('the excerpt of a long output has its beginning, any panic, and its end', async t => {
   const numbered = (word: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${word} ${at}`)
   const log = [...numbered('info', 9), '\x1b[31mpanic: no map\x1b[0m', '', ...numbered('stack', 30), 'again', 'again'].join('\r\n')
   t.strictSame(excerptOf(log).split('\n'), [

@@ -7,11 +7,11 @@ import { goEdits } from '../../lib/testing/clock/go-sources.js'
 const usual = { GOVERSION: 'go1.26.8', GOROOT: '/go', GOMODCACHE: '/home/go/pkg/mod' }
 const read = (path: string): string => goEdits.flatMap(({ file, old }) => (path === `/go/src/${file}` ? old : [])).join('\n')
 
-t.test('every edit of a file is applied', async t => {
+t.test('the Go overlay applies every edit to a file', async t => {
   t.match(overlayOf({ ...usual, GOVERSION: 'go1.27rc1' }, read)['/go/src/runtime/time.go'], /kabukiNow.*kabukiOnSleep/s)
 })
 
-t.test('other toolchains are rejected', async t => {
+t.test('unsupported Go toolchains are rejected', async t => {
   for (const GOVERSION of ['go1.25.10', 'go1.260.0', 'devel go1.28-abc'])
     t.throws(() => overlayOf({ ...usual, GOVERSION }, read), { message: `the clock needs Go 1.26 or 1.27, but this is ${GOVERSION}` })
   t.throws(

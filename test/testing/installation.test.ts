@@ -144,7 +144,7 @@ const table: readonly (readonly [InstallOptions, namespace: string, grants: stri
   [{ rbac: 'rendered' }, 'default', 'manager-role', ['shop', 'pod', 'other']]
 ]
 
-t.test('its namespace, rights and webhooks', async t => {
+t.test("the operator's namespace, roles and webhooks are found in each project layout", async t => {
   for (const [options, ...expected] of table) {
     const { namespace, grants, objects } = read(options)
     const rights = grants?.map(grant => [grant.name, grant.namespace ?? []].flat().join('@')).join(' ')
@@ -152,7 +152,7 @@ t.test('its namespace, rights and webhooks', async t => {
   }
 })
 
-t.test('of a release, the operator itself is left out, and what can refuse others comes last', async t => {
+t.test("a release file is installed without the operator's Deployment, and with its webhooks last", async t => {
   const { objects, skipped, env } = read({ crds: 'install.yaml', rbac: 'install.yaml', namespace: 'here' })
   t.strictSame(
     objects.map(({ object }) => nameOf(object)),
@@ -164,7 +164,7 @@ t.test('of a release, the operator itself is left out, and what can refuse other
   t.strictSame({ skipped, env }, { skipped: ['Deployment manager', 'Certificate serving'], env: { OWN: 'here', WATCH_NAMESPACE: 'here' } })
 })
 
-t.test('of a project, its Deployment says which variable names its namespace', async t => {
+t.test("a kubebuilder project's Deployment determines which variables are set to the namespace", async t => {
   t.strictSame(read({ rbac: 'project/config/rbac' }).env, { OWN: 'shop-system' })
 })
 
@@ -177,27 +177,27 @@ t.test('patches of webhooks are merged by name', async t => {
   ])
 })
 
-t.test('lists, what kubectl saved, and hidden files', async t => {
+t.test('lists and saved kubectl output are read, and hidden files are skipped', async t => {
   t.strictSame(
     read({ rbac: 'saved' }).objects.map(({ object }) => object.metadata),
     ['b', 'a'].map(name => ({ name, namespace: 'default' }))
   )
 })
 
-t.test('a patch hits only its target, and may delete it', async t => {
+t.test('a kustomize patch applies only to its target, and can delete it', async t => {
   t.strictSame(
     read({ rbac: 'overlay' }).objects.map(({ object }) => object),
     [object('Role', 'a', 'one'), object('Role', 'b', 'two', { namespace: 'patched' })]
   )
 })
 
-t.test('a custom kind is not the built-in kind of its name', async t => {
+t.test('a custom kind is not mistaken for a built-in kind of the same name', async t => {
   const custom = ['Role', 'Service'].map(kind => ({ ...object(kind, 'custom'), apiVersion: 'example.com/v1' }))
   const { objects, grants, skipped } = read({ rbac: [object('ClusterRole', 'own'), ...custom] })
   t.strictSame([objects.length, grants, skipped], [1, [{ kind: 'ClusterRole', name: 'own' }], ['Role custom', 'Service custom']])
 })
 
-t.test('what is refused', async t => {
+t.test('invalid manifests and options are rejected with a helpful message', async t => {
   for (const [options, why] of [
     [{ rbac: 'none' }, /^rbac: .*none not found in /],
     [{ rbac: 'bare/config/crd' }, /^rbac: there is no Role, ClusterRole or binding in .*crd$/],

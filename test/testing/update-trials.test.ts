@@ -1,4 +1,4 @@
-// Tests how the alarms of update plans are confirmed and grouped, with scripted runs instead of clusters.
+// Tests how the anomalies of update plans are confirmed and grouped, with scripted runs instead of clusters.
 
 import t from 'tap'
 import { learn } from '../../lib/explore/analysis/index.js'
@@ -35,12 +35,20 @@ async function findingsOf(...plans: object[][]): Promise<string[]> {
       await trials.judge(plan, await trials.try(plan))
     })
   )
-  t.strictSame(plans.flat(), [], 'no run is left out')
+  t.strictSame(plans.flat(), [], 'every scripted run is used')
   return trials.findings.map(({ verdict, change, otherPlans }) => [verdict, change?.id, ...otherPlans].join(' '))
 }
 
-t.strictSame(await findingsOf([applies]), [], 'a right update is not repeated')
-t.strictSame(await findingsOf([ignores, ignores], [ignores]), ['finding field:0 field:1'], 'one cause is confirmed once')
-t.strictSame(await findingsOf([ignores, ignores], [touches]), ['finding field:0 field:1'], 'one id is one finding')
-t.strictSame(await findingsOf([ignores, applies]), ['note field:0'], 'an alarm that does not repeat is a note')
-t.strictSame(await findingsOf([ignores, applies], [ignores, ignores]), ['note field:0', 'finding field:1'], 'and hides no other plan')
+t.strictSame(await findingsOf([applies]), [], 'a correct update is not repeated')
+t.strictSame(
+  await findingsOf([ignores, ignores], [ignores]),
+  ['finding field:0 field:1'],
+  'plans with the same cause are confirmed only once'
+)
+t.strictSame(await findingsOf([ignores, ignores], [touches]), ['finding field:0 field:1'], 'symptoms with the same id form one finding')
+t.strictSame(await findingsOf([ignores, applies]), ['note field:0'], 'an anomaly that does not recur becomes a note')
+t.strictSame(
+  await findingsOf([ignores, applies], [ignores, ignores]),
+  ['note field:0', 'finding field:1'],
+  "an anomaly that does not recur does not hide another plan's finding"
+)

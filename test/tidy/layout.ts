@@ -1,27 +1,33 @@
-// Layout: which folder may import which, which npm package may be imported where, and the exceptions to every rule.
+// Defines which folder may import which, where each npm package may be imported, and the exceptions to every lint rule.
 //
-// This is data. A new folder is one line of `layout`; a new package is one word in a line of it; an exception needs a
-// reason. Ratchets (`longFiles`, `longFunctions`) may only shrink: a number goes down when the code does, and a line
-// is removed when it is no longer needed. Do not add to them: split the file or the function.
+// This file is data. A new folder is one row of `layout`, and a new package is one entry in a row. Every exception
+// needs a reason. The lists `longFiles` and `longFunctions` may only shrink: lower a number when the code gets shorter,
+// and remove a row when it is no longer needed. Do not add to them; split the file or the function instead.
 
 export interface Folder {
-  /** Folders whose door it may import, all of them below it. */
+  /** The folders whose entry point this folder may import. All must come earlier in `layout`. */
   readonly imports: readonly string[]
-  /** Folders of which it may import types only: the protocol of somebody it talks to. */
+  /** The folders from which this folder may import only types, such as the protocol of an actor that it calls. */
   readonly types?: readonly string[]
   readonly packages?: readonly string[]
-  /** Compiled for Node: may import `node:*`, wait for promises, and read the clock. All other folders are pure. */
+  /**
+   * If set, the folder is compiled for Node, and may import `node:*`, await promises and read the clock. All other
+   * folders are pure.
+   */
   readonly node?: true
-  /** A large folder's subfolders and files, from the bottom up. Each imports only those before it. Files not named stand last. */
+  /**
+   * The subfolders and files of a large folder, from the lowest level up. Each may import only earlier ones. Unlisted
+   * files come last.
+   */
   readonly parts?: readonly string[]
-  /** Its parts may name each other's types in any direction. */
+  /** If set, the folder's parts may import each other's types in any direction. */
   readonly partsShareTypes?: true
 }
 
-/** Folders of one district: `of('store', 'raft wal')`. */
+/** Lists folders of one layer, as in `of('store', 'raft wal')`. */
 const of = (district: string, names: string): string[] => names.match(/\S+/g)?.map(name => `lib/${district}/${name}`) ?? []
 
-/** From the bottom up. The rows of `layout` keep this order, so no import runs upward between districts. */
+/** The layers, from the bottom up. The rows of `layout` follow this order, so no layer imports a higher one. */
 export const districts: readonly string[] = [
   ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'topology', 'faults'].map(name => `lib/${name}`),
   ...['junit', 'checkers', 'workloads', 'seed-search', 'chaos', 'user-actors', 'dashboard'].map(name => `lib/${name}`),
@@ -32,12 +38,12 @@ export const districts: readonly string[] = [
 
 const base = of('runtime', 'std actor')
 
-/** The folder of a port: its protocol and its simulated form. `uses` names other folders of `lib/io`. */
+/** The row for a port's folder, which holds its protocol and its simulated implementation. `uses` names other folders of `lib/io`. */
 const port = (name: string, uses = ''): Record<string, Folder> => ({
   [`lib/io/${name}`]: { imports: [...base, ...of('io', uses)], types: of('runtime', 'trace sim') }
 })
 
-/** The real form of a port. */
+/** The row for a port's real implementation on Node. */
 const nodePort = (name: string, uses = '', packages: readonly string[] = [], parts?: string): Record<string, Folder> => ({
   [`lib/io/${name}/node`]: {
     imports: [...base, 'lib/runtime/threads', ...of('io', `${name} ${uses}`)],
@@ -95,7 +101,7 @@ const api = of('kubernetes', 'gates names object usage kinds')
 const component = [...ports, ...api, ...of('kubernetes', 'network volumes devices client')]
 const state = of('store', 'storage mvcc member')
 
-/** From the bottom up: a folder imports only folders that stand before it in this table. */
+/** The folders, from the bottom up. Each may import only folders that come before it in this table. */
 export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/std': { imports: [], packages: ['@noble/hashes'] },
   'lib/runtime/actor': { imports: ['lib/runtime/std'] },
@@ -147,7 +153,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/client': { imports: [...base, ...api] },
   'lib/kubernetes/apiserver': {
     imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage', ...api, ...of('kubernetes', 'network openapi cel yaml exec')],
-    types: ['lib/kubernetes/client'], // The protocol of the API by message.
+    types: ['lib/kubernetes/client'], // The client folder defines the protocol for calling the API with actor messages.
     packages: ['sorted-btree'],
     parts: [
       ...['context', 'resources', 'storage', 'remote', 'authentication', 'request', 'authorization', 'audit', 'flowcontrol', 'aggregation'],
@@ -158,10 +164,11 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/scheduler': {
     imports: component,
     parts: ['framework', 'dra', 'volumes', 'cache', 'plugins', 'queue', 'config', 'schedule', 'extenders', 'pre-bind', 'loop'],
-    partsShareTypes: true // A plugin is handed the cache, whose parts answer in the framework's types.
+    partsShareTypes: true // Plugins receive the cache, which in turn uses the framework's types.
   },
-  'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'] }, // Which nodes a pod fits.
-  // It admits pods by the scheduler's measures.
+  // Controllers use the scheduler's code to find the nodes that a pod fits on.
+  'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'] },
+  // The kubelet uses the scheduler's checks to admit pods.
   'lib/kubernetes/kubelet': {
     imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')],
     parts: [
@@ -181,7 +188,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ],
       ...['admission', 'eviction', 'plugins', 'volumes', 'containers', 'pods', 'server']
     ],
-    partsShareTypes: true // `PodHost` names all that the kubelet lends to its pods.
+    partsShareTypes: true // `PodHost` refers to the types of everything that the kubelet provides to its pods.
   },
   'lib/kubernetes/proxy': { imports: component },
   'lib/kubernetes/fabric': { imports: [...component, 'lib/kubernetes/proxy'] },
@@ -363,7 +370,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('dashboard', 'cluster-history actions')
     ]
   },
-  // Runs in browsers, which have promises and clocks, and nothing of Node.
+  // This folder runs in browsers, which have promises and clocks but no Node APIs.
   'lib/dashboard/web': {
     imports: [
       ...of('runtime', 'std trace'),
@@ -424,7 +431,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: [...of('runtime', 'trace sim'), 'lib/kubernetes/object', 'lib/faults'],
     node: true
   },
-  // Runs in browsers' workers.
+  // This folder runs in web workers.
   'lib/simulation/web': {
     imports: [
       'lib/runtime/trace',
@@ -471,7 +478,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'command-line modules claim addresses free-port data-dir added-controllers added-images stored-cluster ground pki cluster-options members start api faults control objects backup'.split(
         ' '
       ),
-    partsShareTypes: true, // The handlers of the control socket name the types that they need.
+    partsShareTypes: true, // The handlers of the control socket import the types that they need from any part.
     packages: ['nanoid'],
     node: true
   },
@@ -508,7 +515,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/kubernetes/apiserver'],
     node: true
   },
-  // What programs import.
+  // The package's public entry point.
   lib: {
     imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/faults/threads', 'lib/cluster', 'lib/testing', 'lib/explore/runner'],
     types: ['lib/kubernetes/scheduler', 'lib/faults'],
@@ -562,36 +569,43 @@ export const layout: Readonly<Record<string, Folder>> = {
     packages: ['esbuild', '@grpc/proto-loader', 'yaml'],
     node: true
   },
-  examples: { imports: [], packages: ['kabuki', '@kubernetes/client-node'], node: true }, // Each stands alone, as its reader would write it.
+  // Each example is self-contained, as a user would write it.
+  examples: { imports: [], packages: ['kabuki', '@kubernetes/client-node'], node: true },
   bench: { imports: ['*'], packages: ['*'], node: true },
   test: { imports: ['*'], packages: ['*'], node: true }
 }
 
-/** Folders that have no `index.ts`, or a second door beside it: what others may import of them. Tests may open any door. */
+/**
+ * The files that other folders may import, for folders that have no `index.ts` or have further entry points. Tests may
+ * import any file.
+ */
 export const otherDoors: Readonly<Record<string, { readonly files: readonly string[]; readonly reason: string }>> = {
   actors: {
     files: ['roster', 'supervisor'],
-    reason: 'actors are loaded by name through the roster; a user’s system needs only the supervisor'
+    reason: 'actors are loaded by name through the actor catalog, and a user’s system needs only the supervisor'
   },
   'lib/runtime/threads': {
     files: ['index', 'seed-pool', 'links/codec'],
-    reason: 'what runs seeds loads piscina, which nobody else is to load, and of the rest only the codec'
+    reason: 'only the seed pool may load piscina, and seed runners need nothing else but the codec'
   },
   ...Object.fromEntries(
     Object.keys(layout)
       .filter(folder => folder.endsWith('/node'))
-      .map(folder => [folder, { files: ['index', 'port'], reason: 'the real form of a port is loaded alone, when an actor needs it' }])
+      .map(folder => [
+        folder,
+        { files: ['index', 'port'], reason: 'the real implementation of a port is loaded on its own, when an actor needs it' }
+      ])
   ),
-  bin: { files: [], reason: 'nobody imports a command' },
-  'lib/dashboard/web': { files: [], reason: 'nobody imports the page: it is bundled for browsers' },
-  'lib/simulation/web': { files: [], reason: 'nobody imports a worker: it is bundled for browsers' },
+  bin: { files: [], reason: 'commands are never imported' },
+  'lib/dashboard/web': { files: [], reason: 'the dashboard is bundled for browsers and never imported' },
+  'lib/simulation/web': { files: [], reason: 'workers are bundled for browsers and never imported' },
   build: {
     files: ['debian', 'images/registry', 'kubectl-layer', 'lab/index'],
-    reason: 'benchmarks run the programs, images and machines that tests do'
+    reason: 'benchmarks use the same programs, images and machines as tests'
   },
-  examples: { files: [], reason: 'nobody imports an example' },
-  bench: { files: [], reason: 'nobody imports a benchmark' },
-  test: { files: [], reason: 'nobody imports a test' }
+  examples: { files: [], reason: 'examples are never imported' },
+  bench: { files: [], reason: 'benchmarks are never imported' },
+  test: { files: [], reason: 'tests are never imported' }
 }
 
 export interface BannedWord {
@@ -600,8 +614,9 @@ export interface BannedWord {
 }
 
 /**
- * What pure code may not name. `Math.random` is a member: its object and the dot belong to the word. What is neither here
- * nor in ES2023 (`process`, `fetch`, `require`) the compiler refuses: pure folders are compiled with `types: []`.
+ * The identifiers that pure code must not use. An entry can be a member access, such as `Math.random`. The compiler
+ * already rejects globals outside ES2023, such as `process`, `fetch` and `require`, because pure folders are compiled
+ * with `types: []`.
  */
 export const banned: readonly BannedWord[] = [
   ...['async', 'await', 'Promise'].map(word => ({ word, instead: 'a flow: `yield* ask(...)`, `yield* sleep(...)`' })),
@@ -626,30 +641,36 @@ export const bannedExceptions: readonly Exception[] = [
   {
     file: 'lib/user-actors/globals.ts',
     words: ['Date', 'globalThis'],
-    reason: 'it makes the stand-ins that a user’s code gets for them'
+    reason: 'it creates the replacements for these globals in a user’s code'
   },
   { file: 'actors/roster.ts', words: ['async', 'await', 'Promise'], reason: 'it loads modules with import(), before any actor runs' },
   {
     file: 'lib/kubernetes/object/time-zone.ts',
     words: ['Intl'],
-    reason: 'the rules of time zones, which are the same everywhere; the locale is said'
+    reason: 'it needs the time zone rules, which are the same everywhere, and it specifies the locale'
   }
 ]
 
-/** Files whose one export says what the noun is, right below the imports. A new file begins with its header. */
+/**
+ * These files need no header comment, because their single export is documented right below the imports. New files must
+ * have a header.
+ */
 export const headerless: readonly string[] = ['module', 'pause', 'simulated'].map(name => `lib/containers/images/${name}.ts`)
 
-/** Actors import of each other only types, but for the child that an actor starts: `ctx.spawn` takes its definition. */
+/**
+ * Actors may import only types from each other. The exceptions are the children that an actor starts, because
+ * `ctx.spawn` takes their definition.
+ */
 export const spawned: Readonly<Record<string, readonly string[]>> = {
   'actors/controller-manager.ts': ['controller'],
   'actors/containers.ts': ['container'],
   'actors/runc.ts': ['runc-container']
 }
 
-/** Declares what pure code may name of the host. Nowhere else may a file tell the compiler that something exists. */
+/** This file declares the host globals that pure code may use. No other pure file may contain ambient declarations. */
 export const globalsFile = 'lib/runtime/std/globals.d.ts'
 
-/** A file name has not found its noun yet if it is one of these, unless upstream uses it. */
+/** File names must not end in one of these vague words, unless the name comes from upstream. */
 export const bannedNouns: readonly string[] = [
   'util',
   'utils',
@@ -672,8 +693,8 @@ export const fileLinesMax = 400
 export const functionLinesMax = 60
 
 export interface Ratchet {
-  readonly name: string // `file`, or `file: function`.
-  readonly lines: number // No more than this, ever.
+  readonly name: string // A file path, or `file: function`.
+  readonly lines: number // The maximum number of lines, which must never be raised.
   readonly reason: string
 }
 

@@ -1,7 +1,7 @@
-// Matchers: assertions of tap that pass where they should not.
+// Finds tap assertions that can pass when they should fail.
 //
-// `t.same` takes '1' for 1. `t.match` and `t.hasStrict` look only for what their pattern has: every array meets `[]` in it, and every object
-// meets a pattern that is `{}` as a whole.
+// `t.same` treats '1' as equal to 1. `t.match` and `t.hasStrict` check only the fields in their pattern, so every array
+// matches a nested `[]`, and every object matches the pattern `{}`.
 
 import type { Source } from './rules.js'
 import type { Token } from './tokens.js'
@@ -24,7 +24,7 @@ export function strictMatchers(sources: readonly Source[]): string[] {
 
 const is = (token: Token | undefined, marks: string): boolean => token?.kind === 'punctuation' && marks.includes(token.text)
 
-/** The second argument, with the comma before it and without what it passes to functions. */
+/** Returns the tokens of a call's second argument, including the comma before it and excluding anything in parentheses. */
 function patternAt(code: readonly Token[], from: number): readonly Token[] {
   const pattern: Token[] = []
   const open: string[] = []

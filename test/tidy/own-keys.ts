@@ -1,6 +1,7 @@
-// Own keys: finds `labels[key]` and similar code, which goes wrong when a user names a key `constructor` or `__proto__`.
+// Finds `labels[key]` and similar lookups, which go wrong when a user names a key `constructor` or `__proto__`.
 //
-// The rule goes by names, since it has no types. It allows a line that calls `Object.hasOwn`, and a cast, which says that the key exists.
+// The rule has no type information, so it goes by variable names. It allows a line that calls `Object.hasOwn`, and a
+// cast, which asserts that the key exists.
 
 import type { Source } from './rules.js'
 

@@ -1,4 +1,5 @@
-// Rules: how the code is laid out, as functions from sources and data to complaints. A complaint says what to do.
+// The lint rules for the layout of the code. Each is a function from the sources to a list of problems, and each
+// problem says how to fix it.
 
 import {
   type BannedWord,
@@ -23,18 +24,21 @@ import {
 import { functionsOf, type Import, importsOf, type Token, tokensOf } from './tokens.js'
 
 export interface Source {
-  readonly path: string // From the root, with slashes: `lib/store/raft/log.ts`.
+  readonly path: string // The path from the repository's root, with forward slashes, such as `lib/store/raft/log.ts`.
   readonly text: string
   readonly tokens: readonly Token[]
   readonly imports: readonly Import[]
 }
 
 export function sourceOf(path: string, text: string): Source {
-  const tokens = tokensOf(text.replace(/^#!.*/, '')) // Without the line that names the interpreter.
+  const tokens = tokensOf(text.replace(/^#!.*/, '')) // Strip the shebang line.
   return { path, text, tokens, imports: importsOf(tokens) }
 }
 
-/** The innermost folder of the layout that has this file: `lib/store/raft` of `lib/store/raft/log.ts`. If there is none, its own. */
+/**
+ * Returns the innermost folder in `layout` that contains the file, such as `lib/store/raft` for
+ * `lib/store/raft/log.ts`. Otherwise it returns the file's own folder within lib, or its top-level folder.
+ */
 export function folderOf(path: string): string {
   const parts = path.split('/').slice(0, -1)
   for (let length = parts.length; length > 1; length--) {
@@ -44,7 +48,7 @@ export function folderOf(path: string): string {
   return parts[0] === 'lib' ? parts.join('/') : (parts[0] ?? '')
 }
 
-/** Where a relative import of that file leads, without its ending: `lib/runtime/std/index`. */
+/** Resolves a relative import to a path without an extension, such as `lib/runtime/std/index`. */
 export function resolve(path: string, from: string): string {
   const parts = path.split('/').slice(0, -1)
   for (const part of from.split('/')) {
@@ -60,7 +64,10 @@ const allows = (list: readonly string[] | undefined, name: string): boolean =>
 const isRelative = (from: string): boolean => from.startsWith('.')
 const isPure = (path: string, table: Layout): boolean => table[folderOf(path)] !== undefined && table[folderOf(path)]?.node !== true
 
-/** The table itself: districts stand in their order, and every folder imports only what stands before it, so there is no cycle. */
+/**
+ * Checks the layout table itself. The layers must be in order and every folder may import only earlier ones, which
+ * rules out cycles.
+ */
 export function tableIsOrdered(table: Layout = layout, order: readonly string[] = districts): string[] {
   const seen = new Set<string>()
   const complaints: string[] = []
@@ -77,7 +84,7 @@ export function tableIsOrdered(table: Layout = layout, order: readonly string[] 
   return complaints
 }
 
-/** Inside a folder that has `parts`, too. */
+/** Checks that, within a folder that lists `parts`, each part imports only earlier parts. */
 export function partsGoDown(sources: readonly Source[], table: Layout = layout): string[] {
   const complaints: string[] = []
   for (const { path, imports } of sources) {
@@ -122,7 +129,7 @@ export function throughTheDoor(sources: readonly Source[], doors: typeof otherDo
   const complaints: string[] = []
   for (const { path, imports } of sources) {
     const folder = folderOf(path)
-    if (folder === 'test') continue // A test may look inside.
+    if (folder === 'test') continue // Tests may import a folder's internal files.
     for (const { from, line } of imports.filter(({ from }) => isRelative(from))) {
       const resolved = resolve(path, from)
       const target = folderOf(resolved)
@@ -144,7 +151,7 @@ export function everyFolderHasADoor(sources: readonly Source[], doors: typeof ot
     .map(folder => `${folder} has no door: write ${folder}/index.ts with the names others may use`)
 }
 
-/** Actors import of each other only the protocol, as types. */
+/** Checks that actors import only types, such as protocols, from each other. */
 export function actorsShareTypesOnly(sources: readonly Source[]): string[] {
   const complaints: string[] = []
   for (const { path, imports } of sources) {
@@ -201,7 +208,10 @@ export function noBannedWords(
   return complaints
 }
 
-/** Names as used: `a.b` also as a whole; the key of a property and a member of something else are no use of a global. */
+/**
+ * Yields the identifiers that may refer to a global, and each member access as `a.b`. Property keys and bare member
+ * names are skipped.
+ */
 function* wordsUsed(tokens: readonly Token[]): Generator<{ word: string; line: number }> {
   const code = tokens.filter(({ kind }) => kind !== 'comment')
   for (let i = 0; i < code.length; i++) {
@@ -216,7 +226,7 @@ function* wordsUsed(tokens: readonly Token[]): Generator<{ word: string; line: n
   }
 }
 
-/** Pure code does not talk the compiler round: no directive that silences it, no declaration of what it does not know. */
+/** Checks that pure code has no directives that silence the compiler, and no ambient declarations. */
 export function compilerIsObeyed(sources: readonly Source[], table: Layout = layout): string[] {
   const complaints: string[] = []
   for (const { path, tokens } of sources) {
@@ -235,7 +245,7 @@ export function compilerIsObeyed(sources: readonly Source[], table: Layout = lay
   return complaints
 }
 
-/** An exception that excuses nothing is removed: it would hide the next one. */
+/** Reports exceptions that are no longer needed, because they would hide a future violation. */
 export function exceptionsAreUsed(sources: readonly Source[], exceptions: readonly Exception[] = bannedExceptions): string[] {
   const complaints: string[] = []
   for (const { file, words } of exceptions) {
@@ -256,7 +266,7 @@ export function headerComment(sources: readonly Source[]): string[] {
     .map(({ path }) => `${path} has no header: begin it with a comment that says what the noun is and what it guarantees`)
 }
 
-/** `t.match` finds a text within a text: an empty one is in all of them. */
+/** Reports empty strings in `t.match` patterns. They always pass, because `t.match` looks for a substring. */
 export function matchesCanFail(sources: readonly Source[]): string[] {
   const complaints: string[] = []
   for (const { path, tokens } of sources) {
@@ -266,7 +276,7 @@ export function matchesCanFail(sources: readonly Source[]): string[] {
       for (let at = start + 1, depth = 0; at < tokens.length; at++) {
         const { kind, text, line } = tokens[at] as Token
         if (kind === 'string') {
-          // No part of a template.
+          // Ignore the empty parts of template literals.
           const isWhole = ':,(['.includes(tokens[at - 1]?.text ?? ' ') && ',]})'.includes(tokens[at + 1]?.text ?? ' ')
           if (text === '' && argument === 1 && isWhole) complaints.push(`${path}:${line}: every text matches an empty one: say /^$/`)
           continue
@@ -295,7 +305,7 @@ export function kebabNames(sources: readonly Source[], nouns = bannedNouns, exce
   return complaints
 }
 
-/** What the code measures now, against the limit and the list of what is over it. */
+/** Compares the measured line counts with the limit, and with the list of known exceptions. */
 export function ratchet(what: string, max: number, measured: ReadonlyMap<string, number>, list: readonly Ratchet[]): string[] {
   const complaints: string[] = []
   const known = new Map(list.map(entry => [entry.name, entry.lines]))
@@ -358,7 +368,7 @@ export function noOfComments(sources: readonly Source[]): string[] {
   )
 }
 
-/** Counts imports of types too: with a cycle, no file in it can be understood alone. */
+/** Type imports count too, because no file in a cycle can be understood on its own. */
 export function noCycles(sources: readonly Source[], folder: string): string[] {
   const own = sources.filter(({ path }) => path.startsWith(folder))
   const targets = new Map(own.map(({ path, imports }) => [path, imports.map(({ from }) => `${resolve(path, from)}.ts`)]))

@@ -1,11 +1,12 @@
-// Tokens: the words, strings and punctuation of a TypeScript file; comments and the insides of strings are set apart.
+// Splits a TypeScript file into words, strings, numbers, punctuation and comments.
 //
-// Light on purpose: it knows comments, strings, nested templates and regular expressions, and nothing of the grammar.
-// It does not tell a type from a value. A `/` after an operand divides, after anything else it begins an expression.
+// The tokenizer is deliberately simple. It handles comments, strings, nested templates and regular expressions, but
+// knows no grammar and cannot distinguish types from values. A `/` after an operand is a division, and otherwise starts
+// a regular expression.
 
 export interface Token {
   readonly kind: 'word' | 'string' | 'number' | 'punctuation' | 'comment'
-  readonly text: string // A string's text has no quotes; a comment's has its markers.
+  readonly text: string // The text of a string excludes its quotes. The text of a comment includes its markers.
   readonly line: number
 }
 
@@ -49,7 +50,7 @@ export function tokensOf(source: string): Token[] {
   return tokens
 }
 
-/** Past the closing backtick, or past the `${` that opens an expression. */
+/** Returns the offset after a template's closing backtick, or after the `${` that opens its next expression. */
 function templateEnd(source: string, from: number): number {
   for (let at = from; at < source.length; at++) {
     if (source[at] === '\\') at++
@@ -76,7 +77,7 @@ function expressionMayBegin(tokens: readonly Token[]): boolean {
   const last = tokens.findLast(token => token.kind !== 'comment')
   if (last === undefined) return true
   if (last.kind === 'word') return beforeExpression.has(last.text)
-  return last.kind === 'punctuation' && ![')', ']', '}', '<'].includes(last.text) // `</` ends an element.
+  return last.kind === 'punctuation' && ![')', ']', '}', '<'].includes(last.text) // `</` starts a closing JSX tag.
 }
 
 export interface Import {
@@ -85,7 +86,7 @@ export interface Import {
   readonly line: number
 }
 
-/** Every module a file names: `import`, `export ... from`, `import(...)` of a literal. */
+/** Returns every module that a file refers to with `import`, `export ... from`, or `import(...)` with a literal. */
 export function importsOf(tokens: readonly Token[]): Import[] {
   const code = tokens.filter(token => token.kind !== 'comment')
   const imports: Import[] = []
@@ -96,7 +97,7 @@ export function importsOf(tokens: readonly Token[]): Import[] {
     if (text === 'import' && next?.kind === 'string') imports.push({ from: next.text, typeOnly: false, line })
     else if (text === 'import' && next?.text === '(') {
       const argument = code[i + 2]
-      // As a type, `import('x').Y`, it is rare enough to be counted as a value.
+      // The type form `import('x').Y` is rare, so we count it as a value import.
       if (argument?.kind === 'string') imports.push({ from: argument.text, typeOnly: false, line })
     } else {
       const from = clauseSource(code, i + 1)
@@ -106,7 +107,7 @@ export function importsOf(tokens: readonly Token[]): Import[] {
   return imports
 }
 
-/** The module named after `from`, if this is an import or a re-export. */
+/** Returns the module name after `from`, if the statement is an import or a re-export. */
 function clauseSource(code: readonly Token[], start: number): string | undefined {
   let depth = 0
   for (let i = start; i < code.length; i++) {
@@ -120,7 +121,7 @@ function clauseSource(code: readonly Token[], start: number): string | undefined
   return undefined
 }
 
-/** `import type {...}`, or braces of which every name is a `type`. */
+/** Returns true for `import type {...}`, and for braces in which every name is marked `type`. */
 function typesOnly(code: readonly Token[], start: number): boolean {
   if (code[start]?.text === 'type' && code[start + 1]?.text !== 'from') return true
   if (code[start]?.text !== '{') return false
@@ -139,7 +140,7 @@ export interface Span {
 
 const notFunctions = new Set(['if', 'for', 'while', 'switch', 'catch', 'with'])
 
-/** Every function with a body in braces, and how many lines it takes, its inner functions included. */
+/** Returns every function that has a body in braces, with its length in lines including nested functions. */
 export function functionsOf(tokens: readonly Token[]): Span[] {
   const code = tokens.filter(token => token.kind !== 'comment')
   const pairs = bracketPairs(code)
@@ -166,7 +167,7 @@ export function functionsOf(tokens: readonly Token[]): Span[] {
   return spans
 }
 
-/** Whether the one word before an arrow is its parameter, not the return type of a list of parameters: `(): A => {`. */
+/** Returns whether the word before an arrow is its parameter, and not a return type as in `(): A => {`. */
 function arrowMayFollow(before: Token | undefined, second: Token | undefined): boolean {
   if (before === undefined || ['=', ',', '(', '=>', '?', '[', '{', 'async', 'return'].includes(before.text)) return true
   return before.text === ':' && second?.text !== ')'
@@ -186,7 +187,10 @@ function bracketPairs(code: readonly Token[]): Map<number, number> {
   return pairs
 }
 
-/** What stands before a list of parameters: a name, `function`, or what an arrow is assigned to. */
+/**
+ * Finds the name before a parameter list: the function's own name, the keyword `function`, or the variable that an
+ * arrow function is assigned to.
+ */
 function nameBefore(code: readonly Token[], open: number): { name: string; at: number } {
   let at = open - 1
   if (code[at]?.text === '>') {
@@ -207,7 +211,10 @@ function nameBefore(code: readonly Token[], open: number): { name: string; at: n
   return { name: `function at line ${code[open]?.line}`, at: open }
 }
 
-/** The brace that opens the body after a parameter list, past a return type and an arrow; undefined: there is none. */
+/**
+ * Returns the index of the brace that opens the body after a parameter list, skipping any return type and arrow.
+ * Returns undefined if there is no such body.
+ */
 function bodyAfter(code: readonly Token[], close: number, pairs: ReadonlyMap<number, number>): number | undefined {
   let i = close + 1
   if (code[i]?.text === ':') {

@@ -1,4 +1,4 @@
-// Which nodes a cluster has after `kabuki node`, and what that changes in its plan.
+// Tests which nodes a cluster has after `kabuki node`, and how that changes its topology.
 
 import t from 'tap'
 import {
@@ -16,17 +16,21 @@ import {
 const node = (name: string) => ({ name, labels: {}, taints: [], capacity: {} })
 const three = { nodes: 3, runtime: 'stand-in' } as const
 
-t.test('changes count on top of the shape', async t => {
+t.test('added and removed nodes are applied on top of the configured node count', async t => {
   const changes = withoutNode(three, withNode(noNodeChanges, node('worker-5')), 'worker-2')
   t.strictSame(nodeIndexes(three, changes), [0, 2, 4])
   t.strictSame(nodeIndexes({ ...three, nodes: 1 }, changes), [0, 4])
   t.strictSame(nodeIndexes({ ...three, nodes: 6 }, changes), [0, 2, 3, 4, 5])
-  t.strictSame(nodeIndexes(three, withNode(changes, node('worker-2'))), [0, 1, 2, 4], 'a name is used again')
-  t.strictSame(withoutNode(three, changes, 'worker-5'), { added: [], removed: ['worker-2'] }, 'what was added leaves no trace')
-  t.strictSame(nodeIndexes(three, withNode(noNodeChanges, node('worker-300'))), [0, 1, 2], 'stand-ins have no addresses for it')
+  t.strictSame(nodeIndexes(three, withNode(changes, node('worker-2'))), [0, 1, 2, 4], 'the name of a removed node can be reused')
+  t.strictSame(withoutNode(three, changes, 'worker-5'), { added: [], removed: ['worker-2'] }, 'removing an added node cancels the addition')
+  t.strictSame(
+    nodeIndexes(three, withNode(noNodeChanges, node('worker-300'))),
+    [0, 1, 2],
+    'a node beyond the address range of stand-ins is ignored'
+  )
 })
 
-t.test('the next name', async t => {
+t.test('a new node gets the next number, or the first free one after the maximum', async t => {
   const all = Array.from({ length: 254 }, (_, at) => `worker-${at + 1}`)
   const cases = [
     [[], 'worker-1'],
@@ -37,7 +41,7 @@ t.test('the next name', async t => {
   for (const [taken, name] of cases) t.equal(nextNodeName(three, taken), name)
 })
 
-t.test('only the fabric learns of a change, so nothing else restarts', async t => {
+t.test('a node change alters only the spec of the fabric, so no other actor restarts', async t => {
   const argsOf = (nodeChanges: NodeChanges) =>
     new Map(
       plan({ ...defaultShape, nodes: 12, zones: ['a', 'b'] }, { ...simulatedGround, hasThreads: true, nodeChanges })

@@ -1,4 +1,4 @@
-// Plan: which actor runs in which thread, for few nodes and for many; and what is told while they start.
+// Tests the assignment of actors to threads in small and large clusters, their memory limits, and the progress messages at startup.
 
 import t from 'tap'
 import { heapLimitsOf, storeQuotaOf } from '../../lib/cluster/heaps.js'
@@ -9,7 +9,7 @@ import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../li
 const planned = (shape: Partial<ClusterShape>, hasThreads = true) =>
   plan({ ...defaultShape, ...shape }, { ...simulatedGround, ...(hasThreads && { hasThreads: true }) })
 
-t.test('which node shares its thread', async t => {
+t.test('nodes share threads depending on the cluster size and the thread options', async t => {
   const threadOf = (shape: Partial<ClusterShape>, address: string, hasThreads = true): string | undefined =>
     planned(shape, hasThreads)
       .machines.flatMap(({ children }) => children)
@@ -35,11 +35,12 @@ t.test('which node shares its thread', async t => {
     [{ nodes: 1200, runtime: 'simulated' }, 'worker-1009/kubelet', 'root/kubelet-1009-1200'],
     [{ nodes: 254 }, 'worker-109/kubelet', 'root/kubelet-109-208']
   ]
-  for (const [shape, address, thread] of cases) t.equal(threadOf(shape, address), thread, `${address} of ${shape.nodes}`)
-  t.equal(threadOf({ nodes: 20 }, 'worker-20/kubelet', false), 'worker-20/kubelet', 'in a simulated world threads cost nothing')
+  for (const [shape, address, thread] of cases)
+    t.equal(threadOf(shape, address), thread, `the thread of ${address} with ${shape.nodes} nodes`)
+  t.equal(threadOf({ nodes: 20 }, 'worker-20/kubelet', false), 'worker-20/kubelet', 'the simulator gives every node its own thread')
 })
 
-t.test('which thread gets more memory', async t => {
+t.test('the heap limits of a thread depend on its actor and the cluster size', async t => {
   const large = { nodes: 101, runtime: 'simulated' }
   const cases = [
     [{}, 'apiserver', ['budgetBytes', 'youngBytes']],
@@ -52,10 +53,14 @@ t.test('which thread gets more memory', async t => {
     [large, 'containers', []]
   ]
   for (const [shape, actor, more] of cases)
-    t.strictSame(Object.keys(heapLimitsOf({ ...defaultShape, ...shape }, actor)), more, `${actor} of ${JSON.stringify(shape)}`)
+    t.strictSame(
+      Object.keys(heapLimitsOf({ ...defaultShape, ...shape }, actor)),
+      more,
+      `the limits of ${actor} with ${JSON.stringify(shape)}`
+    )
 })
 
-t.test('the quota and the memory fit each other', async t => {
+t.test('the store quota and the heap budget are sized to fit each other', async t => {
   const [mib, gib] = [2 ** 20, 2 ** 30]
   const cases: [shape: Partial<ClusterShape>, memoryGib: number, quotaMib: number, budgetMib: number][] = [
     [{}, 16, 2048, 7424],
@@ -77,7 +82,7 @@ t.test('the quota and the memory fit each other', async t => {
   t.throws(() => storeQuotaOf(tooSmall, 16 * gib), /needs --thread-memory-bytes 4026531840 or more/)
 })
 
-t.test('what is told while a cluster starts', async t => {
+t.test('startup reports each ready component, and summarizes the nodes of a large cluster', async t => {
   const start = (nodes: number) => {
     const facts = new Map<string, Facts>()
     const readiness = new Readiness(
@@ -104,7 +109,7 @@ t.test('what is told while a cluster starts', async t => {
   t.strictSame(few.show('control-0/scheduler', { leader: true }), ['the scheduler leads'])
   t.ok(few.readiness.isWhole)
   few.facts.delete('worker-1/kubelet')
-  t.notOk(few.readiness.isWhole, 'a node that died meanwhile is waited for again')
+  t.notOk(few.readiness.isWhole, 'startup waits again for a node that has died')
 
   const many = start(1000)
   t.strictSame(many.ready(1, 99), [])
@@ -113,7 +118,7 @@ t.test('what is told while a cluster starts', async t => {
   t.equal(many.ready(251, 1000).at(-1), '1000 of 1000 nodes are ready')
 })
 
-t.test('a start makes progress while a large store is loaded', async t => {
+t.test('loading a large store counts as startup progress', async t => {
   let loadedBytes = 0
   const readiness = new Readiness(
     planned({ stores: 1 }),

@@ -8,18 +8,18 @@ const ending = (fields = '', machines = '{ a: { idle: start(idle) } }'): string 
   `export default defineSystem({ machines: ${machines}, ${fields} })`
 const whole = `${door}\n${idle}\n${ending()} // ü`
 
-t.test('as editors save it', async t => {
+t.test('a file compiles regardless of its encoding, line endings and module format', async t => {
   const forms = {
     'a byte order mark and CRLF': `\ufeff${whole.replaceAll('\n', '\r\n')}`,
     'UTF-16': Buffer.from(`\ufeff${whole}`, 'utf16le'),
     'a shebang and an enum': `#!/usr/bin/env node\nenum Role { Primary }\n${whole}`,
     CommonJS: `const { defineSystem, start } = require('kabuki/actors'); ${idle} ${ending().replace('export default', 'module.exports =')}`,
-    'names of its own that globals have': `const self = 1, process = () => self; process(); ${whole}`
+    'local names that shadow globals': `const self = 1, process = () => self; process(); ${whole}`
   }
   for (const [name, text] of Object.entries(forms)) t.strictSame((await loaded(text)).addresses, ['a/idle'], name)
 })
 
-t.test('its relative imports, each with its own lines', async t => {
+t.test('relative imports are compiled, and errors name the imported file and line', async t => {
   const text = `${door} import type { Never } from 'absent'; import { idle } from './parts'; import lengths from './lengths.json' with { type: 'json' }
     ${ending('...lengths')}`
   const others = { 'parts/index.ts': `export * from './idle.js'`, 'parts/idle.ts': `export ${idle}`, 'lengths.json': '{ "forMs": 700 }' }
@@ -58,7 +58,7 @@ const refused: readonly (readonly [string | Uint8Array, string])[] = [
   ).map(([text, said]) => [`${door} ${idle} ${text}`, `system.ts: ${said}`] as const)
 ]
 
-t.test('what cannot be run', async t => {
+t.test('an invalid file is rejected with a message that locates the problem', async t => {
   for (const [text, said] of refused) {
     const error = await loaded(text).catch(error => error)
     t.equal(short(error.message ?? 'nothing').slice(0, said.length), said)

@@ -1,4 +1,4 @@
-// Tests the stable interface of `kabuki/actors`: its names, and what its types accept. The second test is for the compiler.
+// Tests the stable interface of `kabuki/actors`: its names, and what its types accept. The second test is checked by the compiler.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -15,14 +15,14 @@ import {
   start
 } from '../../lib/user-actors/entry-point/index.js'
 
-t.test('its names', async t => {
+t.test('kabuki/actors exports exactly its released names', async t => {
   t.strictSame(Object.keys(door), ['ask', 'defineController', 'defineSystem', 'doubt', 'record', 'refuse', 'sleep', 'start', 'until'])
   const declared = readFileSync(new URL('../../lib/user-actors/entry-point/index.d.ts', import.meta.url), 'utf8')
   const types = [...declared.matchAll(/^export (?:type )?\{(.*)\}/gm)].flatMap(([, names]) => names.match(/\b[A-Z]\w+/g) ?? []).sort()
   t.strictSame(types, 'Actor Address Client Context Controller Facts Flow KubernetesObject Outcome Refusal System'.split(' '))
 })
 
-t.test('messages, answers, arguments and timers are typed', async t => {
+t.test('messages, replies, arguments and timers are type-checked', async t => {
   interface Store {
     put(body: { value: number }): void
     get(): number
@@ -57,7 +57,7 @@ t.test('messages, answers, arguments and timers are typed', async t => {
   t.strictSame(start(store, { peer: 'b/store' }), { actor: store, args: { peer: 'b/store' } })
 })
 
-t.test('programs that take facts for scalars still compile', async t => {
+t.test('programs that treat facts as scalars still compile', async t => {
   const facts: Facts = { 'a/x': { n: 1, log: [1] } }
   const n: string | number | boolean | undefined = facts['a/x']?.n
   const log: readonly number[] = facts['a/x']?.log ?? []

@@ -11,7 +11,7 @@ import { isLong, unlessLong } from '../long.js'
 const findingSeedsMax = 36
 const passingSeeds = isLong ? 1_000 : 3
 
-/** `work`: the actor and the fact that count what got done. */
+/** `work` names the actor and the fact that measure the example's progress. */
 const examples = [
   { name: 'lock', broken: 'always: every write adds one', work: ['storage/counter', 'writes'] },
   { name: 'failover', broken: 'reads and writes are linearizable', work: ['ann/client', 'served'] },
@@ -33,7 +33,7 @@ for (const { name, broken, work } of examples) {
     t.equal(seed && failureOf(seed)?.guarantee, broken)
   })
 
-  t.test(`${name}-mended passes ${passingSeeds} seeds, and works while the faults strike`, async t => {
+  t.test(`${name}-mended passes ${passingSeeds} seeds, and makes progress during faults`, async t => {
     const system = await load(`${name}-mended`)
     t.strictSame(system.faults, (await load(name)).faults)
     const play = (seed: number, faults?: readonly string[]) => {
@@ -51,7 +51,7 @@ for (const { name, broken, work } of examples) {
       []
     )
     const share = runs.reduce((sum, { done }) => sum + done, 0) / runs.length / play(1, []).done
-    t.ok(share > 0.25 && share < 1, `it does ${Math.round(share * 100)} % of what it does without faults`)
+    t.ok(share > 0.25 && share < 1, `faults reduce progress but do not stop it (${Math.round(share * 100)} % of a run without faults)`)
   })
 }
 
@@ -65,7 +65,7 @@ t.test(`raft passes without faults, and raft-fixed passes ${passingSeeds} seeds`
   )
 })
 
-t.test('without faults each passes on threads', { skip: unlessLong }, async t => {
+t.test('each example passes on worker threads without faults', { skip: unlessLong }, async t => {
   for (const name of examples.flatMap(({ name }) => [name, `${name}-mended`])) {
     const { code, stdout } = await runNode([command, 'run', fileOf(name), '--for', '1s'])
     t.equal(code, 0, name, { stdout: stdout.slice(-2_000) })

@@ -25,7 +25,7 @@ const operation = (
   ]
 }
 
-/** The moment of the failure, or what else it comes to. */
+/** The expected verdict is the time of the failure, or 'passes' or 'unknown'. */
 type Row = readonly [name: string, events: readonly RunEvent[], verdict: number | 'passes' | 'unknown']
 
 const table = (name: string, fields: string, rows: readonly Row[]) =>
@@ -41,32 +41,40 @@ const table = (name: string, fields: string, rows: readonly Row[]) =>
 
 const leads = { leads: true }
 table('always', 'always: { one: facts => Object.values(facts).filter(one => one.leads).length < 2 }', [
-  ['two for a moment', [shown(3, 'a/x'), shown(1, 'a/x', leads), shown(2, 'b/x', leads)], 2],
-  ['facts go with their actor', [shown(1, 'a/x', leads), down(2, 'a/x'), shown(3, 'b/x', leads)], 'passes'],
-  ['a broken rule', [shown(1, 'a/x', leads), down(2, 'a/x', 'failed: it threw')], 2],
-  ['nobody shows anything', [shown(1, 'a/x')], 'unknown']
+  ['two leaders for a single moment violate the invariant', [shown(3, 'a/x'), shown(1, 'a/x', leads), shown(2, 'b/x', leads)], 2],
+  ["an actor's facts are cleared when it dies", [shown(1, 'a/x', leads), down(2, 'a/x'), shown(3, 'b/x', leads)], 'passes'],
+  ['a broken rule fails the run', [shown(1, 'a/x', leads), down(2, 'a/x', 'failed: it threw')], 2],
+  ['a run without any facts is inconclusive', [shown(1, 'a/x')], 'unknown']
 ])
 
 const [busy, done] = [{ isBusy: true }, { isBusy: false }]
 const begun = [shown(1, 'a/x', busy), shown(1, 'b/x'), healed]
 table('eventually', `eventually: { done: facts => !facts['a/x'].isBusy }`, [
-  ['never', begun, 2000],
-  ['in the second half', [...begun, shown(1600, 'a/x', done), shown(1700, 'a/x', busy)], 'passes'],
-  ['in the first half only', [...begun, shown(1100, 'a/x', done), shown(1200, 'a/x', busy)], 2000],
-  ['from early on', [...begun, shown(1100, 'a/x', done)], 'passes'],
-  ['only since it is down', [...begun, down(1100, 'a/x')], 2000],
-  ['another fault came', [...begun, { what: 'struck', atUs: 1100 }], 'unknown']
+  ['a condition that never holds fails', begun, 2000],
+  ['a condition that holds briefly in the second half passes', [...begun, shown(1600, 'a/x', done), shown(1700, 'a/x', busy)], 'passes'],
+  ['a condition that holds only in the first half fails', [...begun, shown(1100, 'a/x', done), shown(1200, 'a/x', busy)], 2000],
+  ['a condition that holds from the first half on passes', [...begun, shown(1100, 'a/x', done)], 'passes'],
+  ['a condition that holds only because an actor is down fails', [...begun, down(1100, 'a/x')], 2000],
+  ['a fault after the healing makes the run inconclusive', [...begun, { what: 'struck', atUs: 1100 }], 'unknown']
 ])
 
 table('operations', '', [
-  ['none', [], 'unknown'],
-  ['a stale read', [...operation(1, 2, 'write', '1'), ...operation(3, 4, 'read', 'null')], 4],
-  ['a stale read, begun in the turn that ended the write', [...operation(1, 2, 'write', '1'), ...operation(2, 4, 'read', 'null')], 4],
-  ['a read beside the write', [...operation(1, 3, 'write', '1'), ...operation(2, 4, 'read', 'null')], 'passes'],
+  ['a run without operations is inconclusive', [], 'unknown'],
+  ['a stale read fails', [...operation(1, 2, 'write', '1'), ...operation(3, 4, 'read', 'null')], 4],
   [
-    'a write in doubt comes late',
+    'a stale read that starts in the turn that ended the write fails',
+    [...operation(1, 2, 'write', '1'), ...operation(2, 4, 'read', 'null')],
+    4
+  ],
+  [
+    'a read that is concurrent with a write may return the old value',
+    [...operation(1, 3, 'write', '1'), ...operation(2, 4, 'read', 'null')],
+    'passes'
+  ],
+  [
+    'an indeterminate write may take effect later',
     [...operation(1, 2, 'write', '1', 'unknown'), ...operation(3, 4, 'read', 'null'), ...operation(5, 6, 'read', '1')],
     'passes'
   ],
-  ['a write that was refused is read', [...operation(1, 2, 'write', '1', 'failed'), ...operation(3, 4, 'read', '1')], 4]
+  ['reading the value of a rejected write fails', [...operation(1, 2, 'write', '1', 'failed'), ...operation(3, 4, 'read', '1')], 4]
 ])

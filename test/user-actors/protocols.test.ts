@@ -1,4 +1,4 @@
-// Tests the systems of the search benchmark: each correct twin passes, and no planted bug shows without faults.
+// Tests the systems of the search benchmark. The correct version of each passes, and no planted bug shows without faults.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -18,7 +18,8 @@ const problemOf = ({ verdict }: ReturnType<typeof runOf>): string | undefined =>
 for (const protocol of new Set(bugs.map(({ protocol }) => protocol)))
   t.test(protocol, async t => {
     const twin = await load(protocol)
-    for (let seed = 1; seed <= twinSeeds; seed++) t.equal(problemOf(runOf(twin, seed)), undefined, `the twin passes seed ${seed}`)
+    for (let seed = 1; seed <= twinSeeds; seed++)
+      t.equal(problemOf(runOf(twin, seed)), undefined, `the correct version passes seed ${seed}`)
     for (const { bug } of bugs.filter(row => row.protocol === protocol))
-      t.equal(problemOf(runOf(await load(protocol, bug), 1, { faults: [] })), undefined, `${bug} needs a fault`)
+      t.equal(problemOf(runOf(await load(protocol, bug), 1, { faults: [] })), undefined, `the bug ${bug} does not show without a fault`)
   })

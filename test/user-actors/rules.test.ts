@@ -3,7 +3,7 @@
 import t from 'tap'
 import { door, loaded, runOf, short } from './systems.js'
 
-/** `top` is line 1, the handler is line 2. b/client asks once. */
+/** Builds a system with `top` on line 1 and the handler on line 2. The actor b/client calls the handler once. */
 const systemOf = (handler: string, top = '', fields = ''): string => `${door} ${top}
   const server = { init: () => ({}), timers: { tick: ctx => ctx.timer('tick', 0) }, on: { echo() {}, ${handler} } }
   const client = { init: ctx => ctx.run(function* () { ctx.show(yield* ask('a/server', 100, 'go', { list: [1] })) }()), on: {} }
@@ -65,7 +65,7 @@ const broken: readonly (readonly [handler: string, said: string, top?: string])[
   [`*go() { yield* record({ write: 'x' }, sleep(1)) }`, 'recorded {"write":"x"}. Write record(']
 ]
 
-t.test('in a handler', async t => {
+t.test('a rule violation in a handler is reported with the actor, the message and the line', async t => {
   for (const [handler, said, top] of broken) {
     const { failure } = runOf(await loaded(systemOf(handler, top))).verdict
     const expected = `a/server, handling go from b/client, ${said}`
@@ -73,12 +73,12 @@ t.test('in a handler', async t => {
   }
 })
 
-t.test('a system that never rests', async t => {
+t.test('a system that is never idle breaks a rule', async t => {
   for (const handler of [`go: ctx => ctx.timer('tick', 0)`, `go: ctx => ctx.tell(ctx.self, 'go')`])
     t.match(runOf(await loaded(systemOf(handler))).verdict.failure?.excerpt, /^a\/server, .* kept the system busy: .* Let time pass/)
 })
 
-t.test('in an invariant', async t => {
+t.test("a rule violation in an invariant is reported with the invariant's name", async t => {
   const table = [
     [`facts => facts['b/client'].a.b`, /^“always: it” threw TypeError: .* at system.ts:4\. An invariant must not throw/],
     [`facts => !facts['b/clint']?.ok`, /^“always: it” read the facts of b\/clint, where there is no actor, at system.ts:4/],
@@ -88,7 +88,7 @@ t.test('in an invariant', async t => {
     t.match(short(runOf(await loaded(systemOf('go() {}', '', `always: { it: ${invariant} }`))).verdict.failure?.excerpt ?? ''), said)
 })
 
-t.test('what is sent is copied, and each life has a module of its own', async t => {
+t.test('messages are copied, and each actor incarnation has its own module instance', async t => {
   const system = await loaded(`${door}
     const next = (count => () => ++count)(0)
     const server = { init() { next() }, on: { add(ctx, state, list) { list.push(next()); return list } } }

@@ -1,4 +1,5 @@
-// Tests the guided search: its states, that it keeps to the allowed faults, that its runs replay, and `kabuki sim FILE` from outside.
+// Tests the guided search: its abstract states, that it uses only the allowed faults, that its runs can be replayed,
+// and `kabuki sim FILE` end to end.
 
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -43,7 +44,7 @@ const announcer = (savesFirst: boolean): string => `${door}
 const sim = (...args: string[]) => runNode([command, 'sim', ...args])
 const withoutTimes = (text: string): string => text.replace(/ in [\d.]+m?s$/gm, '')
 
-t.test('states ignore growth and the names of peers, but not how the actors compare', t => {
+t.test('abstract states ignore absolute values and actor names, but not how the actors compare', t => {
   const stateOf = (...actors: object[]): string => {
     const states = new States(new Map(actors.map((_, at) => [`n${at}/raft`, 'raft'])))
     for (const [at, facts] of actors.entries()) for (const [name, value] of Object.entries(facts)) states.set(`n${at}/raft`, name, value)
@@ -53,9 +54,21 @@ t.test('states ignore growth and the names of peers, but not how the actors comp
   }
   const usual = stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[1]' })
   t.equal(stateOf({ role: 'follower', term: 7, log: '[5,6]' }, { role: 'leader', term: 7, log: '[5,6,7,8]' }), usual)
-  t.not(stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 3, log: '[1]' }), usual, 'a later term')
-  t.not(stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[9]' }), usual, 'diverged logs')
-  t.not(stateOf({ role: 'leader', term: 2, log: '[1]' }, { role: 'follower', term: 2, log: '[1,2]' }), usual, 'the leader is behind')
+  t.not(
+    stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 3, log: '[1]' }),
+    usual,
+    'a follower in a later term gives a different state'
+  )
+  t.not(
+    stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[9]' }),
+    usual,
+    'diverged logs give a different state'
+  )
+  t.not(
+    stateOf({ role: 'leader', term: 2, log: '[1]' }, { role: 'follower', term: 2, log: '[1,2]' }),
+    usual,
+    'a leader that is behind gives a different state'
+  )
   t.end()
 })
 
@@ -87,20 +100,24 @@ t.test('the search takes only steps that the faults allow, and each run replays 
   t.end()
 })
 
-t.test('a crash within a turn is found, shrunk to two steps at most, and reported alike on any number of cores', { timeout }, async t => {
-  const file = fileOf(announcer(false))
-  t.equal((await sim(file, '--seeds', '50', '--search', '0')).code, 0, 'seeds alone miss it')
-  const [one, three] = [await sim(file, '--seeds', '50', '--jobs', '1'), await sim(file, '--seeds', '50', '--jobs', '3')]
-  t.equal(one.code, 1)
-  t.equal(withoutTimes(three.stdout), withoutTimes(one.stdout))
-  t.match(one.stdout, /fault: a crashes (right after it sends hear|just before it saves)/)
-  const [, flags] = /repeat it: .* (--seed \d+ --strikes none --steps [^,\s]+(?:,[^,\s]+)?)\n/.exec(one.stdout)
-  const again = await sim(file, ...flags.split(' '))
-  const violationIn = (text: string) => /violated at .*\n.*\n.*\n/.exec(text)[0]
-  t.strictSame([again.code, violationIn(again.stdout)], [1, violationIn(one.stdout)])
-  const fixed = await sim(fileOf(announcer(true)), ...flags.split(' '))
-  t.match(fixed, { code: 0, stdout: /To check a fix, search again/ })
-})
+t.test(
+  'a crash within a turn is found, shrunk to at most two steps, and reported identically on any number of cores',
+  { timeout },
+  async t => {
+    const file = fileOf(announcer(false))
+    t.equal((await sim(file, '--seeds', '50', '--search', '0')).code, 0, 'unguided seeds miss the bug')
+    const [one, three] = [await sim(file, '--seeds', '50', '--jobs', '1'), await sim(file, '--seeds', '50', '--jobs', '3')]
+    t.equal(one.code, 1)
+    t.equal(withoutTimes(three.stdout), withoutTimes(one.stdout))
+    t.match(one.stdout, /fault: a crashes (right after it sends hear|just before it saves)/)
+    const [, flags] = /repeat it: .* (--seed \d+ --strikes none --steps [^,\s]+(?:,[^,\s]+)?)\n/.exec(one.stdout)
+    const again = await sim(file, ...flags.split(' '))
+    const violationIn = (text: string) => /violated at .*\n.*\n.*\n/.exec(text)[0]
+    t.strictSame([again.code, violationIn(again.stdout)], [1, violationIn(one.stdout)])
+    const fixed = await sim(fileOf(announcer(true)), ...flags.split(' '))
+    t.match(fixed, { code: 0, stdout: /To check a fix, search again/ })
+  }
+)
 
 t.test('JSON and JUnit list every seed beside a guided failure', { timeout }, async t => {
   const file = fileOf(announcer(false))
@@ -113,7 +130,7 @@ t.test('JSON and JUnit list every seed beside a guided failure', { timeout }, as
   t.match(readFileSync(junit, 'utf8'), /name="guided search"[^>]*>\s*<failure message="always: agree"/)
 })
 
-t.test('a pass says what it covered, and that it is no proof', { timeout }, async t => {
+t.test('a passing search reports its coverage, and says that it is not a proof', { timeout }, async t => {
   const { code, stdout } = await sim(fileOf(announcer(true)), '--seeds', '30')
   t.equal(code, 0)
   t.match(stdout, /\nNever ran in a\/sender: on\.unused\.\nThe search reached \d+ distinct states, /)
@@ -127,7 +144,7 @@ t.test('a pass says what it covered, and that it is no proof', { timeout }, asyn
   )
 })
 
-t.test('flags that cannot work are refused', { timeout }, async t => {
+t.test('invalid combinations of search flags are rejected', { timeout }, async t => {
   const file = fileOf(announcer(true))
   for (const [args, stderr] of [
     [['--search', '5'], /--search only applies to your own actors/],
@@ -140,8 +157,12 @@ t.test('flags that cannot work are refused', { timeout }, async t => {
     t.match(await sim(...args), { code: 1, stderr }, args.join(' '))
 })
 
-t.test('the forgotten vote is found, and the fixed examples pass', { skip: unlessLong, timeout: 2 * timeout }, async t => {
-  t.match(await sim('examples/actors/raft.ts'), { code: 1, stdout: /votedFor=null\s+\(last.*a term has at most one leader/s })
-  for (const name of ['raft-fixed', 'lock-mended', 'failover-mended', 'commit-mended'])
-    t.hasStrict(await sim(`examples/actors/${name}.ts`, '--seeds', '300'), { code: 0 }, name)
-})
+t.test(
+  'the search finds the unsaved vote in the Raft example, and the fixed examples pass',
+  { skip: unlessLong, timeout: 2 * timeout },
+  async t => {
+    t.match(await sim('examples/actors/raft.ts'), { code: 1, stdout: /votedFor=null\s+\(last.*a term has at most one leader/s })
+    for (const name of ['raft-fixed', 'lock-mended', 'failover-mended', 'commit-mended'])
+      t.hasStrict(await sim(`examples/actors/${name}.ts`, '--seeds', '300'), { code: 0 }, name)
+  }
+)

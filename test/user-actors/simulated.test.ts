@@ -11,7 +11,7 @@ import { loaded, register, runOf } from './systems.js'
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 const crashes = ['kill', 'fail-disk', 'fill-disk', 'slow-disk']
 
-t.test('what was saved survives, over several segments; what was not is found missing', async t => {
+t.test('saved state survives crashes across several segments, and the loss of unsaved state is detected', async t => {
   const failing = async (saves: boolean): Promise<number[]> => {
     const system = await loaded(register({ saves, faults: crashes, padding: 20_000 }))
     return seeds(12).filter(seed => runOf(system, seed).verdict.failure !== undefined)
@@ -20,7 +20,7 @@ t.test('what was saved survives, over several segments; what was not is found mi
   t.not((await failing(false)).length, 0)
 })
 
-t.test('a shorter run, or one with fewer strikes, has the others as they were', async t => {
+t.test('shortening a run or removing faults leaves the remaining faults unchanged', async t => {
   const system = await loaded(register({ saves: true, faults: faultNames }))
   for (const seed of seeds(5)) {
     const all = scheduleOf(system, seed, { forMs: 20_000 })
@@ -28,7 +28,7 @@ t.test('a shorter run, or one with fewer strikes, has the others as they were', 
   }
 })
 
-t.test('every fault is done, and its link gives the same run to an onlooker', async t => {
+t.test('every kind of fault is injected, and a playground link reproduces the same run', async t => {
   const system = await loaded(register({ saves: true, faults: faultNames }))
   for (const action of faultNames) {
     const { strikes, endUs, traceHash } = runOf(system, 2, { faults: [action] })

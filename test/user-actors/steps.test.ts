@@ -1,4 +1,4 @@
-// Tests faults that are aimed at events: their text form, their effect on a small system, and that a link replays them.
+// Tests faults that target events: their text form, their effect on a small system, and that a playground link replays them.
 
 import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'
@@ -6,7 +6,7 @@ import { linkText, type PlaygroundLink, readLink, SystemPlayground } from '../..
 import { parseSteps, stepsRefusal, stepsText } from '../../lib/user-actors/steps/index.js'
 import { door, loaded, register, runOf } from './systems.js'
 
-/** In each of two rounds, `a` tells `b`, saves, and tells `c`. Everybody logs what happens to them. */
+/** In each of two rounds, `a` sends to `b`, saves, and sends to `c`. Each actor logs what it receives or recovers. */
 const rounds = `${door}
   const sender = {
     init(ctx, _, saved) {
@@ -32,7 +32,7 @@ const rounds = `${door}
     faults: [], always: { any: () => true }, forMs: 2000, settleMs: 500
   })`
 
-t.test('a step is read as it is written, whatever the message is called', t => {
+t.test('steps round-trip through their text form with any message name, and invalid steps are rejected', t => {
   for (const text of [
     'kill:n2/raft@saved.3:1ms,power:n2/raft@saving.1:300ms,pause:n1/raft@timer.election.2:40ms',
     'cut:n1/raft@show.role.2:300ms:n2+n3',
@@ -62,7 +62,7 @@ t.test('a step is read as it is written, whatever the message is called', t => {
   t.end()
 })
 
-t.test('each step hits its event, and nothing else', async t => {
+t.test('each step affects its target event and nothing else', async t => {
   const system = await loaded(rounds)
   const rows = [
     ['', 'b1 c1 b2 c2', undefined],
@@ -82,7 +82,7 @@ t.test('each step hits its event, and nothing else', async t => {
   ] as const
   for (const [text, effect, sentence] of rows) {
     const lines: { slot: number; text: string }[] = []
-    // The two messages of a round race each other, so their order is left out.
+    // The two messages of a round race each other, so we ignore their order.
     const logged = ({ address, event, fields, atUs }) =>
       event === 'log' && lines.push({ slot: Math.floor(atUs / 50_000), text: address[0] + fields.text })
     const { stepper } = runOf(system, 1, { steps: parseSteps(text), logged })
@@ -91,7 +91,7 @@ t.test('each step hits its event, and nothing else', async t => {
   }
 })
 
-t.test('a pause puts a timer off, and a held message waits for its event', async t => {
+t.test('a pause delays a timer, and a held message waits for its release event', async t => {
   const system = await loaded(rounds)
   const tenthsOf = (text: string): number[] => {
     const times: number[] = []
@@ -102,7 +102,7 @@ t.test('a pause puts a timer off, and a held message waits for its event', async
   t.strictSame(tenthsOf('hold:a/one@send.note.1:900ms:c/one@receive.note.2'), [1, 2, 2, 2])
 })
 
-t.test('the story has the changes of facts, and what a restart lost', async t => {
+t.test('the description of a run lists the changes of facts, and the state that a restart lost', async t => {
   const { stepper } = runOf(await loaded(rounds), 1, { steps: parseSteps('kill:a/one@saving.2:1ms') })
   t.strictSame(
     stepper.storyUntil(300_000).map(({ text }) => text),
@@ -129,13 +129,13 @@ t.test('the failure of a duplicated request is never definite, because its copy 
   t.strictSame(logsOf('repeat:b/client@send.put.1:500ms'), ['false', 'done'])
 })
 
-t.test('steps that meet no event leave the run of the seed as it is', async t => {
+t.test('steps that match no event do not change the run', async t => {
   const system = await loaded(register({ saves: true, faults: ['kill', 'cut', 'pause', 'duplicate', 'fail-disk'] }))
   for (const seed of [1, 2, 3])
     t.equal(runOf(system, seed, { steps: parseSteps('drop:a/store@send.none.1') }).traceHash, runOf(system, seed).traceHash)
 })
 
-t.test('a link replays the steps, and the playground tells their sentences', async t => {
+t.test('a playground link replays the steps, and the playground describes each', async t => {
   const system = await loaded(rounds)
   const steps = 'kill:a/one@saved.1:1ms,hold:a/one@send.note.2:9000ms'
   const run = runOf(system, 3, { steps: parseSteps(steps) })

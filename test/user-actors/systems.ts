@@ -10,7 +10,7 @@ import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
 const root = mkdtempSync(path.join(tmpdir(), 'kabuki-systems-'))
 process.once('exit', () => rmSync(root, { recursive: true, force: true }))
 
-/** It takes no line of its own, so that the first line of a test's text is line 1. */
+/** This import has no newline, so that the first line of a test's source text is still line 1. */
 export const door = `import { ask, defineSystem, doubt, record, refuse, sleep, start, until } from 'kabuki/actors';`
 
 /** Writes `system.ts`, and the other files beside it. */
@@ -29,10 +29,13 @@ export const loaded = async (...files: Parameters<typeof fileOf>): Promise<Loade
 export const runOf = (system: LoadedSystem, seed = 1, options: Parameters<typeof simulate>[3] = {}) =>
   simulate(system, supervisorOf, seed, options)
 
-/** Without the way to the test's folder. */
+/** Removes the path of the test's temporary folder from a message. */
 export const short = (text: string): string => text.replace(/\S*kabuki-systems-\w+\/system-\w+\//g, '')
 
-/** A register at a/store and two clients. If it does not save, it forgets when it dies. */
+/**
+ * The source of a system with a register at a/store and two clients. Unless `saves` is set, the register loses its
+ * value when it dies.
+ */
 export const register = ({
   saves,
   faults,

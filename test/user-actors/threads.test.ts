@@ -20,7 +20,10 @@ const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url)
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-threads-'))
 t.teardown(() => rmSync(directory, { recursive: true }))
 
-/** A client has a counter add, again and again, and logs what is odd. `handler` goes into the counter's. */
+/**
+ * Writes a system in which a client keeps incrementing a counter, and both log anything unusual. `handler` is inserted
+ * into the counter's handler.
+ */
 function systemFile(name: string, handler = '', always = 'true'): string {
   const file = join(directory, name)
   writeFileSync(
@@ -56,7 +59,7 @@ function systemFile(name: string, handler = '', always = 'true'): string {
 
 const onlyLong = { skip: unlessLong, timeout: 3 * timeout }
 
-t.test('each kind of fault has its effect, and none is taken for a broken rule', onlyLong, async t => {
+t.test('each kind of fault has its effect, and none is mistaken for a rule violation', onlyLong, async t => {
   const compiled = compile(systemFile('counter.js'))
   const system = loadSystem(await importCompiled(compiled))
   const rows: readonly (readonly [readonly Fault[], readonly RegExp[]])[] = [
@@ -71,7 +74,7 @@ t.test('each kind of fault has its effect, and none is taken for a broken rule',
     ]
   ]
   for (const [faults, effects] of rows) {
-    // It strikes again, ever more slowly, until all effects were seen: a thread may take long to start.
+    // Repeat the faults at growing intervals until all effects have been seen, because a thread may be slow to start.
     const schedule = Array.from({ length: 7 }, (_, round) => faults.map(deed => ({ atUs: 200_000 * (2 ** (round + 1) - 1), deed }))).flat()
     const enough = new AbortController()
     let unseen = effects
@@ -84,14 +87,14 @@ t.test('each kind of fault has its effect, and none is taken for a broken rule',
   }
 })
 
-t.test('a regular expression that never ends is named by actor and message, on both hosts', onlyLong, async t => {
+t.test('a regular expression that hangs is reported with its actor and message, in the simulator and on threads', onlyLong, async t => {
   const file = systemFile('backtracks.js', "/(a+)+b/.test('a'.repeat(99))")
   const stdout = /a\/counter, handling add from client\/client, did not return within 10 s\. .*regular expression/
   for (const args of [['sim'], ['sim', '--trace', join(directory, 'hung.trace')], ['run', '--for', '1m']])
     t.match(spawnSync(process.execPath, [command, ...args, file], { encoding: 'utf8', timeout }), { status: 1, stdout }, args.join(' '))
 })
 
-t.test('what is broken ends the run, and is named', { timeout }, async t => {
+t.test('a violated rule or invariant ends the run and is named in the output', { timeout }, async t => {
   const rows = [
     [systemFile('loop.js', 'for (;;);'), /a\/counter, handling add from client\/client, did not return .* at .*loop\.js:5/],
     [systemFile('many.js', '', "!(facts['a/counter'].count > 2)"), /violated at .*: always: few\n +a\/counter +count=3\n/]
@@ -101,12 +104,12 @@ t.test('what is broken ends the run, and is named', { timeout }, async t => {
 })
 
 t.test(
-  'what was saved outlives a kill; Ctrl-C ends it with the verdict so far, a whole trace, and no scratch folder',
+  'saved state survives a kill, and Ctrl-C ends the run with a verdict, a complete trace and no leftover folder',
   { timeout },
   async t => {
     const [scratch, trace] = [join(directory, 'scratch'), join(directory, 'run.trace')]
     mkdirSync(scratch)
-    const flags = ['--for', '2m', '--faults', 'kill', '--seed', '18', '--trace', trace] // That seed soon kills the counter.
+    const flags = ['--for', '2m', '--faults', 'kill', '--seed', '18', '--trace', trace] // This seed kills the counter early.
     const child = spawn(process.execPath, [command, 'run', systemFile('calm.js'), ...flags], {
       stdio: ['ignore', 'pipe', 'inherit'],
       env: { ...process.env, TMPDIR: scratch }
@@ -137,7 +140,7 @@ t.test('changes of facts are printed only with --show-changes', { timeout }, asy
   t.match(run('--show-changes'), /a\/counter +shows count=1\n(.*client +timeout\n)*.*shows count=2\n/) // The client may start first.
 })
 
-t.test('a flood of lines is cut, and says so', async t => {
+t.test('a flood of log lines is truncated, with a count of the omitted lines', async t => {
   const lines: string[] = []
   const printer = new SightingLines(['a/x'], line => lines.push(line))
   for (let atUs = 0; atUs < 150; atUs++) printer.see({ what: 'logged', atUs, address: 'a/x', text: 'two\nlines' })

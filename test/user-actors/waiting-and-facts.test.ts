@@ -7,13 +7,13 @@ import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
 import { runOnThreads } from '../../lib/user-actors/threads/index.js'
 import { door, fileOf, loaded, runOf, short } from './systems.js'
 
-/** One actor at a/x, which runs `main`. `main` is on line 2. */
+/** Builds a system with one actor at a/x, which runs `main`. `main` is on line 2. */
 const systemOf = (main: string, on = '', fields = ''): string => `${door}
   function* main(ctx, state) { ${main} }
   const actor = { init(ctx) { const state = { n: 0 }; ctx.run(main(ctx, state)); return state }, on: { ${on} } }
   export default defineSystem({ machines: { a: { x: start(actor) } }, faults: [], forMs: 100, settleMs: 1000, ${fields} })`
 
-/** Runs until the actor shows `result`, and returns how the failure reports it. */
+/** Runs the system in the simulator and on threads until the actor publishes the fact `result`, and returns its JSON from each run. */
 async function resultsOf(main: string, on = ''): Promise<(string | undefined)[]> {
   const compiled = compile(fileOf(systemOf(main, on, `always: { runs: facts => facts['a/x'].result === undefined }`)))
   const system = loadSystem(await importCompiled(compiled))

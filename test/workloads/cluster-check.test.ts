@@ -5,7 +5,10 @@ import type { ClusterHistory } from '../../lib/workloads/cluster/history.js'
 import { asMany, checkHistory, keepOwned, keepReplicas, owned } from '../../lib/workloads/cluster/invariants/index.js'
 import { checkQuotas, type LawState, lawsMissing, withinQuota } from '../../lib/workloads/cluster/laws.js'
 
-/** A replica set asks for so many pods; or a pod of the replica set of that uid comes to live, is over, or is gone. */
+/**
+ * Either the ReplicaSet with this UID requests a number of replicas ('asks'), or one of its pods starts running
+ * ('lives'), fails ('ends') or is deleted ('gone').
+ */
 type Step = readonly [what: 'asks', uid: string, replicas: number] | readonly [what: 'lives' | 'ends' | 'gone', uid: string, pod: string]
 
 function historyOf(steps: readonly Step[]): Pick<ClusterHistory, 'objects'> {
@@ -45,17 +48,21 @@ const three: readonly Step[] = [...two, ['lives', 'r', 'c']]
 const facts = { firstLifeOf: () => Number.POSITIVE_INFINITY, inDoubt: new Map<string, number>() }
 
 const cases: readonly Case[] = [
-  { name: 'as many as asked for', steps: two, broken: false },
-  { name: 'one more', steps: three, broken: true },
-  { name: 'one more, and a creation in doubt', steps: three, inDoubt: 1, broken: false },
-  { name: 'one more, in the second life of the controller', steps: three, until: 3, broken: false },
-  { name: 'one in the place of one that is gone', steps: [...two, ['gone', 'r', 'a'], ['lives', 'r', 'c']], broken: false },
-  { name: 'one in the place of one that is over', steps: [...two, ['ends', 'r', 'a'], ['lives', 'r', 'c']], broken: false },
-  { name: 'what was asked for before is still on its way', steps: [['asks', 'r', 3], ...three], broken: false },
-  { name: 'a pod of a namesake may be taken for an own one', steps: [['asks', 'old', 1], ['lives', 'old', 'z'], ...three], broken: false }
+  { name: 'the desired number of pods is valid', steps: two, broken: false },
+  { name: 'an extra pod is a violation', steps: three, broken: true },
+  { name: 'an extra pod is allowed after an indeterminate create', steps: three, inDoubt: 1, broken: false },
+  { name: 'an extra pod is allowed after the controller restarts', steps: three, until: 3, broken: false },
+  { name: 'a deleted pod may be replaced', steps: [...two, ['gone', 'r', 'a'], ['lives', 'r', 'c']], broken: false },
+  { name: 'a failed pod may be replaced', steps: [...two, ['ends', 'r', 'a'], ['lives', 'r', 'c']], broken: false },
+  { name: 'pods for an earlier, higher replica count may still appear', steps: [['asks', 'r', 3], ...three], broken: false },
+  {
+    name: 'a pod of an earlier ReplicaSet with the same name allows an extra pod',
+    steps: [['asks', 'old', 1], ['lives', 'old', 'z'], ...three],
+    broken: false
+  }
 ]
 
-t.test('a replica set never has more pods than were asked for', async t => {
+t.test('the checker reports a ReplicaSet with more pods than desired', async t => {
   for (const { name, steps, until = Number.POSITIVE_INFINITY, inDoubt, broken } of cases) {
     const facts = { firstLifeOf: () => until, inDoubt: new Map(inDoubt === undefined ? [] : [['default/web', inDoubt]]) }
     const violations = keepReplicas(historyOf(steps), facts)
@@ -67,18 +74,18 @@ t.test('a replica set never has more pods than were asked for', async t => {
   }
 })
 
-t.test('nothing is deleted whose owner lives', async t => {
+t.test('the checker reports the deletion of an object whose owner still exists', async t => {
   const right = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'o' }
   const dying = { deletionTimestamp: 'now', finalizers: ['foregroundDeletion'] }
   const table: [string, owner: object | undefined, reference: object, broken: boolean, namespace?: string | undefined][] = [
-    ['it lives', {}, {}, true],
-    ['it is gone', undefined, {}, false],
-    ['it is deleted with its dependents', dying, {}, false],
-    ['another life of it', { uid: 'p' }, {}, false],
-    ['another name', {}, { name: 'nobody' }, false],
-    ['in another namespace', {}, {}, false, 'other'],
-    ['nobody can say', undefined, { kind: 'Nothing' }, true],
-    ['no namespace has such an owner', undefined, {}, true, undefined]
+    ['the owner exists', {}, {}, true],
+    ['the owner is deleted', undefined, {}, false],
+    ['the owner is being deleted in the foreground', dying, {}, false],
+    ['the owner was recreated with another UID', { uid: 'p' }, {}, false],
+    ['the reference names another object', {}, { name: 'nobody' }, false],
+    ['the owner is in another namespace', {}, {}, false, 'other'],
+    ['the kind of the owner is unknown', undefined, { kind: 'Nothing' }, true],
+    ['a cluster-scoped object has a namespaced owner', undefined, {}, true, undefined]
   ]
   for (const [name, owner, reference, broken, ...namespaces] of table) {
     const namespace = namespaces.length === 0 ? 'default' : namespaces[0]
@@ -110,16 +117,16 @@ t.test('nothing is deleted whose owner lives', async t => {
   }
 })
 
-t.test('what a quota counts is never created beyond what it allows', async t => {
+t.test('the checker reports an object that is created beyond its quota', async t => {
   const secret = (name: string) => ({ key: `secrets/default/${name}`, state: { metadata: { name } } })
   const quota = (used: number) => ({
     key: 'resourcequotas/default/few',
     state: { status: { hard: { 'count/secrets': '2' }, used: { 'count/secrets': String(used) } } }
   })
   const table: [name: string, at: number, used: number, broken: boolean][] = [
-    ['the last that it allows', 3, 2, false],
-    ['one too many', 3, 3, true],
-    ['one too many was there before', 4, 3, false]
+    ['reaching the quota is valid', 3, 2, false],
+    ['exceeding the quota is a violation', 3, 3, true],
+    ['an excess that is counted later than the create is valid', 4, 3, false]
   ]
   for (const [name, revision, used, broken] of table) {
     const changes = [
@@ -136,7 +143,7 @@ t.test('what a quota counts is never created beyond what it allows', async t => 
   }
 })
 
-t.test('what is missing of what users made to rule others', async t => {
+t.test('the checker reports CRDs, quotas and aggregated roles that have not converged', async t => {
   const definition = { metadata: { name: 'gears0.chaos.kabuki.dev' }, status: { conditions: [{ type: 'Established', status: 'True' }] } }
   const kind = { definition: definition.metadata.name, isServed: true, stored: 1 }
   const counted = (count: number) => ({ 'count/secrets': String(count) })
@@ -166,7 +173,7 @@ t.test('what is missing of what users made to rule others', async t => {
 
 type Change = readonly [key: string, state: object | undefined]
 
-/** One change after the other; what is not said of an object is its name and a uid. */
+/** Builds a history with one revision per change. Each object's name and UID default to the name in its key. */
 function storyOf(changes: readonly Change[]): Pick<ClusterHistory, 'objects'> {
   const all = changes.map(([key, state], at) => {
     const [, namespace = '', name = namespace] = key.split('/')
@@ -214,7 +221,7 @@ const claimOf = (volumeName: string) => ({ spec: { volumeName } })
 
 const stories: readonly [name: string, changes: readonly Change[], broken: RegExp | undefined][] = [
   [
-    'a pod is bound',
+    'binding a pod is valid',
     [
       ['pods/default/a', {}],
       ['pods/default/a', bound]
@@ -222,7 +229,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     undefined
   ],
   [
-    'and bound elsewhere',
+    'moving a pod to another node is a violation',
     [
       ['pods/default/a', bound],
       ['pods/default/a', { ...bound, spec: { nodeName: 'm' } }]
@@ -230,7 +237,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     /bound to one node/
   ],
   [
-    'its containers end',
+    'removing a pod after its containers ended is valid',
     [
       ['minions/n', {}],
       ['pods/default/a', { ...bound, status: ended }],
@@ -239,7 +246,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     undefined
   ],
   [
-    'it is gone while it runs',
+    'removing a running pod is a violation',
     [
       ['minions/n', {}],
       ['pods/default/a', { ...bound, status: runs }],
@@ -248,7 +255,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     /containers have ended/
   ],
   [
-    'with its node',
+    'removing a running pod after its node is valid',
     [
       ['minions/n', {}],
       ['pods/default/a', { ...bound, status: runs }],
@@ -258,7 +265,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     undefined
   ],
   [
-    'a daemon on each node',
+    'one daemon pod per node is valid',
     [
       ['daemonsets/default/web', { metadata: { uid: 'o' } }],
       ['pods/default/a', onNode('n')],
@@ -267,7 +274,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     undefined
   ],
   [
-    'two on one',
+    'two daemon pods on one node are a violation',
     [
       ['daemonsets/default/web', { metadata: { uid: 'o' } }],
       ['pods/default/a', onNode('n')],
@@ -276,7 +283,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     /two pods on a node/
   ],
   [
-    'a job is deleted when its time is over',
+    'deleting a Job after its TTL is valid',
     [
       ['jobs/default/j', over(5)],
       ['jobs/default/j', over(5, '2026-01-01T00:00:15Z')]
@@ -284,19 +291,31 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     undefined
   ],
   [
-    'and before',
+    'deleting a Job before its TTL is a violation',
     [
       ['jobs/default/j', over(5)],
       ['jobs/default/j', over(5, '2026-01-01T00:00:14Z')]
     ],
     /stays for as long/
   ],
-  ['an eviction is charged', evicted, undefined],
-  ['twice for one', [...twoHealthy, ['poddisruptionbudgets/default/k', budget(1, 'a')]], /as many healthy pods/],
-  ['what was evicted is forgotten', [...evicted, ['poddisruptionbudgets/default/k', budget(1)]], /as many healthy pods/],
-  ['and there is another', [...evicted, ['pods/default/c', healthy], ['poddisruptionbudgets/default/k', budget(1)]], undefined],
+  ['an eviction that is charged to the budget is valid', evicted, undefined],
   [
-    'a volume of one claim',
+    'an eviction that does not reduce the budget is a violation',
+    [...twoHealthy, ['poddisruptionbudgets/default/k', budget(1, 'a')]],
+    /as many healthy pods/
+  ],
+  [
+    'restoring the budget without a replacement pod is a violation',
+    [...evicted, ['poddisruptionbudgets/default/k', budget(1)]],
+    /as many healthy pods/
+  ],
+  [
+    'restoring the budget after a replacement pod is valid',
+    [...evicted, ['pods/default/c', healthy], ['poddisruptionbudgets/default/k', budget(1)]],
+    undefined
+  ],
+  [
+    'binding a volume to one claim is valid',
     [
       ['persistentvolumes/v', volumeOf('c')],
       ['persistentvolumeclaims/default/c', claimOf('v')]
@@ -304,7 +323,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     undefined
   ],
   [
-    'and of another',
+    'rebinding a volume to another claim is a violation',
     [
       ['persistentvolumes/v', volumeOf('c')],
       ['persistentvolumes/v', volumeOf('d')]
@@ -312,7 +331,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     /one volume/
   ],
   [
-    'two claims have it',
+    'two claims on one volume are a violation',
     [
       ['persistentvolumeclaims/default/c', claimOf('v')],
       ['persistentvolumeclaims/default/d', claimOf('v')]
@@ -320,7 +339,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     /one volume/
   ],
   [
-    'one after the other',
+    'two claims may use a volume one after the other',
     [
       ['persistentvolumeclaims/default/c', claimOf('v')],
       ['persistentvolumeclaims/default/c', undefined],
@@ -329,7 +348,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     undefined
   ],
   [
-    'services with addresses',
+    'services with different addresses are valid',
     [
       ['services/default/a', { spec: { clusterIPs: ['1'] } }],
       ['services/default/b', { spec: { clusterIPs: ['2'] } }]
@@ -337,7 +356,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     undefined
   ],
   [
-    'with the same',
+    'services with the same address are a violation',
     [
       ['services/default/a', { spec: { clusterIPs: ['1'] } }],
       ['services/default/b', { spec: { clusterIPs: ['1'] } }]
@@ -345,7 +364,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     /same address/
   ],
   [
-    'headless ones',
+    'several headless services are valid',
     [
       ['services/default/a', { spec: { clusterIPs: ['None'] } }],
       ['services/default/b', { spec: { clusterIPs: ['None'] } }]
@@ -354,7 +373,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
   ]
 ]
 
-t.test('what no history of a cluster may show', async t => {
+t.test('each cluster invariant accepts valid histories and reports invalid ones', async t => {
   for (const [name, changes, broken] of stories) {
     const found = checkHistory(storyOf(changes), facts).map(({ guarantee }) => guarantee)
     if (broken === undefined) t.strictSame(found, [], name)

@@ -6,27 +6,27 @@ import { Removals } from '../../lib/workloads/store/removals.js'
 
 const said = (address: string, fields: Record<string, string>) => ({ atUs: 0, address, event: 'membership changed', fields })
 
-t.test('who was removed may lead while it and a majority of those that stay have not applied that', async t => {
+t.test('a removed member may lead until it or a majority of the remaining voters applies the removal', async t => {
   const removals = new Removals()
   const voters = ['a', 'b', 'c']
-  t.notOk(removals.isOver('d', voters), 'a member')
+  t.notOk(removals.isOver('d', voters), 'a member that was not removed may lead')
   removals.heard(said('a', { kind: 'remove', member: 'd' }))
   t.strictSame([...removals.all()], ['d'])
-  t.notOk(removals.isOver('d', voters), 'one of three knows')
+  t.notOk(removals.isOver('d', voters), 'one of three voters has applied the removal')
   removals.heard(said('a', { kind: 'remove', member: 'd' }))
-  t.notOk(removals.isOver('d', voters), 'the same one, in its next life')
+  t.notOk(removals.isOver('d', voters), 'a voter that applies it again after a restart counts once')
   removals.heard(said('b', { kind: 'remove', member: 'd' }))
-  t.ok(removals.isOver('d', voters), 'two of three know')
-  t.notOk(removals.isOver('a', voters), 'who stays')
+  t.ok(removals.isOver('d', voters), 'two of three voters have applied the removal')
+  t.notOk(removals.isOver('a', voters), 'a remaining member may still lead')
 })
 
-t.test('who has applied its own removal leads no more', async t => {
+t.test('a member that has applied its own removal must not lead', async t => {
   const removals = new Removals()
   removals.heard(said('d', { kind: 'remove', member: 'd' }))
   t.ok(removals.isOver('d', ['a', 'b', 'c']))
 })
 
-t.test('all that go when a joint membership is left are removed', async t => {
+t.test('leaving a joint configuration removes all outgoing members', async t => {
   const removals = new Removals()
   removals.heard(said('e', { kind: 'leave', gone: 'a b' }))
   removals.heard(said('f', { kind: 'promote', member: 'e' }))

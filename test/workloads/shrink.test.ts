@@ -4,7 +4,7 @@ import { type Case, commandOf, type Shrinkage, shrink, type Trial } from '../../
 const limits = { forMs: 12_000, forMsMin: 500 }
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 
-/** A system in which the promise is broken when all of these strikes befall it, for so long, with so many. */
+/** A fake bug that is triggered if a run has all of these strikes, and at least this duration and number of clients and operations. */
 interface Bug {
   readonly strikes: readonly number[]
   readonly forMs: number
@@ -37,28 +37,28 @@ function smallest(bug: Bug): Shrinkage & { rounds: number } {
   return { ...next.value, rounds }
 }
 
-t.test('what is not needed is taken away', async t => {
+t.test('shrinking removes everything that the failure does not need', async t => {
   const bugs: [string, Bug][] = [
     ['no strike', { strikes: [], forMs: 0, clients: 0, operations: 0 }],
     ['one strike', { strikes: [3], forMs: 1000, clients: 2, operations: 10 }],
-    ['two far apart', { strikes: [2, 39], forMs: 0, clients: 1, operations: 1 }],
-    ['five', { strikes: [1, 5, 9, 17, 33], forMs: 5000, clients: 9, operations: 500 }],
-    ['all of it', { strikes: range(40), forMs: 12_000, clients: 9, operations: 2000 }]
+    ['two strikes far apart', { strikes: [2, 39], forMs: 0, clients: 1, operations: 1 }],
+    ['five strikes', { strikes: [1, 5, 9, 17, 33], forMs: 5000, clients: 9, operations: 500 }],
+    ['the whole run', { strikes: range(40), forMs: 12_000, clients: 9, operations: 2000 }]
   ]
   for (const [name, bug] of bugs) {
     const { case: small, trial, rounds } = smallest(bug)
-    t.ok(trial.fails && trialOf(small, bug).fails, `${name}: it still fails`)
-    t.strictSame(trial.strikes, bug.strikes, `${name}: these strikes and no other`)
+    t.ok(trial.fails && trialOf(small, bug).fails, `${name}: the shrunk case still fails`)
+    t.strictSame(trial.strikes, bug.strikes, `${name}: only the required strikes remain`)
     t.equal(trial.clients, bug.clients, name)
     t.equal(trial.watchers, 0, name)
     t.ok(trial.operations <= Math.max(1, bug.operations), `${name}: ${trial.operations} operations`)
     const least = Math.max(bug.forMs, 500, 100 * Math.max(0, ...bug.strikes))
-    t.ok((small.options.forMs ?? limits.forMs) <= least * 1.3, `${name}: ${small.options.forMs} ms, of ${least}`)
+    t.ok((small.options.forMs ?? limits.forMs) <= least * 1.3, `${name}: ${small.options.forMs} ms is close to the minimum of ${least} ms`)
     t.ok(rounds < 200, `${name}: ${rounds} rounds`)
   }
 })
 
-t.test('what fails only as a whole is left as it is', async t => {
+t.test('a case is unchanged if no smaller version fails', async t => {
   const start: Case = { workload: 'kv', seed: 7, options: {} }
   const trial = trialOf(start, { strikes: [], forMs: 0, clients: 0, operations: 0 })
   const trying = shrink(start, trial, limits)
@@ -67,7 +67,7 @@ t.test('what fails only as a whole is left as it is', async t => {
   t.strictSame(next.value, { case: start, trial })
 })
 
-t.test('a case is one line', async t => {
+t.test('a case is formatted as a single command line', async t => {
   const rows: [Case, string][] = [
     [{ workload: 'kv', seed: 7, options: {} }, 'kabuki sim --workload kv --seed 7'],
     [

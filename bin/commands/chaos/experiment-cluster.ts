@@ -30,7 +30,8 @@ export async function startOwnCluster(
 ): Promise<Target> {
   const validated = await validateCluster(experiment)
   const options = startOptionsOf(experiment)
-  // Real containers need a process in its own namespaces, and `startCluster` installs definitions and programs.
+  // A separate process is needed for real containers, which require new namespaces, and for CRDs and images, which
+  // `startCluster` installs.
   const needsProcess = validated.runtime === 'runc' || options.crds !== undefined || options.images !== undefined
   if (!needsProcess) return startTarget({ ...page, ...validated, seed, signal })
   const cluster = await startCluster({ ...page, ...options, seed })

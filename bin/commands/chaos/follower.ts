@@ -34,7 +34,7 @@ export class Follower {
     return this.#lag.msAt(performance.now())
   }
 
-  /** A warning when it starts to lag, and again beside the verdict. */
+  /** Returns a warning when the stream starts to lag, and again with the final verdict if it still lags. */
   lagLines(isLast: boolean): string[] {
     const { lagMs = 0 } = this
     const isDue = isLast || !this.#wasLagging

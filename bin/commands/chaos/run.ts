@@ -24,7 +24,7 @@ export interface ChaosRunOptions extends CommandOptions {
   readonly history?: string
 }
 
-/** Two of each control plane component, so that one can take over. */
+/** A temporary cluster has two of each control plane component, so that one can take over. */
 const ownShape = { nodeGraceMs: 5_000, apiservers: 2, controllerManagers: 2, schedulers: 2 }
 
 export async function chaosRun(options: ChaosRunOptions): Promise<void> {

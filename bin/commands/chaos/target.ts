@@ -7,7 +7,7 @@ import { writeError } from '../../output.js'
 
 const controlTimeoutMs = 60_000 // Advancing the clock can be slow.
 
-/** A cluster in another process. */
+/** Returns a target for a cluster that runs in another process. */
 export const targetAt = (dataDir: string, stop: Target['stop']): Target => ({
   call: call => callControl(controlSocketPath(dataDir), call, controlTimeoutMs),
   stop

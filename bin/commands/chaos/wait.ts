@@ -16,7 +16,7 @@ export interface WaitOptions extends CommandOptions {
   readonly timeout?: number
 }
 
-/** The wait after a fault's own `--for`, unless `--timeout` says otherwise. */
+/** How long to wait for recovery after the fault's `--for` has passed, unless `--timeout` is set. */
 const recoveryMs = 60_000
 const lookMs = 100
 const catchUpMs = 60_000

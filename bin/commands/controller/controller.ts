@@ -1,4 +1,5 @@
-// `kabuki controller add` and `remove`. The file is compiled and checked here; the cluster receives the code and never reads the file.
+// Implements `kabuki controller add` and `kabuki controller remove`. The controller's file is compiled and checked
+// here. The cluster receives the code and never reads the file.
 
 import type { ControllerChanged, NewController } from '../../../lib/cluster/index.js'
 import { checkedController } from '../../../lib/user-actors/controller/index.js'

@@ -36,7 +36,7 @@ export interface ExploreFlags
 
 export const exitCodes = { passed: 0, failed: 1, error: 2 } as const
 
-/** `operands`: the steps, and then the words after `--`. */
+/** `operands` holds the paths of the steps, followed by the arguments after `--`. */
 export async function runExploration(operands: readonly string[], flags: ExploreFlags): Promise<void> {
   const { signal } = new Interruption()
   const progress = new ExploreProgress(signal)
@@ -119,10 +119,10 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
   }
 }
 
-/** These options select the plans or say where the report goes. */
+/** A replay command omits these options, which select plans or control the report. */
 const notReplayed = /^(--(plan|for|accept|junit|output)|-o)$/
 
-/** The user's command line, narrowed to one plan. */
+/** Returns the user's command line, narrowed to one plan. */
 function replay(plan: string): string[] {
   const { own, operator } = typed()
   const isDropped = (word: string, at: number): boolean =>

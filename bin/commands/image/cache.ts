@@ -1,4 +1,5 @@
-// `kabuki image load`, `list` and `remove` manage the user's image cache. If a cluster is running, they cover its programs too.
+// The load, list and remove subcommands of `kabuki image` manage the user's image cache. If a cluster is running, they
+// also cover the local programs that are registered in it as images.
 
 import * as fs from 'node:fs'
 import {

@@ -32,7 +32,8 @@ export async function inNamespace<Result>(change: Change, input?: number): Promi
 
 export async function serve(change: Change): Promise<void> {
   const [store, stop] = [new ImageStore(), new AbortController()]
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => stop.abort()) // Ctrl-C comes twice: also from the parent.
+  // Ctrl-C causes two signals, one from the terminal and one from the parent process.
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => stop.abort())
   const answer = await ('remove' in change ? store.remove(change.remove) : load(store, change.load, change.tag, stop.signal)).then(
     result => ({ result }),
     error => ({ error: 'remove' in change ? failureText(error) : `${change.load} was not loaded: ${failureText(error)}` })

@@ -11,7 +11,7 @@ type Labels = NonNullable<NodeOptions['labels']>
 type Taints = NonNullable<NodeOptions['taints']>
 
 const timeoutMs = 120_000
-const ttlMsDefault = 24 * 3_600_000 // As kubeadm's.
+const ttlMsDefault = 24 * 3_600_000 // This is also kubeadm's default.
 const ttlMsMin = 1_000
 const drainMsDefault = 5 * 60_000
 

@@ -1,4 +1,4 @@
-// `kabuki node remove` for a real node: drains it step by step until it is removed or the time is up.
+// Implements `kabuki node remove` for a real node. It drains the node step by step until the node is removed or the timeout expires.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Drained } from '../../../lib/cluster/index.js'

@@ -28,7 +28,7 @@ const types: Readonly<Record<string, string>> = {
   '.json': 'application/json'
 }
 
-/** In order of preference. At this quality, Brotli is about as fast as gzip. */
+/** The encodings in order of preference. At this quality, Brotli is about as fast as gzip. */
 const encodings = [
   { name: 'br', encoder: () => createBrotliCompress({ params: { [constants.BROTLI_PARAM_QUALITY]: 5 } }) },
   { name: 'gzip', encoder: () => createGzip({ level: 9 }) }
@@ -43,7 +43,7 @@ const guards: Readonly<Record<string, string>> = {
   'x-content-type-options': 'nosniff'
 }
 
-/** `title` names the system, which the playground cannot know by itself. */
+/** `title` is the name of the user's system, which the playground cannot determine by itself. */
 export function builtPage(source: keyof typeof ofWorkers, title?: string): Map<string, Content> {
   const document = path.join(built, index)
   if (!fs.existsSync(document)) throw new Error(`${document} is missing: run \`npm run build\``)

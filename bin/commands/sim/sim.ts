@@ -57,7 +57,7 @@ export interface SimOptions {
   readonly output: 'text' | 'json'
 }
 
-/** Released workload names, so that commands printed by earlier releases still reproduce their runs. */
+/** Workload names from earlier releases, so that the commands printed by those releases still reproduce their runs. */
 const aliases: Readonly<Record<string, WorkloadName>> = { store: 'kv', cluster: 'kubernetes' }
 export const workloadNames: readonly string[] = [...Object.keys(workloads), 'all']
 

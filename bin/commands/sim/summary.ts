@@ -9,7 +9,7 @@ import { type Case, commandOf, isFailing, type SeedAnswer, type WorkloadName, wo
 import { table } from '../../format/table.js'
 
 const strikesShownMax = 40
-const failingShownMax = 20 // Per workload.
+const failingShownMax = 20 // The maximum number of failing seeds listed for each workload.
 const tableSeedsMin = 20 // With fewer seeds, percentages mean little.
 const width = 80
 
@@ -59,7 +59,7 @@ function nextOf({ lots }: Found, told: readonly Told[]): string {
   return `kabuki sim --workload ${workload} --seed ${last + 1} --seeds ${Math.max(tableSeedsMin, seeds.length)}`
 }
 
-/** A playground link for the first failure, or for a seed that ran alone. */
+/** Returns a playground link for the first failure, or for the seed if only one ran. */
 function seen({ lots }: Found, told: readonly Told[]): string[] {
   const [lot, ...others] = lots.map(({ lot }) => lot)
   const alone = lot !== undefined && others.length === 0 && lot.seeds.length === 1 ? { ...lot, seed: lot.seeds[0] as number } : undefined

@@ -1,4 +1,4 @@
-// Says what a search of a user's system covered, so that a pass is not taken for a proof.
+// Reports what a search of a user's system covered, so that a pass is not mistaken for a proof.
 
 import { counted, firstNames, folded, formatDuration } from '../../../lib/runtime/std/index.js'
 import type { UnusedHandlers } from '../../../lib/user-actors/search/index.js'

@@ -1,6 +1,8 @@
-// Searches a user's system: first some of the seeds, then the guided search if those pass, and then the other seeds.
+// Searches a user's system for bugs. It first runs some of the seeds, then the guided search if those pass, and then
+// the remaining seeds.
 //
-// A blunt bug is thus reported with the seeds that find it, and a subtle one without waiting for all seeds.
+// In this order, an obvious bug is reported with the seeds that find it, and a subtle bug is reported without waiting
+// for all seeds.
 
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import type { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
@@ -32,7 +34,7 @@ export interface Searched extends Omit<GuidedResult, 'failing' | 'isHung'> {
 interface Budget {
   readonly guidedRuns: number
   readonly shrinkRuns: number
-  /** A report that lists every seed needs them all, also after a guided run has failed. */
+  /** Whether the report lists every seed. If so, all seeds run even after a guided run has failed. */
   readonly listsSeeds: boolean
 }
 

@@ -22,7 +22,7 @@ interface Commands {
   readonly playground: string | undefined
 }
 
-/** How many log lines to show before a failure among many seeds, and for a seed that runs alone. */
+/** How many log lines to show before a failure, when many seeds ran and when only one ran. */
 const logsShownMax = { many: 8, alone: 200 }
 
 /** The playground link opens at the moment of the failure, if there is one. */
@@ -38,7 +38,7 @@ export function commandsOf(one: Case<string>, answer?: SystemAnswer): Commands {
   return { repeat: `kabuki sim ${file} ${flagsOf(one)}`, playground: link && `kabuki playground ${file} ${shellWord(`#${link}`)}` }
 }
 
-/** `alone` is the result of a single requested seed that passed. */
+/** `alone` is set only if a single seed was requested and it passed. */
 export function systemSummary(
   found: SystemFound,
   told: readonly SystemTold[],

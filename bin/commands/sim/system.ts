@@ -21,7 +21,7 @@ import { type Searched, type Session, searchSystem } from './system-search.js'
 import { commandsOf, type SystemFound, type SystemTold, systemSummary } from './system-summary.js'
 
 const seedsDefault = 1_000
-/** Guided runs are short, and their steps are harder to remove. */
+/** Guided runs get a larger shrink budget, because they are short and their steps are harder to remove. */
 const guidedShrinkFactor = 20
 const seedMax = 2 ** 32 - 1
 
@@ -72,7 +72,7 @@ export async function simSystem(file: string, options: SimOptions, isGiven: (opt
   }
 }
 
-/** The handlers describe the whole search, so they are not reported with one seed. */
+/** Handler coverage is reported for the whole search, so it is removed from each seed's result. */
 function takeHandlers(result: SystemAnswer, ran: Set<string>): void {
   for (const handler of result.ran ?? []) ran.add(handler)
   result.ran = undefined
@@ -121,7 +121,7 @@ function lotOf(file: string, options: SimOptions, isGiven: (option: string) => b
   return { workload: file, seeds: Array.from({ length: seeds }, (_, at) => seed + at), twice: Math.min(twice, seeds), options: own }
 }
 
-/** Runs in this thread, which writes the file. */
+/** Runs the seed in the current thread, because this thread writes the trace file. */
 async function traced(file: string, module: string, lot: Lot<string>): Promise<SystemFound> {
   const trace = new TraceFile(file, commandsOf({ ...lot, seed: lot.seeds[0] as number }).repeat)
   const found: SystemFound = await searchAny(
@@ -158,7 +158,7 @@ async function toldOf(
     watchers: 0,
     operations: 0
   })
-  // Steps are tied to the run as it is, so a replay is not shrunk again.
+  // A replay with `--steps` is not shrunk again, because its steps refer to events of the exact run.
   const shrunk = result.isHung
     ? { case: original, trial: { fails: true, ...sizeOf(result) }, answer: result, runs: 0, isDone: false }
     : await shrunkAny(pool, module, { case: original, result }, options.steps === undefined ? runsMax : 0, tell, {

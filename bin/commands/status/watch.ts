@@ -19,7 +19,7 @@ interface Teller {
 }
 
 const everyMs = 250
-const readShareMax = 0.1 // The share of time spent reading objects, so that watching a large cluster does not load it.
+const readShareMax = 0.1 // The maximum share of time spent reading objects, so that watching a large cluster does not put load on it.
 const timeoutMs = 5_000
 
 export async function watchStatus(options: CommandOptions): Promise<void> {

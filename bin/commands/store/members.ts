@@ -9,7 +9,7 @@ import { writeError } from '../../output.js'
 import { type CommandOptions, call, print } from '../call.js'
 
 export interface ReplaceOptions extends CommandOptions {
-  /** Names or a count. The default is the number of voters being removed. */
+  /** The names of the new members, or their count. The default is the number of voters being removed. */
   readonly add?: readonly string[] | number
   readonly remove?: readonly string[]
   readonly timeout: number

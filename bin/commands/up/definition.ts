@@ -30,7 +30,7 @@ export function define(up: Command): void {
   up.argument('[program...]', 'a program to run with KUBECONFIG set, such as your tests, after --; the cluster stops when it exits')
   addOptions(up)
   up.action(async (program: string[], options, command) => {
-    // A stray argument is a mistake, not a program.
+    // An argument that does not follow `--` is probably a typo, so we do not run it as a program.
     if (program.length > 0 && !process.argv.includes('--'))
       throw new Error(`unexpected argument ${program[0]}: to run a program, put it after --`)
     if (options.mount !== undefined) (await import('./options.js')).checkMountOptions(options)

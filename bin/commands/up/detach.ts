@@ -24,7 +24,11 @@ interface Ready {
   readonly etcd: readonly string[]
 }
 
-const askTimeoutMs = 60_000 // Per attempt. The cluster itself gives up if it makes no progress, and logs why.
+/**
+ * The timeout for one attempt. There is no overall limit, because the cluster itself gives up if it makes no progress,
+ * and logs why.
+ */
+const askTimeoutMs = 60_000
 const lookEveryMs = 10
 
 export async function detach(options: UpOptions): Promise<void> {

@@ -1,5 +1,5 @@
-// Reports the effects of faults while `kabuki up` runs in the foreground, whoever injects them. It is loaded at the first fault, and
-// follows the cluster only until it recovers.
+// Reports the effects of faults while `kabuki up` runs in the foreground, regardless of which client injects them. This
+// module is loaded at the first fault, and follows the cluster only until it recovers.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { answerControl, type Cluster, type FirstWrite, type LoggedAction } from '../../../lib/cluster/index.js'
@@ -54,7 +54,7 @@ export class Storyteller {
       if (write.atUs === undefined)
         write = (await this.#ask<FirstWrite | null>('firstWrite', { id: first.record.id, ifConcerned: true })) ?? write
       const { faults, ended } = await this.#ask<FaultList>('faults', {})
-      // The last action has both a trace time and a wall-clock time.
+      // The last action has both a trace time and a wall-clock time, so we use it to convert the faults' end times to trace time.
       const { action, record } = story.last
       const endUs = action.atUs + Math.max(0, ...ended.map(({ endedMs = 0 }) => endedMs - record.sinceMs)) * 1000
       const account = follower.aftermath.accountOf(first.action, faults.length > 0 ? undefined : endUs, write, follower.knownUs ?? 0)

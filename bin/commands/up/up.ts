@@ -59,7 +59,7 @@ function tellFaults(cluster: Cluster, options: UpOptions): void {
 
 async function host(cluster: Cluster, program: readonly string[]): Promise<void> {
   if (isInner()) {
-    await tellReady(cluster.kubeconfig) // The outer process runs it, and then stops the cluster.
+    await tellReady(cluster.kubeconfig) // The outer process runs the program, and then stops the cluster.
     await cluster.ended
     process.exit(0)
   }

@@ -48,7 +48,8 @@ function etcdLines(etcd: EtcdAccess | undefined): string[] {
   if (etcd === undefined) return []
   const { endpoints, cacert = '', cert = '', key = '' } = etcd
   const files = cacert === '' ? '' : ` --cacert ${shellWord(cacert)} --cert ${shellWord(cert)} --key ${shellWord(key)}`
-  // etcdctl 3.4 sends the endpoint of some commands as HTTP/2's `:authority`, where no URL may stand; with `https:` it sends the host.
+  // We strip `http://` because etcdctl 3.4 sends the endpoint of some commands verbatim as the HTTP/2 `:authority`,
+  // where a URL is invalid. For an `https:` endpoint it sends only the host.
   return [`  etcd        ETCDCTL_API=3 etcdctl --endpoints ${endpoints.replaceAll('http://', '')}${files}`]
 }
 

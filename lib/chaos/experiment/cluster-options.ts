@@ -3,14 +3,15 @@
 import { isMap } from '../../kubernetes/object/index.js'
 
 export interface ClusterOption {
-  /** A list of words gives the choices. Anything beyond the type is validated as for `startCluster`. */
+  /** The type of the value, or an array of the allowed strings. Anything beyond the type is validated as for `startCluster`. */
   readonly type: 'flag' | 'number' | 'text' | 'list' | 'paths' | 'map' | 'version' | Range | readonly string[]
   /**
-   * Absent: the simulator rejects it. `validated`: it honours the option once the command has validated it, which a browser cannot do.
-   * `only`: it honours this value alone.
+   * How the simulator supports the option. If this is absent, the simulator rejects the option.
+   * - `validated`: it is supported once the CLI has validated it, which a browser cannot do.
+   * - `only`: just this one value is supported.
    */
   readonly simulator?: 'always' | 'validated' | { readonly only: string }
-  /** How the option reaches beyond the cluster. It then needs the consent of the person who runs the file. */
+  /** Describes how the option gives access outside the cluster. Such an option needs the consent of the person who runs the file. */
   readonly hostAccess?: string | ((value: unknown) => string | undefined)
 }
 

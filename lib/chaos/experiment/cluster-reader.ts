@@ -1,4 +1,4 @@
-// Parses an experiment's `cluster`, and rejects the options that a run may not or cannot honour.
+// Parses an experiment's `cluster` field, and rejects the options that are not permitted or not supported where the experiment runs.
 
 import { parseVersion } from '../../kubernetes/gates/index.js'
 import { type Fields, isMap } from '../../kubernetes/object/index.js'
@@ -39,7 +39,7 @@ function readValue(fields: Fields, name: string, { type }: ClusterOption): unkno
   }
 }
 
-/** Throws an ExperimentError that lists the options that reach beyond the cluster, each with the advice. */
+/** Throws an `ExperimentError` that lists the options that give access outside the cluster, each followed by `advice`. */
 export function refuseHostAccess(experiment: Experiment, advice: string): void {
   refuseOptions(experiment, (option, value) => {
     const access = hostAccessOf(option, value)

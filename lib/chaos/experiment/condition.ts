@@ -8,7 +8,7 @@ import type { TracedObject } from '../../runtime/trace/index.js'
 import type { Bounds } from './experiment.js'
 import { boundsOf, countOf, formatBounds, isBounded, isWithin } from './values.js'
 
-/** As kubectl names objects: `pods`, `deployment/web`. */
+/** Selects objects in kubectl's syntax, such as `pods` or `deployment/web`. */
 export interface ObjectName {
   readonly path: string
   readonly resource: string
@@ -17,7 +17,7 @@ export interface ObjectName {
   readonly selector: string
 }
 
-/** Components and controllers, by role or by address. */
+/** Selects components and controllers, by role or by address. */
 export interface PartName {
   readonly path: string
   readonly parts: string
@@ -32,16 +32,16 @@ export interface Condition {
 
 interface Test {
   readonly text: string
-  /** What is so instead; undefined: it passes. */
+  /** Describes the item's actual state if it fails the test. Returns undefined if it passes. */
   failure(item: Item): string | undefined
 }
 
-/** An object of the API, or a part of the topology. */
+/** An API object, or a component of the cluster's topology. */
 export type Item = object
 
 export interface Judgement {
   readonly holds: boolean
-  /** What was seen. */
+  /** A description of the observed state, for the report. */
   readonly text: string
 }
 
@@ -99,7 +99,7 @@ function objectTests(fields: Fields): Test[] {
   return tests
 }
 
-/** As `kabuki status` judges it. */
+/** Whether an object is healthy, by the same rules as `kabuki status`. */
 export const isHealthy = (object: TracedObject): boolean => ['good', 'over'].includes(healthOf(object).level)
 
 function pathTests(fields: Fields, key: string, isWanted: boolean): Test[] {
@@ -118,7 +118,7 @@ function pathTests(fields: Fields, key: string, isWanted: boolean): Test[] {
   })
 }
 
-/** Null stands for a field that is not there. The API leaves out most zeros, so 0 and false are found in such a field too. */
+/** Builds a test of the value at a path. Null matches a missing field. So do 0 and false, because the API omits most zero values. */
 function valueTest(name: string, path: JsonPath, value: unknown, isWanted: boolean): Test {
   return {
     text: `${name}${isWanted ? '=' : '!='}${value}`,

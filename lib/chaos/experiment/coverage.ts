@@ -1,4 +1,4 @@
-// Finds experiments that could not have failed.
+// Detects experiments that check nothing, and so could not have failed.
 
 import { type Experiment, singlesOf } from './experiment.js'
 
@@ -8,6 +8,9 @@ export const nothingChecked = 'nothing was checked: add `expect`, `always`, `eve
 export const hasChecks = ({ always, eventually, steps }: Experiment): boolean =>
   always.length + eventually.length > 0 || singlesOf(steps).some(({ verb }) => verb !== 'fault' && verb !== 'sleep' && verb !== 'clock')
 
-/** A pass would claim that something survived its faults, although the run did not even measure anything. */
+/**
+ * Whether the experiment injects faults but has no probes. Without other checks, a pass would claim that something
+ * survived the faults although nothing was measured.
+ */
 export const isBlind = ({ steps, probes }: Experiment): boolean =>
   probes.length === 0 && singlesOf(steps).some(({ verb }) => verb === 'fault')

@@ -13,7 +13,10 @@ export interface Experiment {
   readonly seed: number | undefined
   /** If undefined, the experiment can run in any cluster, including a running one. */
   readonly cluster: Shape | undefined
-  /** A note for the report, present if the experiment runs in an existing cluster despite `cluster` (guest.ts). */
+  /**
+   * A note for the report. It is present if the experiment runs in an existing cluster although it specifies `cluster`
+   * (see `guest.ts`).
+   */
   readonly guestNote?: string
   readonly manifests: readonly Manifest[]
   readonly probes: readonly BoundProbe[]
@@ -24,7 +27,10 @@ export interface Experiment {
   lineOf(path: string): number
 }
 
-/** The options that the file gives. It can also have those of cluster-options.ts that only the command reads, such as `crds`. */
+/**
+ * The cluster options in the file. They can also include the options of `cluster-options.ts` that only the CLI reads,
+ * such as `crds`.
+ */
 export interface Shape extends Partial<ClusterShape> {
   readonly seed?: number
 }
@@ -54,7 +60,7 @@ export interface BoundProbe extends Written {
   readonly everyMs: number
   readonly timeoutMs: number
   readonly latencyMs: readonly { readonly percentile: keyof typeof percentiles; readonly bounds: Bounds }[]
-  /** Shares, from 0 to 1. */
+  /** The bounds on the fraction of calls that succeed, from 0 to 1. */
   readonly answered: Bounds
   readonly longestOutageMs: Bounds
 }
@@ -74,23 +80,23 @@ export type Action =
 export type Single = Written & Action
 export type Step = Single | (Written & { readonly verb: 'together' | 'steps'; readonly steps: readonly Step[] })
 
-/** Without the groups around them, in the order of the file. */
+/** Flattens nested groups of steps into their single steps, in file order. */
 export const singlesOf = (steps: readonly Step[]): readonly Single[] =>
   steps.flatMap(step => ('steps' in step ? singlesOf(step.steps) : [step]))
 
-/** The experiment cannot be run as it is written. Each line of the message is one problem, with its file, line and path. */
+/** Thrown if the experiment cannot be run as it is written. Each line of the message is one problem, with its file, line and path. */
 export class ExperimentError extends Error {}
 
 export const problemAt = ({ file, lineOf }: Pick<Experiment, 'file' | 'lineOf'>, path: string, why: string): string =>
   `${file}:${lineOf(path)}: ${path}: ${why}`
 
-/** Holds for the experiment and for each file of manifests. */
+/** The size limit for the experiment file, and for each file of manifests. */
 export const fileBytesMax = 1 << 20
 export const stepsMax = 200
 export const depthMax = 4
 export const objectsMax = 1_000
 export const probesMax = 10
-/** Holds for `always` and for `eventually`. */
+/** The limit on the number of conditions in each of `always` and `eventually`. */
 export const claimsMax = 20
 export const durationMsMax = 3_600_000
 export const withinMsDefault = 60_000

@@ -1,6 +1,6 @@
 // Reads an experiment that the dashboard sends as text, and describes its progress.
 //
-// Guarantee: such an experiment can only name the files that were sent with it, and cannot run commands on the host.
+// Such an experiment can only refer to the files that were sent with it, and cannot run commands on the host.
 
 import { isMap } from '../../kubernetes/object/index.js'
 import { getOwn } from '../../runtime/std/index.js'
@@ -11,26 +11,26 @@ import type { Check, Report } from './report.js'
 import { refuseCommands } from './run.js'
 
 export interface GivenExperiment {
-  /** What messages and the report call it. */
+  /** The file name to use in error messages and in the report. */
   readonly file: string
   readonly text: string
-  /** The texts of the files that it may name. */
+  /** The contents of the files that the experiment may refer to, by name. */
   readonly files: Readonly<Record<string, string>>
 }
 
 export interface Progress {
   readonly file: string
   readonly doing: string
-  /** Those that are not judged yet are `skipped`. */
+  /** Checks that have not been evaluated yet have the result `skipped`. */
   readonly checks: readonly Check[]
-  /** It is over. */
+  /** This is set once the experiment has finished. */
   readonly report?: Report
 }
 
 export const seedDefault = 1
 const fileLengthMax = 256
 
-/** Takes a `GivenExperiment` from elsewhere. Throws an ExperimentError. */
+/** Validates and parses an untrusted `GivenExperiment`. Throws an `ExperimentError` if it is invalid. */
 export function readGiven(given: unknown): Experiment {
   const { file = 'experiment.yaml', text, files = {} } = isMap(given) ? given : { text: undefined }
   if (typeof file !== 'string' || file.length > fileLengthMax || typeof text !== 'string' || !isMap(files))

@@ -1,6 +1,7 @@
-// Runs an experiment that asks for its own cluster in the cluster that the dashboard shows instead.
+// Lets an experiment that specifies its own cluster run in the dashboard's existing cluster instead.
 //
-// Guarantee: it replaces no existing object, and deletes the objects that it applied. It does not undo clock changes.
+// The experiment replaces no existing object, and deletes the objects that it applied. Its clock changes are not
+// undone.
 
 import { semanticEqual } from '../../kubernetes/object/index.js'
 import type { ClusterShape } from '../../topology/index.js'
@@ -13,7 +14,10 @@ import type { Crew } from './preparation.js'
 const deleteMs = 30_000
 const fields = ['kubernetesVersion', 'nodes', 'zones', 'stores', 'apiservers', 'controllerManagers', 'schedulers', 'nodeGraceMs'] as const
 
-/** Throws an ExperimentError if the cluster lacks what `cluster` names. More nodes will do. `usual` has the defaults of `kabuki up`. */
+/**
+ * Throws an `ExperimentError` if the actual cluster does not match the experiment's `cluster` field. Extra nodes are
+ * allowed. `usual` holds the defaults of `kabuki up`.
+ */
 export function asGuest(experiment: Experiment, actual: ClusterShape, usual: ClusterShape): Experiment {
   const { cluster } = experiment
   if (cluster === undefined) return experiment
@@ -44,7 +48,7 @@ function flagsOf(shape: ClusterShape, named: readonly (typeof fields)[number][])
   return named.map(flagOf)
 }
 
-/** Answers the objects that it will make. Throws an Obstacle if one of them is there. */
+/** Returns the manifests that the experiment will create. Throws `Obstacle` if one of those objects already exists. */
 export function* claimObjects({ manifests, steps }: Experiment, objects: Objects): Task<readonly Manifest[]> {
   const all = [...manifests, ...singlesOf(steps).flatMap(step => (step.verb === 'apply' ? step.manifests : []))]
   yield* objects.discover(true)

@@ -8,11 +8,11 @@ import type { Probe, ProbeAnswer } from '../probe/index.js'
 
 export interface ExperimentHost {
   readonly name: 'threads' | 'simulator'
-  /** Time that passes evenly, whatever is done to the cluster's clock. */
+  /** Returns monotonic time, which is not affected by changes to the cluster's clock. */
   nowMs(): number
-  /** Asks as the administrator. */
+  /** Sends an API request as the administrator. */
   request(call: ApiCall, timeoutMs: number): Later<Result<unknown>>
-  /** Tells of each event until the watch ends or the time is up. */
+  /** Passes each event to the callback until the watch ends or times out. */
   watch(path: string, timeoutMs: number, told: (event: WatchEvent<ApiObject>) => void): Later<Result<unknown>>
   topology(wanted: Wanted): Later<Topology>
   inject(fault: Fault): Later<Injected>
@@ -20,7 +20,7 @@ export interface ExperimentHost {
   advanceClock(byMs: number): Later<unknown>
   /** Calls a Service once, from inside the cluster. */
   probe(probe: Probe): Later<ProbeAnswer>
-  /** Absent: no outside program can reach this cluster. */
+  /** Starts a shell command. This is absent if no external program can reach the cluster. */
   run?(command: string): Command
 }
 
@@ -31,7 +31,7 @@ export interface ApiCall {
   readonly contentType?: string
 }
 
-/** An answer that is there once it is `done`. With an `error` there is none. */
+/** The result of an asynchronous call, which the caller polls. Once `done` is true, it holds either `value` or `error`. */
 export interface Later<V> {
   readonly done: boolean
   readonly value: V | undefined
@@ -40,16 +40,19 @@ export interface Later<V> {
 
 export interface Command {
   readonly exitCode: Later<number>
-  /** The end of what it has printed. */
+  /** Returns the tail of the command's output. */
   output(): string
-  /** Ends it with all that it started. */
+  /** Kills the command and all its child processes. */
   stop(): void
 }
 
 /** Work that spans ticks: each `yield` waits for the next one. */
 export type Task<R> = Generator<void, R, void>
 
-/** The host refused or could not answer, or the experiment names what the cluster lacks. There is no verdict then. */
+/**
+ * Thrown if a call to the host is rejected or fails, or if the experiment refers to something that the cluster lacks.
+ * The run then has no verdict.
+ */
 export class Obstacle extends Error {
   readonly path: string | undefined
 
@@ -69,7 +72,7 @@ export function* sleep(host: ExperimentHost, forMs: number): Task<void> {
   for (const untilMs = host.nowMs() + forMs; host.nowMs() < untilMs; ) yield
 }
 
-/** Runs tasks side by side. If one answers false or throws, the others are ended through their `finally` blocks. */
+/** Runs tasks concurrently. If one returns false or throws, the others are cancelled, which runs their `finally` blocks. */
 export function* together(tasks: readonly Task<boolean>[]): Task<boolean> {
   const running = new Set(tasks)
   try {

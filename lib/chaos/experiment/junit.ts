@@ -15,7 +15,7 @@ export function junitOf({ file, question, tookMs, checks, warnings, errors }: Re
 }
 
 function caseOf({ group, name, line, result, tookMs, detail }: Check, file: string): TestCase {
-  // The line keeps equal steps apart.
+  // The line number gives identical steps distinct names.
   const attributes = { classname: file, name: `${group}, line ${line}: ${name}`, file, line, time: tookMs / 1000 }
   if (result === 'failed') return { attributes, result: 'failure', message: detail, text: `${file}:${line}: ${detail}` }
   return result === 'passed' ? { attributes, result, text: detail } : { attributes, result }

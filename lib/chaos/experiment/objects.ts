@@ -7,7 +7,7 @@ import type { ObjectName } from './condition.js'
 import { type ApiCall, answerOf, type ExperimentHost, Obstacle, sleep, type Task } from './host.js'
 
 interface Served extends Resource {
-  /** All that it may be called. */
+  /** All the names by which an experiment may refer to the resource. */
   readonly words: readonly string[]
 }
 
@@ -29,7 +29,7 @@ interface Discovered {
 const core: Group = { name: '', versions: [], preferredVersion: { version: 'v1' } }
 const readTimeoutMs = 3_000
 const writeTimeoutMs = 10_000
-/** A kind is served a moment after its definition was applied. */
+/** How long to wait for an unknown kind, because a kind is served only a moment after its CRD was applied. */
 const newKindMs = 3_000
 const retryMs = 500
 const fieldManager = 'kabuki-experiment'
@@ -47,8 +47,8 @@ export class Objects {
   }
 
   /**
-   * What is known stays known, so that objects can be named while the API is down. Few kinds are missing in the preferred version of their
-   * group, so the other versions are read only `inFull`.
+   * Discovers the served resources. Earlier results are kept, so that names can be resolved while the API is down. Few
+   * kinds are missing from their group's preferred version, so the other versions are read only if `inFull` is set.
    */
   *discover(inFull = false): Task<void> {
     const answer = yield* this.#read<{ groups: readonly Group[] }>('/apis')
@@ -60,12 +60,12 @@ export class Objects {
     }
   }
 
-  /** As far as it was discovered. */
+  /** Whether the resource is among those discovered so far. */
   isServed(resource: string): boolean {
     return this.#served.some(({ words }) => words.includes(resource))
   }
 
-  /** Throws an Obstacle if the cluster has no such resource. */
+  /** Throws `Obstacle` if the cluster has no such resource. */
   *resourceOf({ resource, path }: Pick<ObjectName, 'resource' | 'path'>): Task<Resource> {
     for (const untilMs = this.#host.nowMs() + newKindMs; ; yield* this.discover(true)) {
       const found = this.#served.find(({ words }) => words.includes(resource))
@@ -76,7 +76,7 @@ export class Objects {
     }
   }
 
-  /** A consistent read: it shows all that was written before. */
+  /** Lists objects with a consistent read, which reflects all earlier writes. */
   *list(name: ObjectName): Task<Result<Listed>> {
     const resource = yield* this.resourceOf(name)
     const list = yield* this.#read<{ items: readonly TracedObject[]; metadata: { resourceVersion: string } }>(listPath(resource, name))
@@ -85,7 +85,7 @@ export class Objects {
     return { ok: true, value: { items, revision: list.value.metadata.resourceVersion } }
   }
 
-  /** As `kubectl apply --server-side --force-conflicts --validate=strict`. */
+  /** Applies an object like `kubectl apply --server-side --force-conflicts --validate=strict`. */
   *apply(object: ApiObject, path: string): Task<Result<unknown>> {
     const [version = '', group = ''] = object.apiVersion.split('/').reverse()
     const resource = { ...(yield* this.resourceOf({ resource: `${object.kind.toLowerCase()}.${group}`, path })), version }
@@ -94,7 +94,10 @@ export class Objects {
     return yield* this.#write({ method: 'PATCH', path: at + query, body: object, contentType: 'application/apply-patch+yaml' })
   }
 
-  /** A strategic merge, as `kubectl patch` makes it; a plain merge for custom resources, which know no other. */
+  /**
+   * Sends a strategic merge patch, like `kubectl patch`. Falls back to a JSON merge patch for custom resources, which
+   * do not support strategic merge.
+   */
   *patch(name: ObjectName, body: object): Task<Result<unknown>> {
     const path = resourcePath(yield* this.resourceOf(name), name) + queryText({ fieldManager, fieldValidation: 'Strict' })
     const answer = yield* this.#write({ method: 'PATCH', path, body, contentType: 'application/strategic-merge-patch+json' })
@@ -111,7 +114,10 @@ export class Objects {
     return this.patch({ ...everywhere('nodes'), name: node }, { spec: { unschedulable: isCordoned } })
   }
 
-  /** Asks once to evict each pod of the node that `kubectl drain` would. Answers why the node is not empty yet, if it is not. */
+  /**
+   * Makes one eviction attempt for each pod that `kubectl drain` would evict. Returns the reason why the node is not
+   * drained yet, or undefined if it is.
+   */
   *evictFrom(node: string): Task<string | undefined> {
     const list = yield* this.#read<{ items: readonly ApiObject[] }>(`/api/v1/pods${queryText({ fieldSelector: `spec.nodeName=${node}` })}`)
     if (!list.ok) return whyOf(list.error)

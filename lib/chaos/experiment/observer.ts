@@ -1,7 +1,8 @@
-// Checks whether conditions hold now, by a deadline, for a period, or always. A condition that cannot be read does not hold.
+// Checks whether conditions hold now, by a deadline, for a period, or always. A condition that cannot be read does not
+// hold.
 //
-// Guarantee: `always` checks every change to the selected objects, including changes made while the API was unreachable. Components and all
-// other conditions are polled every `lookEveryMs`, so shorter states can be missed.
+// `always` checks every change to the selected objects, including changes made while the API was unreachable.
+// Components and all other conditions are polled every `lookEveryMs`, so shorter states can be missed.
 
 import { isExpired, type Result } from '../../kubernetes/client/index.js'
 import { objectKey } from '../../kubernetes/object/index.js'
@@ -10,7 +11,7 @@ import { answerOf, type ExperimentHost, Obstacle, sleep, type Task } from './hos
 import { type Listed, listPath, type Objects, whyOf } from './objects.js'
 
 const lookEveryMs = 100
-/** Watches are short, so that one of an apiserver that fell silent is soon replaced. */
+/** Watches are short, so that a watch on an unresponsive apiserver is soon replaced. */
 const watchSeconds = 1
 const watchTimeoutMs = 3_000
 
@@ -30,7 +31,7 @@ export class Observer {
     return list.ok ? judge(condition, list.value.items) : { holds: false, text: whyOf(list.error) }
   }
 
-  /** Looks until the answer is the one that is sought, or the time is up. */
+  /** Polls until the result's `holds` equals `sought`, or the time is up. */
   *until(look: () => Task<Judgement>, sought: boolean, forMs: number): Task<Judgement> {
     for (const untilMs = this.#host.nowMs() + forMs; ; yield* sleep(this.#host, lookEveryMs)) {
       const seen = yield* look()
@@ -39,8 +40,8 @@ export class Observer {
   }
 
   /**
-   * Takes a first look, and answers the task that goes on from there. That task ends when the condition does not hold, or when it has held up to a
-   * moment at which `isOver`.
+   * Reads the initial state, and returns a task that keeps checking the condition from there. That task ends when the
+   * condition fails, or when it has held until `isOver` returned true.
    */
   *always(condition: Condition, isOver: () => boolean): Task<Task<Judgement>> {
     const { of } = condition

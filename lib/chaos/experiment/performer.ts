@@ -11,11 +11,11 @@ import type { Observer } from './observer.js'
 
 interface Injection {
   readonly step: Extract<Single, { verb: 'fault' }>
-  readonly atMs: number // By the host's clock.
+  readonly atMs: number // The injection time on the host's clock.
   readonly answer: Later<Injected>
 }
 
-/** A step that may be the cause of an outage. Only a fault has an answer. */
+/** A step that may cause an outage. Only a fault has a response from the host. */
 export type Harm = Injection | { readonly step: Single; readonly atMs: number; readonly answer?: never; isOver: boolean }
 
 const evictEveryMs = 500
@@ -43,7 +43,7 @@ export class Performer {
     return this.harms.filter(harm => harm.answer !== undefined)
   }
 
-  /** The distinct warnings of its faults. After `heal`, this includes those that were added while a fault was active. */
+  /** The distinct warnings of the injected faults. After `heal`, this includes those that were added while a fault was active. */
   get warnings(): readonly string[] {
     const all = this.injections.flatMap(({ step, answer }) => answer.value?.warnings?.map(text => `${step.fault.action}: ${text}`) ?? [])
     const later = this.#ended.flatMap(({ fault, warnings = [] }) => warnings.map(text => `${fault.action}: ${text}`))
@@ -127,7 +127,10 @@ export class Performer {
     }
   }
 
-  /** Ends its own faults and no others, and uncordons the nodes that it cordoned. Answers the records of its faults. */
+  /**
+   * Heals only the faults that this experiment injected, and uncordons the nodes that it cordoned. Returns the records
+   * of those faults.
+   */
   *heal(): Task<readonly FaultRecord[]> {
     for (const { answer } of this.injections) while (!answer.done) yield
     const isOwn = ({ id }: FaultRecord): boolean => this.injections.some(({ answer }) => answer.value?.id === id)

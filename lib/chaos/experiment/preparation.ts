@@ -1,4 +1,4 @@
-// Prepares an experiment before its first step. It injects no faults, and throws an Obstacle if the experiment does not fit the cluster.
+// Prepares an experiment before its first step. It injects no faults, and throws `Obstacle` if the experiment does not fit the cluster.
 
 import { aim, type Fault, FaultError, kindOf, type Topology, wantedFor } from '../../faults/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
@@ -27,7 +27,7 @@ const awaited = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Pod']
 export function* prepare(experiment: Experiment, crew: Crew): Task<void> {
   const { objects, observer, performer, probers } = crew
   const steps = singlesOf(experiment.steps)
-  // What a step makes may be named by the steps after it. The host judges those when their turn comes.
+  // A step may create pods that later steps target, so the host validates those later steps only when they run.
   const making = steps.findIndex(({ verb }) => ['apply', 'patch', 'run'].includes(verb))
   const early = making < 0 ? steps : steps.slice(0, making + 1)
   yield* checkTargets(crew.host, steps, false)
@@ -74,7 +74,10 @@ function* checkTargets(host: ExperimentHost, steps: readonly Single[], ofPods: b
   }
 }
 
-/** Throws the FaultError that the fault would get now. What mends pods is judged by the faults in force, and none is yet. */
+/**
+ * Throws the `FaultError` that injecting the fault now would cause. An action that heals pods is skipped, because it is
+ * validated against the active faults, and there are none yet.
+ */
 function rehearse(fault: Fault, topology: Topology): void {
   const kind = kindOf(fault)
   if (kind.mends === true && (fault.targets.length === 0 || wantedFor(fault).pods)) return
@@ -83,7 +86,7 @@ function rehearse(fault: Fault, topology: Topology): void {
   if (refusal !== undefined) throw new FaultError(refusal)
 }
 
-/** Resources can be known now, unless a step may define more. */
+/** Validates the component and resource names in the experiment. Resource names are skipped if a step may define new resources. */
 function* checkNames({ steps: groups, always, eventually }: Experiment, { objects, observer }: Crew): Task<void> {
   const steps = singlesOf(groups)
   const defines = (step: Single): boolean =>

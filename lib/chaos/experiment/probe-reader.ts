@@ -8,7 +8,10 @@ import type { BoundProbe, Bounds } from './experiment.js'
 import { boundsOf, durationOf, shareOf, type ValueReader } from './values.js'
 
 const everyMsMin = 20
-/** Each command starts a process, which takes CPU time from the pods that are measured. */
+/**
+ * Command probes run less often by default, because each call starts a process, which takes CPU time from the pods that
+ * are measured.
+ */
 const commandEveryMs = 500
 const periodMsMax = 10_000
 /** The number of one probe's calls that may be unfinished at a time. */
@@ -16,7 +19,10 @@ const unfinishedMax = 50
 
 const isPod = (call: string): boolean => /^pods?\//.test(call)
 
-/** Reads `service/web`, or a YAML map such as `{ call: service/db, protocol: tcp }`. A string says what was expected instead. */
+/**
+ * Parses `service/web`, or a YAML map such as `{ call: service/db, protocol: tcp }`. For invalid input, it returns a
+ * string that describes what was expected.
+ */
 export function readProbeFlag(text: string): (BoundProbe & { readonly call: Probe }) | string {
   const plain = text.startsWith('{') ? undefined : readProbe(text)
   if (typeof plain === 'string') return plain

@@ -8,12 +8,12 @@ import { type ApiCall, answerOf, type ExperimentHost, sleep, type Task } from '.
 import type { Harm } from './performer.js'
 import { isBounded } from './values.js'
 
-/** What `api/write` writes to. The run deletes it at its end. */
+/** The ConfigMap that the `api/write` probe writes to. It is deleted at the end of the run. */
 export const probeObject: ObjectName = { path: '', resource: 'configmaps', name: 'kabuki-probe', namespace: 'kube-system', selector: '' }
 
-/** The run that a prober accompanies. */
+/** The state of the experiment run that a prober needs. */
 export interface Course {
-  /** On the host's clock. */
+  /** The start of the run, on the host's clock. */
   readonly beganMs: number
   readonly harms: readonly Harm[]
   isOver(): boolean
@@ -24,7 +24,7 @@ export class Prober {
   readonly tally: ProbeTally
   readonly #host: ExperimentHost
   readonly #inForce = new Map<Harm, (endedMs: number) => void>()
-  /** How many of the harms the tally knows. */
+  /** How many of the disruptions have been recorded in the statistics. */
   #told = 0
   #writes = 0
   #target: BoundProbe['call']
@@ -45,7 +45,7 @@ export class Prober {
     return answer
   }
 
-  /** What the probe could not see in a run with these steps. */
+  /** Returns warnings about what the probe could not detect in a run with these steps. */
   warnings(steps: readonly Single[]): string[] {
     const { name, call, latencyMs } = this.probe
     const warnings = [...this.tally.report().warnings]
@@ -73,7 +73,7 @@ export class Prober {
     return { ...failure(answer.error.message), ...(tookMs >= timeoutMs - 1 && { tookMs }) }
   }
 
-  /** Ends when all calls have their answers that were made before the run was over. */
+  /** Makes calls until the run is over, and then waits for the outstanding responses. */
   *run({ beganMs, isOver, harms }: Course): Task<boolean> {
     const open: { readonly atMs: number; readonly task: Task<ProbeAnswer>; answer?: ProbeAnswer | undefined }[] = []
     for (let dueMs = 0; open.length > 0 || !isOver(); yield) {
@@ -83,7 +83,7 @@ export class Prober {
         dueMs = atMs - (atMs % this.probe.everyMs) + this.probe.everyMs
       }
       for (const call of open) call.answer ??= call.task.next().value ?? undefined
-      // The tally names the fault behind a call when it is told of the call, so it has to know of the faults first.
+      // A call is attributed to a fault when the call is recorded, so the faults must be recorded first.
       while (this.#told < harms.length && harms[this.#told]?.answer?.done !== false) this.#tell(harms[this.#told++] as Harm, beganMs)
       for (let [first] = open; first?.answer !== undefined && this.#told === harms.length; [first] = open) {
         this.tally.called(first.atMs, first.answer)
@@ -93,7 +93,7 @@ export class Prober {
     return true
   }
 
-  /** Tells the tally when faults end. */
+  /** Polls the active faults, and records in the statistics when each one ends. */
   *followFaults({ beganMs, isOver }: Course): Task<boolean> {
     for (; !isOver(); yield* sleep(this.#host, probeEveryMs)) {
       const asked = [...this.#inForce]
@@ -111,13 +111,13 @@ export class Prober {
   #tell(harm: Harm, beganMs: number): void {
     const { step, atMs, answer } = harm
     if (step.verb === 'fault' && (answer?.value === undefined || kindOf(step.fault).mends === true)) return
-    // A Service goes on without the control plane, and the API does not.
+    // A Service keeps working without the control plane, but the API does not, so only Service and pod probes set this flag.
     const isOfControlPlane =
       typeof this.probe.call !== 'string' && answer?.value?.targets.every(name => name.startsWith('control-')) === true
     this.#inForce.set(harm, this.tally.fault({ text: step.name, atMs: Math.round(atMs - beganMs), isOfControlPlane }))
   }
 
-  /** Each has another value: a write that changes nothing does not reach the store. */
+  /** Builds a write with a new value each time, because a write that changes nothing does not reach the store. */
   #write(): ApiCall {
     const { name, namespace } = probeObject
     return {

@@ -1,6 +1,7 @@
 // Parses an experiment file.
 //
-// Guarantee: no field is silently ignored. Everything that needs no cluster is validated here, and each error has a line and a path.
+// No field is silently ignored. Everything that needs no cluster is validated here, and each error has a line and a
+// path.
 
 import { Fields, isMap } from '../../kubernetes/object/index.js'
 import { linesOfPaths, readSettings } from '../../kubernetes/yaml/index.js'
@@ -13,14 +14,14 @@ import { durationOf, listOf } from './values.js'
 
 const problemsShownMax = 10
 
-/** YAML's own words for these name nothing that one can see in the line. */
+/** Clearer messages for common mistakes, where the YAML parser's own error points to nothing visible in the line. */
 const usualCauses = [
   [/^ *\t/, 'this line is indented with a tab: YAML allows only spaces'],
   [/^```/, 'this line is a Markdown code fence: remove it'],
   [/\u00a0/, 'this line has a no-break space, perhaps copied from a web page: use a normal space']
 ] as const
 
-/** Throws an ExperimentError. */
+/** Parses and validates an experiment. Throws an `ExperimentError` if it is invalid. */
 export function readExperiment(file: string, text: string, load: Load): Experiment {
   const fields = new Fields(documentOf(file, text))
   const lines = linesOfPaths(text)
@@ -68,7 +69,7 @@ function documentOf(file: string, text: string): object {
   throw new ExperimentError(`${file}:1: this is a Kubernetes object: name it under \`manifests\` in an experiment`)
 }
 
-/** The text begins with a path. A field that is missing has the line of the map that lacks it. */
+/** Returns the line of the field whose path `text` starts with. For a missing field, it returns the line of the enclosing map. */
 function nearestLine(lines: ReadonlyMap<string, number>, text: string): number {
   for (let end = text.length; end > 0; end--) {
     const line = end === text.length || '.[:'.includes(text.charAt(end)) ? lines.get(text.slice(0, end)) : undefined

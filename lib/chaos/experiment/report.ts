@@ -14,7 +14,7 @@ export interface Report {
   readonly answer: string
   readonly host: 'threads' | 'simulator'
   readonly seed: number
-  /** Times count from the first step. */
+  /** The duration of the run. All times in the report are measured from the first step. */
   readonly tookMs: number
   readonly checks: readonly Check[]
   readonly probes: readonly (ProbeReport & { readonly name: string })[]
@@ -33,21 +33,21 @@ export interface Check {
   readonly result: 'passed' | 'failed' | 'skipped'
   readonly atMs: number
   readonly tookMs: number
-  /** What was seen or done. */
+  /** A description of what was observed, or of what the step did. */
   readonly detail: string
 }
 
-/** For an experiment that did not begin. */
+/** Builds the report for an experiment that was rejected before it started. */
 export const refusedReport = (given: Pick<Report, 'file' | 'host' | 'seed'>, why: string): Report => ({
   result: 'error',
   ...{ ...given, question: '', answer: '', tookMs: 0, checks: [], probes: [], notes: [], warnings: [] },
   errors: why.split('\n')
 })
 
-/** Rounded down, so that only all is 100%. */
+/** Rounds down, so that 100% is shown only if every call succeeded. */
 const formatShare = (share: number): string => `${Math.floor(share * 10_000 + 1e-6) / 100}%`
 
-/** Without a tally they are skipped. */
+/** Returns one check for each of a probe's bounds. Without a probe report, the checks are marked as skipped. */
 export function boundChecks(probe: BoundProbe, line: number, tally: ProbeReport | undefined): Check[] {
   const measures = [
     { words: 'answers', bounds: probe.answered, value: tally?.share, format: formatShare },
@@ -73,7 +73,7 @@ const headings = { step: 'Steps', always: 'Always', eventually: 'In the end', pr
 const markWidth = 9
 const shownTookMsMin = 200
 
-/** Errors are not among the lines. */
+/** Formats a report as lines of text, without its `errors`. */
 export function reportLines(report: Report, width: number): string[] {
   const { result, file, question, answer, host, seed, hash, checks } = report
   const indented = (mark: string, text: string): string[] =>

@@ -1,7 +1,7 @@
-// Runs one experiment against one cluster, from applying its manifests to the report. A failed step skips the remaining steps, but a failed
-// `always` condition does not.
+// Runs one experiment against one cluster, from applying its manifests to the report. A failed step skips the remaining
+// steps, but a failed `always` condition does not.
 //
-// Guarantee: however the run ends, it first ends the faults and commands that it started.
+// However the run ends, it first ends the faults and commands that it started.
 
 import type { FaultRecord } from '../../faults/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
@@ -33,7 +33,10 @@ import { boundChecks, type Check, type Report } from './report.js'
 export const tickMs = 10
 
 const catchUpMs = 30_000
-/** Right after a fault or a change, an object's status still says that it is healthy, and the final conditions would pass on that. */
+/**
+ * The minimum time between the last action and the final conditions. Right after a fault or a change, an object's stale
+ * status still says that it is healthy, so the conditions would pass too early.
+ */
 const effectMs = 2_000
 const recovery: Written = { path: '', name: 'the workloads that were healthy are healthy again' }
 
@@ -46,9 +49,9 @@ export function refuseCommands(experiment: Experiment, why = outOfReach): void {
 }
 
 export class ExperimentRun {
-  /** What it is doing, for a line of progress. */
+  /** The current activity, for the progress line. */
   doing = 'preparing'
-  /** There once `tick` has answered false. */
+  /** This is set once `tick` has returned false. */
   report: Report | undefined
   readonly #experiment: Experiment
   readonly #crew: Crew
@@ -56,7 +59,7 @@ export class ExperimentRun {
   readonly #task: Task<void>
   #beganMs: number | undefined
   #faults: readonly FaultRecord[] | undefined
-  /** The objects that a guest deletes at its end. */
+  /** The objects to delete at the end, if the experiment runs in a shared cluster. */
   #claimed: readonly Manifest[] = []
   #hasWorkloads = false
   #isOver = false
@@ -79,17 +82,17 @@ export class ExperimentRun {
     this.#task = this.#run(seed)
   }
 
-  /** As they stand, without the bounds of probes. */
+  /** The current state of the checks, excluding those for probe bounds. */
   get checks(): readonly Check[] {
     return [...this.#checks.values()]
   }
 
-  /** Goes on as far as it can now. Answers whether there is more to do. */
+  /** Advances the run until it has to wait. Returns false once the run has finished. */
   tick(): boolean {
     return this.#task.next().done !== true
   }
 
-  /** It heals what it broke, and ends without a verdict. Ticks have to go on. */
+  /** Makes the run heal its faults and end without a verdict. The host must keep calling `tick` until then. */
   interrupt(): void {
     this.#isInterrupted = true
   }
@@ -194,7 +197,7 @@ export class ExperimentRun {
     return this.#checks.get(step)?.result === 'passed'
   }
 
-  /** Answers true whatever came of it, so that the tasks beside it go on. */
+  /** Runs a check and records its result. It returns true even on failure, so that concurrent tasks continue. */
   *#note(written: Written, task: Task<Judgement>): Task<boolean> {
     const atMs = this.#elapsedMs()
     const { holds, text: detail } = yield* task
@@ -203,7 +206,10 @@ export class ExperimentRun {
     return true
   }
 
-  /** A claim that follows changes needs the API once more at the end, which may never come back. */
+  /**
+   * Limits how long an `always` check may continue after the run. It needs the API to deliver the last changes, and the
+   * API may never recover.
+   */
   *#bounded(task: Task<Judgement>): Task<Judgement> {
     const late = sleep(this.#crew.host, catchUpMs)
     for (; ; yield) {

@@ -8,7 +8,7 @@ import { type Condition, formatName, type ObjectName, readCondition, readName } 
 import { type Action, depthMax, type Manifest, objectsMax, type Step, stepsMax, withinMsDefault } from './experiment.js'
 import { durationOf, listOf } from './values.js'
 
-/** The text of a file that the experiment names. Throws an Error that says why there is none. */
+/** Returns the text of a file that the experiment refers to. Throws an error with the reason if it cannot be read. */
 export type Load = (file: string) => string
 
 const verbs = ['fault', 'wait', 'expect', 'clock', 'apply', 'patch', 'delete', 'drain', 'run', 'together', 'steps'] as const
@@ -74,7 +74,7 @@ export class StepReader {
     }
   }
 
-  /** A file or an object, or a list of these. */
+  /** Reads a field that holds a file name, an inline object, or a list of these. */
   manifests(fields: Fields, key: string): Manifest[] {
     const given = fields.raw(key) ?? []
     const entries = Array.isArray(given) ? given.map((entry, at) => [`${key}[${at}]`, entry] as const) : [[key, given] as const]

@@ -6,7 +6,7 @@ import { type Bounds, durationMsMax } from './experiment.js'
 
 export type ValueReader = (fields: Fields, name: string) => number | undefined
 
-/** A bound whose value was forgotten would otherwise always hold. */
+/** Reports a key that has no value, because a bound whose value was forgotten would otherwise always hold. */
 function givenValue(fields: Fields, name: string): unknown {
   if (!fields.has(name) && fields.names.includes(name)) fields.fault(name, 'has no value')
   return fields.raw(name)
@@ -21,11 +21,11 @@ export function durationOf(fields: Fields, name: string, msMin = 0): number | un
   return ms
 }
 
-/** Always with its sign: a bare `1` could be all or a hundredth. */
+/** Reads a percentage as a fraction. The percent sign is required, because a bare `1` could mean 100% or 1%. */
 export const shareOf: ValueReader = (fields, name) => {
   const value = givenValue(fields, name)
   if (value === undefined) return undefined
-  // Not by a division: 99.9 / 100 is more than 999 / 1000.
+  // Parse with an exponent instead of dividing, because in floating point 99.9 / 100 is greater than 999 / 1000.
   const share = Number(`${/^(\d+(?:\.\d+)?) ?%$/.exec(String(value))?.[1]}e-2`)
   if (!(share <= 1)) fields.fault(name, 'must be a percentage from 0% to 100%, such as 99.5%')
   return share
@@ -51,7 +51,7 @@ export function formatBounds({ atLeast, atMost }: Bounds, format: (value: number
   return atLeast === atMost ? format(atMost) : `${format(atLeast)} to ${format(atMost)}`
 }
 
-/** The maps of a list of limited length. */
+/** Reads a list of maps, and reports an error if it has more than `max` entries. */
 export function listOf(fields: Fields, name: string, max: number): Fields[] {
   const list = fields.maps(name)
   if (list.length > max) fields.fault(name, `has ${list.length} entries; the limit is ${max}`)

@@ -1,7 +1,8 @@
-// Follows the pods behind a probe, and warns about changes that lose more calls on Kubernetes than they do here.
+// Tracks the pods behind a probed Service, and warns about pod changes that would fail more calls on Kubernetes than in
+// kabuki.
 //
-// On Kubernetes, a kubelet needs up to a second to notice an exit, and kube-proxy up to a second to write its rules. Here both take
-// milliseconds, and only real programs take time to open their ports.
+// On Kubernetes, a kubelet needs up to a second to notice an exit, and kube-proxy up to a second to write its rules. In
+// kabuki both take milliseconds, and only real programs take time to open their ports.
 
 import type { Container, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { getOwn } from '../../runtime/std/index.js'
@@ -9,11 +10,14 @@ import { serverOf, targetPortOf } from './service.js'
 
 export interface Backend {
   readonly uid: string
-  /** How many times its containers have exited. */
+  /** How many times the pod's containers have exited. */
   readonly exits: number
   readonly isReady: boolean
   readonly hasPreStop: boolean
-  /** It listens at once, and no probe would keep calls away from a real server that does not. */
+  /**
+   * True if the pod is simulated or a stand-in, and so listens immediately, and has no readiness or startup probe on a
+   * port. A real server would then receive calls before it listens.
+   */
   readonly skipsStartup: boolean
 }
 
@@ -43,7 +47,7 @@ function serversOf(service: Service, pod: Pod, port: number | undefined): Contai
   return targets.length === 0 ? [serverOf(pod, undefined)] : targets.map(target => serverOf(pod, target))
 }
 
-/** The pods that those Services select, unless they are terminating. Without `port`, the client may call any of their ports. */
+/** Returns the non-terminating pods that the Services select. If `port` is omitted, the client may call any port of the Services. */
 export function backendsOf(services: readonly Service[], pods: readonly Pod[], hasRealPods: boolean, port?: number): Backend[] {
   const selected = pods.filter(pod => pod.metadata.deletionTimestamp === undefined && services.some(service => selects(service, pod)))
   return selected.slice(0, backendsMax).map(pod => {

@@ -14,7 +14,7 @@ export interface Caller {
   readonly warnings: readonly string[]
 }
 
-/** `faultyLinks` are written `from>to`. A string says why no call can be made. */
+/** Returns the node to call from, or an error message if no call can be made. Each entry of `faultyLinks` has the form `from>to`. */
 export function chooseCaller(wanted: string | undefined, nodes: readonly CallerNode[], faultyLinks: readonly string[]): Caller | string {
   if (wanted !== undefined) {
     const node = nodes.find(({ name }) => name === wanted)

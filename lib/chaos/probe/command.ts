@@ -1,4 +1,4 @@
-// Chooses the pod in which a probe's command runs, and judges the result.
+// Chooses the pod in which a probe's command runs, and decides whether the command succeeded.
 
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import type { ExecResult } from '../../kubernetes/kubelet/index.js'
@@ -16,8 +16,8 @@ interface CommandTarget {
 }
 
 /**
- * The first running pod that matches, by name. Unready pods, terminating pods and pods on the nodes in `withoutKubelet` come last. A
- * string says why there is none.
+ * Returns the first matching running pod in name order, or an error message if there is none. Unready pods, terminating
+ * pods and pods on the nodes in `withoutKubelet` are chosen last.
  */
 export function commandTarget(probe: Probe, pods: readonly Pod[], withoutKubelet: readonly string[]): CommandTarget | string {
   const rankOf = ({ metadata, spec, status }: Pod): string => {

@@ -1,4 +1,4 @@
-// Counts latencies in steps of a millisecond. A probe's timeout limits the number of steps.
+// A latency histogram with one bucket per millisecond. The probe's timeout bounds the number of buckets.
 
 export const percentiles = { p50: 50, p90: 90, p95: 95, p99: 99, max: 100 } as const
 
@@ -14,7 +14,7 @@ export class LatencyHistogram {
     this.#total++
   }
 
-  /** Uses the nearest-rank method. Returns null without a sample. */
+  /** Returns the percentiles by the nearest-rank method, or null if there are no samples. */
   report(): Latency | null {
     if (this.#total === 0) return null
     const sorted = [...this.#counts].sort(([a], [b]) => a - b)

@@ -3,15 +3,15 @@
 import type { Backend } from './backends.js'
 
 export interface Probe {
-  /** As it was written. */
+  /** The probe's target as the user wrote it. */
   readonly text: string
   readonly namespace: string
   /** The name of a Service. With `command`, the name of a pod, which may contain `*`. */
   readonly name: string
-  /** Default: the Service's first TCP port. */
+  /** The port to call. The default is the Service's first TCP port. */
   readonly port?: number
   readonly path: string
-  /** Default: HTTP. */
+  /** With `tcp`, the probe only opens a connection. By default it sends an HTTP request. */
   readonly protocol?: 'tcp'
   readonly command?: readonly string[]
   readonly container?: string
@@ -22,29 +22,29 @@ export interface Probe {
   /** Text that the response's body or the command's output must contain. */
   readonly body?: string
   readonly timeoutMs?: number
-  /** The status of the call before the first fault. */
+  /** The HTTP status of the call that was made before the first fault. */
   readonly baseline?: number
 }
 
 export interface ProbeAnswer {
   readonly isAnswered: boolean
-  /** Empty if it was answered. */
+  /** The reason why the call failed. It is empty if the call succeeded. */
   readonly why: string
-  /** Present if the call succeeded or timed out. A quick refusal says nothing about latency. */
+  /** The latency, if the call succeeded or timed out. Calls that fail fast are not meaningful latency samples. */
   readonly tookMs?: number
   /** The client's node. */
   readonly node?: string
   readonly port?: number
   readonly status?: number
   readonly backends?: readonly Backend[]
-  /** Failures that a real client could see, but this call could not. */
+  /** Warnings about failures that a real client could see, but that this call could not detect. */
   readonly warnings?: readonly string[]
 }
 
 export const probeEveryMs = 100
 /** The first call precedes every fault, so a verdict needs a second one. */
 export const callsMin = 2
-/** A later answer counts as none. */
+/** The default timeout of a call. A response that arrives later counts as a failure. */
 export const probeTimeoutMs = 1_000
 /** A probe with this many unfinished calls starts no more. Calls end at their timeout, so only a stalled kabuki reaches it. */
 export const underWayMax = 60
@@ -68,7 +68,7 @@ export const withBaseline = (probe: Probe, { port, status }: ProbeAnswer): Probe
 const label = '[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?'
 const form = new RegExp(`^(?:services?|svc)/(${label})(?:\\.(${label}))?(?::(\\d{1,5}))?(/[!-~]{0,1000})?$`)
 
-/** Reads `service/web` or `service/web.shop:8080/healthz`. A string says what was expected instead. */
+/** Parses `service/web` or `service/web.shop:8080/healthz`. For invalid input, returns a description of the expected format. */
 export function readProbe(text: string): Probe | string {
   const [, name, namespace = 'default', digits, path = '/'] = form.exec(text) ?? []
   if (name === undefined) return 'service/NAME[.NAMESPACE][:PORT][/PATH], such as service/web'
@@ -79,7 +79,7 @@ export function readProbe(text: string): Probe | string {
 
 const podForm = new RegExp(`^pods?/([-a-z0-9*]{1,253})(?:\\.(${label}))?$`)
 
-/** Reads `pod/client` or `pod/client-*.shop`. A string says what was expected instead. */
+/** Parses `pod/client` or `pod/client-*.shop`. For invalid input, returns a description of the expected format. */
 export function readPodProbe(text: string): Probe | string {
   const [, name, namespace = 'default'] = podForm.exec(text) ?? []
   return name === undefined ? 'pod/NAME[.NAMESPACE], such as pod/client-*' : { text, namespace, name, path: '/' }

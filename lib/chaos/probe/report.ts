@@ -1,4 +1,4 @@
-// Formats what the callers of a Service saw as text.
+// Formats a probe's availability, latency and outages as text.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Outage, ProbeReport } from './tally.js'
@@ -8,7 +8,7 @@ const nodesShownMax = 4
 
 export function probeLines(name: string, report: ProbeReport): string[] {
   const { calls, answered, share, longestOutageMs, outageCount, outages, degraded, latencyMs, nodes } = report
-  // The share is rounded down, so that only a Service that always answered has 100%.
+  // Round down, so that 100% is printed only if every call succeeded.
   const head = `${name} answered ${answered} of ${calls} calls (${Math.floor(share * 1000) / 10}%)`
   const lines = [outageCount === 0 ? head : `${head}; longest outage: ${formatDuration(longestOutageMs)}`]
   if (nodes.length > 0) lines.push(`  called from ${nodes.length > nodesShownMax ? `${nodes.length} nodes` : nodes.join(', ')}`)

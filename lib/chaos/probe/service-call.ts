@@ -18,7 +18,7 @@ interface Client {
   onResolved(): void
 }
 
-const portGraceMs = 500 // The port itself ends the request at its timeout.
+const portGraceMs = 500 // Extra time to wait for the sockets port, which enforces the request's timeout itself.
 const bodyBytesMax = 64 << 10
 
 export function* callService(client: Client, probe: Probe, port: number, view: ServiceView): Flow<ProbeAnswer> {

@@ -1,4 +1,4 @@
-// What a probe needs to know about its Service, on either host.
+// Looks up the ports, endpoints and containers of a probed Service. Both simulated clusters and clusters on threads use it.
 
 import type { Container, EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { withoutRules } from '../../kubernetes/proxy/index.js'
@@ -17,7 +17,7 @@ export const isHeadless = (service: Service | undefined): boolean => service?.sp
 export const readyAddresses = ({ slices }: ServiceView): string[] =>
   slices.flatMap(({ endpoints }) => endpoints ?? []).flatMap(({ conditions, addresses }) => (conditions?.ready === false ? [] : addresses))
 
-/** The port to dial, or why there is none. The clients of a headless Service dial the pods' own ports. */
+/** Returns the port to dial, or an error message if there is none. The clients of a headless Service dial the pods' own ports. */
 export function portOf({ port }: Probe, view: ServiceView): number | string {
   const { service, slices } = view
   if (service === undefined) return noService
@@ -46,12 +46,12 @@ export function serverOf({ spec }: Pod, targetPort: number | string | undefined)
   return [...spec.containers, ...sidecars].find(declares) ?? (spec.containers[0] as Container)
 }
 
-/** `actions` are those of the run's faults. */
+/** Warns that a TCP probe cannot detect a paused server. `actions` lists the actions of the run's faults. */
 export const pauseWarnings = ({ protocol }: Probe, actions: readonly string[]): string[] =>
   protocol === 'tcp' && actions.includes('pause')
     ? ['a paused server still accepts TCP connections: to see whether it responds, use HTTP or a command']
     : []
 
-/** The client has no labels and no namespace, so no policy could allow it. */
+/** Warns that NetworkPolicies are not applied to the probe. Its client has no labels or namespace, so no policy could allow it. */
 export const policyWarnings = (hasPolicies: boolean): string[] =>
   hasPolicies ? ['NetworkPolicies do not apply to this probe: to test them, use a probe that runs a command in a pod'] : []

@@ -1,7 +1,7 @@
-// Works out how a call to a Service would end in a simulated cluster, which has no servers, no kube-proxy and no DNS server. The call
-// takes the same steps as on threads: a lookup, the choice of an endpoint, a handshake and a request.
+// Computes the result of a call to a Service in a simulated cluster, which has no servers, kube-proxy or DNS server. It
+// models the steps of a real call: the DNS lookup, the choice of an endpoint, the handshake and the request.
 //
-// Guarantee: nothing is sent and the random numbers are its own, so a probe does not change the run.
+// It sends no messages and has its own random number generator, so a probe does not change the simulation.
 
 import type { Container, EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { Balancer, type ProxyMode, rulesOf, serviceNameLabel } from '../../kubernetes/proxy/index.js'
@@ -18,10 +18,10 @@ interface Route {
 }
 
 export interface SimulatedView {
-  /** The objects as they were last stored, by the beginning of their keys: `pods/default/`. */
+  /** Returns the latest stored objects whose keys start with a prefix such as `pods/default/`. */
   objects(prefix: string): readonly unknown[]
   readonly nodes: readonly SimulatedNode[]
-  /** As `from>to`. */
+  /** The network links that have a fault, each in the form `from>to`. */
   readonly faultyLinks: readonly string[]
   readonly nowMs: number
   route(node: string, to: Pod | 'dns'): Route
@@ -31,7 +31,7 @@ export interface SimulatedView {
 interface SimulatedNode {
   readonly name: string
   readonly isRunning: boolean
-  /** It is paused or has no power, so it does not even refuse connections. */
+  /** True if the node is paused or powered off, so that connections time out instead of being refused. */
   readonly isSilent: boolean
   readonly reachesApi: boolean
   readonly zone: string | undefined
@@ -44,7 +44,7 @@ const refused = failure('the connection failed (ECONNREFUSED)')
 export class SimulatedCalls {
   readonly #random: Random
   readonly #balancer: Balancer
-  /** What each node last heard about each Service. A node that cannot reach the API keeps its rules. */
+  /** Each node's last view of each Service. A node that cannot reach the API server keeps its old proxy rules. */
   readonly #known = new Map<string, ServiceView>()
 
   constructor(mode: ProxyMode, random: Random) {
@@ -124,11 +124,11 @@ export class SimulatedCalls {
     return last
   }
 
-  /** Stops counting once it is over `timeoutMs`. */
+  /** Returns the time of one round trip, including retransmissions. It stops retransmitting once the time exceeds `timeoutMs`. */
   #roundTripMs({ out, back }: Route, firstResendMs: number, timeoutMs: number): number {
     const isLost = ({ cut, loss = 0 }: LinkCondition): boolean => cut === true || this.#random() < loss
     let tookMs = drawDelayMs(out, this.#random) + drawDelayMs(back, this.#random)
-    // The extra millisecond makes a packet that is resent exactly at the timeout too late.
+    // Add one millisecond, so that a packet that is resent exactly at the timeout counts as too late.
     for (let waitMs = firstResendMs; tookMs <= timeoutMs && (isLost(out) || isLost(back)); waitMs *= 2) tookMs += waitMs + 1
     return tookMs
   }

@@ -12,28 +12,28 @@ export interface Outage {
   readonly atMs: number
   readonly lastedMs: number
   readonly calls: number
-  /** Why its first call failed. */
+  /** The reason why the first call of the outage failed. */
   readonly why: string
   /** False if no later call succeeded. */
   readonly isOver: boolean
-  /** The fault that probably caused it, or null if no fault had begun. */
+  /** The fault that probably caused the outage, or null if no fault had started. */
   readonly fault: string | null
-  /** All faults that were active when it began. */
+  /** All faults that were active when the outage began. */
   readonly inForce: readonly string[]
 }
 
 export interface ProbeReport {
   readonly calls: number
   readonly answered: number
-  /** From 0 to 1; 0 without a call. */
+  /** The fraction of calls that succeeded, from 0 to 1. It is 0 if there were no calls. */
   readonly share: number
   readonly longestOutageMs: number
   readonly outageCount: number
-  /** In time order. If there are very many, only the longest are kept. */
+  /** The outages in time order. Beyond `outagesMax`, only the longest are kept. */
   readonly outages: readonly Outage[]
   /** The period from the first failed call to the end of the last outage, and the number of calls in it. Null if none failed. */
   readonly degraded: { readonly atMs: number; readonly lastedMs: number; readonly calls: number } | null
-  /** Covers the calls that succeeded or timed out. Null if there were none. */
+  /** The latency percentiles of the calls that succeeded or timed out, or null if there were none. */
   readonly latencyMs: Latency | null
   /** The nodes from which calls were made, in the order of their first call. */
   readonly nodes: readonly string[]
@@ -45,16 +45,16 @@ interface Strike {
   atMs: number
   readonly isOfControlPlane: boolean
   untilMs: number
-  /** Whether a call began while it was active. */
+  /** True if at least one call started while the fault was active. */
   isProbed: boolean
 }
 
 const outagesMax = 1_000
 const startedShareMin = 0.9
 const faultsMax = 1_000
-/** A call takes time, so a fault that begins just after it may still meet it. */
+/** A fault that starts up to this long after a call may still affect that call. */
 const underWayMs = probeEveryMs / 2
-/** What a fault killed is this long on its way back, though the fault itself is over. */
+/** A fault can still be the cause of an outage this long after it ends, because killed pods and nodes take time to recover. */
 const lingersMs = 2_000
 /** The end of a fault is polled, so even an instant fault can seem to last this long. */
 const instantMs = 2 * probeEveryMs
@@ -80,14 +80,14 @@ export class ProbeTally {
     this.#everyMs = everyMs
   }
 
-  /** Notes the warnings and pods of a call, without counting it. */
+  /** Records the warnings and backend pods of a call, without counting the call. */
   observe({ backends, warnings = [] }: ProbeAnswer): void {
     const changes = backends && this.#backends ? backendWarnings(this.#backends, backends) : []
     for (const warning of [...warnings, ...changes]) this.#warnings.add(warning)
     this.#backends = backends ?? this.#backends
   }
 
-  /** Notes that a fault began. Call the result when it ends, or with `never` if it was refused. */
+  /** Records the start of a fault. Call the returned function with the fault's end time, or with `never` if the fault was rejected. */
   fault({
     text,
     atMs,
@@ -105,7 +105,7 @@ export class ProbeTally {
     }
   }
 
-  /** Calls are told in the order in which they began. */
+  /** Records the result of a call. Calls must be recorded in the order in which they started. */
   called(atMs: number, answer: ProbeAnswer): void {
     const { isAnswered, why, tookMs, node } = answer
     this.observe(answer)

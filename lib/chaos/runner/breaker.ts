@@ -8,23 +8,26 @@ import type { Fault, FaultList, FaultRecord, Injected, Topology } from '../../fa
 import type { LiveFault } from './fault-plan.js'
 import { insist, type Target } from './target.js'
 
-/** Is told that a fault is about to begin, with its targets known. The result is called when the fault has ended or was refused. */
+/**
+ * Called just before a fault starts, once its targets are resolved. Returns a callback that is called when the fault
+ * has ended or was rejected.
+ */
 export type FaultListener = (text: string, targets: readonly string[]) => (wasRefused: boolean) => void
 
-/** The next step waits so long for a fault to begin. One of a pod needs the API, which may be down for much longer. */
+/** How long the next step of the plan waits for a fault to start. A pod fault needs the API, which may be down for much longer. */
 const patienceMs = 1_000
 
 export class Breaker {
-  /** Those whose time has come. */
+  /** The planned faults whose start time has been reached. */
   readonly drawn: LiveFault[] = []
-  /** The drawn faults that were rejected, usually because their controller was not running. */
+  /** The attempted faults that were rejected, usually because the controller they target was not running. */
   readonly refused: LiveFault[] = []
-  /** The distinct warnings of the faults that began. */
+  /** The distinct warnings that the cluster returned for the injected faults. */
   readonly warnings = new Set<string>()
   readonly #target: Target
   readonly #listener: FaultListener
   readonly #prefix = `run-${randomBytes(3).toString('hex')}-`
-  /** For each, what ends it once it has begun. */
+  /** Maps each active fault to a promise that resolves, once the fault has started, to the function that ends it. */
   readonly #active = new Map<LiveFault, Promise<() => Promise<void>>>()
 
   constructor(target: Target, listener: FaultListener = () => () => undefined) {
@@ -32,7 +35,10 @@ export class Breaker {
     this.#listener = listener
   }
 
-  /** Resolves after `forMs`, or soon after it is told to stop. Then, and if it rejects, what it broke is whole again. */
+  /**
+   * Runs the plan. Resolves after `forMs`, or soon after the signal is aborted. All injected faults are healed before
+   * it resolves or rejects.
+   */
   async run(plan: readonly LiveFault[], forMs: number, stopped: AbortSignal): Promise<void> {
     const beganMs = performance.now()
     const reach = (atMs: number): Promise<void> =>
@@ -69,7 +75,10 @@ export class Breaker {
     await (await begun)?.()
   }
 
-  /** Resolves to what ends it. That is done also if it was refused: an answer may have been lost. */
+  /**
+   * Starts a fault and resolves to the function that ends it. That function heals the fault even if the injection
+   * failed, because only the response may have been lost.
+   */
   async #begin(drawn: LiveFault, id: string): Promise<() => Promise<void>> {
     const { clock, text } = drawn
     let ended: ReturnType<FaultListener> = () => undefined
@@ -93,7 +102,7 @@ export class Breaker {
     for (const warning of warnings) this.warnings.add(`${fault.action}: ${warning}`)
   }
 
-  /** Rejects if it needs a pod and none runs. */
+  /** Returns the fault with its targets filled in. Rejects if the fault needs a pod and no pod is running. */
   async #aimed({ fault, pod }: LiveFault): Promise<Fault> {
     return pod === undefined ? (fault as Fault) : { ...(fault as Fault), targets: [await this.#podAt(pod, fault as Fault)] }
   }

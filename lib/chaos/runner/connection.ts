@@ -17,16 +17,16 @@ export interface ApiRequest {
 
 export type Protocol = 'HTTP/1.1' | 'HTTP/2'
 
-/** Takes a piece of an answer's body, and says whether it wants more. */
+/** Receives a chunk of a response body. Returns false to stop reading. */
 type Read = (piece: string, status: number) => boolean
 
 const connectTimeoutMs = 3_000
-/** As client-go, but sooner: a stream that is silent may be one of a server that is paused. */
+/** How long a stream may be silent before we ping the server, which may be paused. client-go does the same, but waits longer. */
 const pingAfterMs = 3_000
 const pingTimeoutMs = 2_000
 const jsonType = 'application/json'
 
-/** What is wrong with the way there. */
+/** A failure of the connection. `definite` is true if the request certainly had no effect. */
 class Broken extends Error {
   readonly definite: boolean
 
@@ -68,12 +68,15 @@ export class Connection {
     }
   }
 
-  /** Until it ends, by whom it may be; what ended it, if that was an error. `told` answers whether to go on. */
+  /**
+   * Reads a watch until either side ends it, and resolves to the error that ended it, if any. `told` receives each line
+   * and returns false to stop.
+   */
   async watch(path: string, limitMs: number, told: (line: string) => boolean): Promise<ApiError | undefined> {
     let rest = ''
     try {
       const status = await this.#exchange({ method: 'GET', path }, limitMs, (piece, answered) => {
-        // The body of a refusal holds no events, and that of a 429 is not even JSON.
+        // The body of an error response holds no events, and the body of a 429 is not even JSON.
         if (answered >= 400) {
           rest += piece
           return true
@@ -96,7 +99,7 @@ export class Connection {
     )
   }
 
-  /** The status; what is read is handed on until it says that it has enough. */
+  /** Sends a request and resolves to its HTTP status. The response body is passed to `read` in chunks until that returns false. */
   #exchange(request: ApiRequest, timeoutMs: number, read: Read): Promise<number> {
     return this.#protocol === 'HTTP/2' ? this.#overHttp2(request, timeoutMs, read) : this.#overHttp1(request, timeoutMs, read)
   }
@@ -122,7 +125,7 @@ export class Connection {
       })
       const fail = (error: Error): void => {
         clearTimeout(timer)
-        // Nothing was sent where there was no connection.
+        // If the connection was refused, nothing was sent, so the failure is definite.
         const definite = error instanceof Broken ? error.definite : (error as NodeJS.ErrnoException).code === 'ECONNREFUSED'
         reject(new Broken(error.message, definite))
       }
@@ -137,7 +140,7 @@ export class Connection {
     const { headers, payload } = sentOf(request)
     const session = await this.#connect()
     return await new Promise<number>((resolve, reject) => {
-      // Node takes it that a DELETE has no body.
+      // `endStream` is set explicitly because Node assumes that a DELETE has no body.
       const stream = session.request({ ':method': method, ':path': path, ...headers }, { endStream: payload === undefined })
       let status = 0
       let ended = false
@@ -150,7 +153,8 @@ export class Connection {
       const timer = setTimeout(() => {
         reject(new Broken('timeout', false))
         stream.destroy()
-        if (performance.now() - heardMs > pingAfterMs) session.destroy() // Nothing comes this way any more.
+        // The session has been silent for too long, so treat it as dead.
+        if (performance.now() - heardMs > pingAfterMs) session.destroy()
       }, timeoutMs)
       const pings = setInterval(() => {
         if (performance.now() - heardMs > pingAfterMs) this.#ping(session)
@@ -177,7 +181,7 @@ export class Connection {
     })
   }
 
-  /** A session that is, or one that is being made. Whoever waits for it has sent nothing. */
+  /** Returns the open session, or waits for a new one. The caller has sent nothing yet, so a failure here is definite. */
   async #connect(): Promise<http2.ClientHttp2Session> {
     const asked = this.#session
     const known = await asked?.catch(() => undefined)
@@ -198,7 +202,8 @@ export class Connection {
       }
       const timer = setTimeout(() => fail('no connection'), connectTimeoutMs)
       session.setMaxListeners(0)
-      session.on('error', error => fail(error.message)) // Later ones are told to its streams, too.
+      // Errors that occur after connecting are also reported to the session's streams.
+      session.on('error', error => fail(error.message))
       session.on('close', () => fail('closed'))
       session.on('goaway', () => session.close())
       session.once('connect', () => {
@@ -216,7 +221,10 @@ export class Connection {
   }
 }
 
-/** With the length said: without it, Node sends the body of a DELETE over HTTP/1.1 as if it were the next request. */
+/**
+ * Builds the headers and payload of a request. It sets Content-Length, because otherwise Node sends the body of a
+ * DELETE over HTTP/1.1 as if it were the next request.
+ */
 function sentOf({ body, contentType, headers = {} }: ApiRequest): {
   headers: Record<string, string | number>
   payload: Buffer | undefined

@@ -1,4 +1,5 @@
-// The experiment host for a cluster on threads. It uses HTTPS for the API, and the control socket for everything else.
+// Runs an experiment against a cluster that runs in worker threads. The host uses HTTPS for the API, and the control
+// socket for everything else.
 
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
@@ -20,7 +21,7 @@ import { credentialsOf } from './credentials.js'
 
 export interface LiveExperimentOptions {
   readonly seed: number
-  /** Where commands run. Absent: none can. */
+  /** The working directory for shell commands. If it is absent, the experiment cannot run commands. */
   readonly directory?: string
   readonly signal: AbortSignal
   control(method: string, params: object): Promise<unknown>
@@ -33,7 +34,8 @@ const outputLengthMax = 4_096
 
 export async function runOnThreads(experiment: Experiment, options: LiveExperimentOptions): Promise<Report> {
   const status = (await options.control('status', {})) as ClusterStatus
-  // The balancer passes each connection to one apiserver, so calls take turns among as many.
+  // The load balancer routes each connection to a single apiserver, so we open as many connections as there are
+  // apiservers and use them in turn.
   const connections = status.actors.filter(({ actor }) => actor === 'apiserver').map(() => new Connection(credentialsOf(status), 'HTTP/2'))
   const run = new ExperimentRun(experiment, hostOf(connections, status.kubeconfig, options), options.seed)
   for (let doing = ''; run.tick(); await sleep(tickMs)) {
@@ -79,7 +81,10 @@ function later<V>(promise: Promise<V>): Later<V> {
   return answer
 }
 
-/** It has a process group of its own, which ends with it: nothing that it left in the background outlives its step. */
+/**
+ * Starts a shell command in its own process group. The group is killed when the command ends, so no background process
+ * outlives the step.
+ */
 function startCommand(command: string, cwd: string, kubeconfig: string): Command {
   const env = { ...process.env, KUBECONFIG: kubeconfig }
   const child = spawn('/bin/sh', ['-c', command], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
@@ -94,7 +99,7 @@ function startCommand(command: string, cwd: string, kubeconfig: string): Command
     try {
       if (group !== undefined) process.kill(-group, 'SIGKILL')
     } catch {
-      // All of the group has ended already.
+      // All processes in the group have already exited.
     }
     group = undefined
   }

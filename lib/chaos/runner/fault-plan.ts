@@ -1,23 +1,24 @@
-// Derives the faults and clock changes of a chaos run from a seed. A target's role is chosen first, so that the single apiserver is hit as
-// often as all the controllers together.
+// Derives the faults and clock changes of a chaos run from a seed. A target's role is chosen first, so that the single
+// apiserver is targeted as often as all the controllers together.
 //
-// Guarantee: the same seed and machines give the same faults, targets and times. Nothing depends on runtime state such as who leads, which
-// differs between runs. Pods come and go, so a pod fault carries only a number that picks one.
+// The same seed and machines always give the same faults, targets and times. Nothing depends on runtime state that
+// differs between runs, such as the current leader. The set of pods changes, so a pod fault carries only a number that
+// later selects a pod.
 
 import { catalogue, type Fault, type FaultKind, type FaultName, formatFault, kindOf, optionsOf } from '../../faults/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import { getOwn, integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
 
 export interface LiveFault {
-  /** Since the plan began. */
+  /** The start time, relative to the start of the plan. */
   readonly atMs: number
   readonly kind: string
   readonly text: string
-  /** 0: it is over at once. */
+  /** The duration of the fault, or 0 if it is instantaneous. */
   readonly lastsMs: number
-  /** Absent: it moves the cluster's clock. Its `forMs` ends it even if the run is killed. */
+  /** The fault to inject, which is absent for a change of the cluster's clock. Its `forMs` ends it even if the chaos run is killed. */
   readonly fault?: Fault
-  /** The fault lacks its target, which is a pod. This number, from 0 to below 1, picks it from those that run. */
+  /** Set if the target is a pod that is chosen at injection time. This number in [0, 1) selects one of the running pods. */
   readonly pod?: number
   readonly clock?: { readonly begin: object; readonly end?: object }
 }
@@ -29,12 +30,12 @@ interface LiveActor {
 }
 
 export interface LiveTargets {
-  /** The components: not what they start. */
+  /** The cluster's components, without the child actors that they start. */
   readonly actors: readonly LiveActor[]
   readonly machines: readonly string[]
 }
 
-/** A way to draw a fault of the catalogue. */
+/** Describes how to generate one variant of a fault from the catalogue. */
 interface Variant {
   readonly action: FaultName
   readonly on: 'actor' | 'thread' | 'machine' | 'pair' | 'pod' | 'nothing'
@@ -42,7 +43,7 @@ interface Variant {
   readonly isBrief?: true
 }
 
-/** One fault of the catalogue may have several names here, for its several kinds of target. */
+/** A fault of the catalogue may appear here under several names, one for each kind of target. */
 const named: Readonly<Record<string, Variant>> = {
   kill: { action: 'kill', on: 'actor', isBrief: true },
   'kill-thread': { action: 'kill', on: 'thread', isBrief: true },
@@ -71,16 +72,19 @@ const variants: Readonly<Record<string, Variant>> = {
 /** The names that `--faults` takes. */
 export const liveFaultKinds: readonly string[] = [...Object.keys(variants), 'clock-jump', 'clock-drift']
 
-const everyMs = 900 // On average.
+const everyMs = 900 // The average time between two faults.
 const activeMax = 3
-const restartMs = 1_000 // What was killed is left alone so long.
+const restartMs = 1_000 // A killed target is not targeted again for this long.
 const lastsMs = { min: 200, max: 6_000 }
-/** Longer than an own cluster's node grace and its pods' toleration together, then pods are evicted; or than a lease, then another leads. */
+/**
+ * Long faults outlast the node grace period plus the pod toleration of a cluster that the run starts itself, which
+ * causes evictions. They can also outlast a lease, which causes a leader change.
+ */
 const longMs = { min: 11_000, max: 24_000 }
 const longShare = 0.2
 const jumpMs = { min: 500, max: 20_000 }
 const scales = [0.2, 0.5, 2, 4]
-/** Those that the users of a run keep at work. */
+/** The controllers that the clients of a chaos run keep busy. */
 const controllers = [
   'deployment-controller',
   'replicaset-controller',
@@ -90,15 +94,18 @@ const controllers = [
   'serviceaccount-controller'
 ]
 
-/** Whether data may be lost for good by the fault of that name. */
+/** Whether the named fault can lose data permanently. */
 export const isDestructive = (name: string): boolean =>
   getOwn(variants, name) !== undefined && kindOf(variants[name] as Variant).draws?.destroys === true
 
-/** Whether the cluster has something that the fault of that name may hit. */
+/** Whether the cluster has a possible target for the named fault. */
 export const isDrawable = (name: string, targets: LiveTargets): boolean =>
   getOwn(variants, name) === undefined || machinesFor(kindOf(variants[name] as Variant), targets).length > 0
 
-/** In the order of time. `kinds` are drawable. `scale`: of the cluster's clock. */
+/**
+ * Returns the faults sorted by start time. Each of `kinds` must satisfy `isDrawable`. `scale` is the time scale of the
+ * cluster's clock.
+ */
 export function planLiveFaults(
   seed: number,
   kinds: readonly string[],
@@ -129,7 +136,10 @@ export function planLiveFaults(
   return plan
 }
 
-/** Two faults of one place are not drawn to overlap: the later would often add nothing, or find nothing that runs. */
+/**
+ * Returns keys for what a fault affects. Faults that share a key are never planned to overlap, because the later one
+ * would often have no effect or find its target stopped.
+ */
 function placesOf({ kind, fault }: LiveFault, { actors }: LiveTargets): string[] {
   if (fault === undefined || fault.targets.length === 0) return [kind]
   const { takes, holds } = kindOf(fault)
@@ -166,7 +176,10 @@ function drawClock(random: Random, kind: string, scale: number, forMs: number): 
   return { text: `${kind} ${factor} times for ${forMs} ms`, lastsMs: forMs, clock: { begin: { scale: factor * scale }, end: { scale } } }
 }
 
-/** What is done to a node evicts its pods and may keep others away for minutes. So it always hits the last node, and never the only one. */
+/**
+ * Returns the machines that a fault may target. A node fault evicts pods and may block scheduling for minutes, so it
+ * always targets the last node, and never a cluster's only node.
+ */
 function machinesFor({ takes, draws }: FaultKind, { actors, machines }: LiveTargets): readonly string[] {
   const withA = (role: string): string[] => actors.filter(({ actor }) => actor === role).map(({ address }) => machineOf(address))
   if (takes === 'node') return withA('kubelet').slice(1).slice(-1)

@@ -1,4 +1,5 @@
-// Implements `kabuki chaos run`: random faults against a running cluster with real clients, and the verdict.
+// Implements `kabuki chaos run`, which injects random faults into a running cluster while real clients use it, and then
+// reports a verdict.
 
 export { Connection } from './connection.js'
 export { credentialsOf } from './credentials.js'

@@ -7,23 +7,23 @@ import { Connection } from './connection.js'
 import { credentialsOf } from './credentials.js'
 
 const timeoutMs = 10_000
-/** Rules of the API spare this user unless they name it, so a look at a cluster uses up none of their hits. */
+/** API fault rules skip this user unless they name it, so inspecting a cluster does not count towards their hit limits. */
 export const toolHeaders = { 'impersonate-user': 'system:root', 'impersonate-group': 'system:masters' }
 const { nodes, pods, deployments, replicaSets, statefulSets, daemonSets, replicationControllers, jobs, cronJobs, events } = resources
 const kinds = [nodes, pods, deployments, replicaSets, statefulSets, daemonSets, replicationControllers, jobs, cronJobs, events]
 
-/** Reads the objects of a cluster, again and again on one connection. */
+/** Reads the objects of a cluster, and reuses one connection for repeated reads. */
 export class ObjectReader {
   #connection: Connection | undefined
 
-  /** Never rejects: what cannot be read is a problem, too. */
+  /** Never rejects. If the objects cannot be read, it resolves to an error message, which the caller reports as a problem. */
   async read(status: ClusterStatus): Promise<Seen['objects']> {
     const isServed = status.actors.some(({ actor, state, ready }) => actor === 'apiserver' && state === 'running' && ready === true)
     if (!isServed) return 'No apiserver is ready.'
     try {
       this.#connection ??= new Connection(credentialsOf(status), 'HTTP/2')
       const lists = []
-      // One after the other: only the first opens the connection, and an API that is silent is waited for once.
+      // List sequentially, so that only the first request opens the connection and an unresponsive API costs only one timeout.
       for (const resource of kinds) lists.push(await list(this.#connection, resource))
       return lists.flat()
     } catch (error) {
@@ -40,7 +40,7 @@ async function list(connection: Connection, resource: Resource): Promise<Exclude
   // Version 0 is served from the watch cache, which needs no quorum.
   const path = `${resourcePath(resource)}?resourceVersion=0${resource === events ? '&fieldSelector=type%3DWarning' : ''}`
   const answer = await connection.request({ method: 'GET', path, headers: toolHeaders }, timeoutMs)
-  if (!answer.ok && answer.error.code === 404) return [] // Its group is switched off.
+  if (!answer.ok && answer.error.code === 404) return [] // The resource's API group is disabled.
   if (!answer.ok) throw new Error(`The API failed to list ${resource.plural}: ${answer.error.message}`)
   return (answer.value as { readonly items: readonly TracedObject[] }).items.map(item => {
     const key = [resource.plural, item.metadata.namespace, item.metadata.name].filter(Boolean).join('/')

@@ -18,7 +18,7 @@ export class Prober {
   #underWay = 0
   #request: Probe
 
-  /** `nowMs`: the time since the run began. */
+  /** `nowMs` returns the time since the run started. */
   constructor(target: Pick<Target, 'call'>, probe: LiveProbe, nowMs: () => number) {
     this.probe = probe
     this.tally = new ProbeTally(probe.everyMs)
@@ -27,7 +27,10 @@ export class Prober {
     this.#nowMs = nowMs
   }
 
-  /** Resolves when a call is answered, and rejects with the reason if none is in that time. These calls are not counted. */
+  /**
+   * Resolves once the Service responds, and rejects with the reason if it does not within `withinMs`. These calls are
+   * not counted in the statistics.
+   */
   async answers(withinMs: number, signal?: AbortSignal): Promise<void> {
     for (const untilMs = performance.now() + withinMs; signal?.aborted !== true; await sleep(probeEveryMs)) {
       const answer = await this.#call()
@@ -44,7 +47,7 @@ export class Prober {
     this.#count()
   }
 
-  /** Resolves when the calls that are under way are counted. */
+  /** Stops probing, and resolves once the calls in flight have been recorded. */
   stop(): Promise<void> {
     clearInterval(this.#timer)
     this.#timer = undefined

@@ -16,7 +16,7 @@ export interface RoundOptions {
   readonly seed: number
   readonly nodes: number
   readonly isStopped: () => boolean
-  /** Default: a connection to the server of `credentials`. */
+  /** Creates an API client. The default connects to the server in `credentials`. */
   readonly connect?: (protocol: Protocol) => Client
 }
 
@@ -27,12 +27,12 @@ const thinkMs = 40
 const pauseMs = 50
 const timeoutMs = 4_000
 const watchSecondsMax = 8
-const watchGraceMs = 5_000 // A watch that has not ended by itself so long after its time is ended.
+const watchGraceMs = 5_000 // The client closes a watch that is still open this long after its timeout.
 const recoveryMs = 120_000
 const catchUpMs = 30_000
 const removalMs = 60_000
 const pollMs = 250
-/** With so many the users of a round stop: what is kept of it stays below some hundred megabytes. */
+/** The users of a round stop after this many operations, which keeps the recorded history below a few hundred megabytes. */
 const operationsMax = 60_000
 
 export const convergence = 'once all faults have ended, the cluster becomes what was asked for'
@@ -41,7 +41,7 @@ export class Round {
   readonly recorder: ApiRecorder
   readonly watchers: WatchScript[] = []
   recoveredMs = 0
-  /** It ended with a time in which nothing failed. */
+  /** Whether the round ended with a period without failures, in which watches could catch up. */
   isQuiet = false
   readonly #options: RoundOptions
   readonly #random: Random
@@ -65,7 +65,7 @@ export class Round {
     return this.recorder.operations.length >= operationsMax
   }
 
-  /** Makes the namespace, and lets users and watchers begin. */
+  /** Creates the namespace, and starts the users and watchers. */
   async start(): Promise<void> {
     const { namespace } = this.#options
     const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
@@ -82,7 +82,10 @@ export class Round {
     this.#startWatcher('pods', 'HTTP/2', resources.pods)
   }
 
-  /** After all was healed: what the cluster did not become in time, and what it broke. */
+  /**
+   * Waits for the cluster to converge and returns the violations, including a failure to converge in time. Call it
+   * after all faults are healed.
+   */
   async verdict(): Promise<{ guarantee: string; excerpt: string }[]> {
     this.#usersStop = true
     const healedMs = performance.now()
@@ -97,8 +100,9 @@ export class Round {
   }
 
   /**
-   * Resolves when its namespace is gone; if the run is told to stop, as soon as nothing holds the namespace. Rejects with what is left.
-   * Users put finalizers on config maps, which nobody else would take off.
+   * Deletes the round's namespace and resolves when it is gone, or rejects after a timeout. If the run was stopped, it
+   * resolves as soon as nothing blocks the deletion. It also removes the finalizers that the users put on ConfigMaps,
+   * because no controller would.
    */
   async remove(): Promise<void> {
     await this.#stop()
@@ -106,7 +110,7 @@ export class Round {
     const untilMs = performance.now() + removalMs
     try {
       for (; performance.now() < untilMs; await sleep(pollMs)) {
-        // Also after the deletion: a write that was in doubt may have come late.
+        // Keep removing finalizers after the deletion, because an indeterminate write may take effect late.
         if (!(await this.#release())) continue
         const deleted = await this.#ask('DELETE', resourcePath(resources.namespaces, { name: namespace }))
         if (!deleted.ok && deleted.error.code === 404) return
@@ -120,7 +124,7 @@ export class Round {
     }
   }
 
-  /** Whether no config map has a finalizer now. */
+  /** Removes the finalizers from all ConfigMaps. Returns true if there were none to remove. */
   async #release(): Promise<boolean> {
     const { namespace } = this.#options
     const list = await this.#ask('GET', resourcePath(resources.configMaps, { namespace }))
@@ -140,7 +144,7 @@ export class Round {
     await Promise.all(this.#running)
   }
 
-  // Who takes part -------------------------------------------------------------------------------------
+  // Users and watchers ---------------------------------------------------------------------------------
 
   #startUser(name: string, protocol: Protocol): void {
     const { namespace } = this.#options
@@ -207,12 +211,15 @@ export class Round {
       lists[name] = (list.value as ApiList).items
     }
     const state = lists as unknown as ClusterState
-    // A pod that its kubelet evicted or shut down stays, to be looked at.
+    // Ignore terminated pods. A pod that its kubelet evicted or shut down stays in the API for inspection.
     const living = state.pods.filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
     return firstLines(missingOf({ ...state, pods: living }, this.#options.nodes), 20).join('\n')
   }
 
-  /** Whether the watches have told all that anybody has seen; if not, the checkers say what they lack. */
+  /**
+   * Waits until the watches have reached the newest revision that any client saw. A timeout is ignored, because the
+   * checkers report the missing events.
+   */
   async #caughtUp(): Promise<true> {
     const newest = (prefix: string): number => {
       let revision = 0
@@ -236,7 +243,10 @@ export class Round {
   }
   #asking: Client | undefined
 
-  /** Until there is nothing more to say; rejects with what was said last. */
+  /**
+   * Polls until the callback returns an empty string. On a timeout or a stop, it rejects with the last problem that the
+   * callback returned.
+   */
   async #until(what: string, withinMs: number, missing: () => Promise<string>): Promise<undefined> {
     const untilMs = performance.now() + withinMs
     for (;;) {

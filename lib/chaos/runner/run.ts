@@ -17,16 +17,16 @@ export interface LiveRunOptions {
   readonly target: Target
   readonly seed: number
   readonly forMs: number
-  /** Undefined: all that this cluster can have. */
+  /** The kinds of fault to inject. The default is every non-destructive kind that has a target in this cluster. */
   readonly faults: readonly string[] | undefined
   readonly probes: readonly LiveProbe[]
   readonly isChecked: boolean
-  /** When it is aborted, the run heals everything and ends. */
+  /** Aborting this signal makes the run heal all its faults and end. */
   readonly signal: AbortSignal
   onProgress(text: string, operations: number): void
-  /** A round has its verdict. Its history is dropped afterwards. */
+  /** Called when a round has been checked. The round's history is dropped afterwards. */
   onVerdict(round: Round, seed: number): void
-  /** A round's namespace could not be removed. The verdict stands all the same. */
+  /** Called if a round's namespace could not be removed. This does not affect the verdict. */
   onLeftover(error: unknown): void
 }
 
@@ -45,7 +45,7 @@ export class LiveRun {
   readonly workloads: UserWorkloads
   rounds = 0
   #beganMs = performance.now()
-  #injectedMs = 0 // In the rounds before this one.
+  #injectedMs = 0 // The time spent injecting faults in earlier rounds.
   #injecting = { sinceMs: 0, forMs: 0 }
   readonly #options: LiveRunOptions
 
@@ -64,7 +64,7 @@ export class LiveRun {
     })
   }
 
-  /** How much of its time it has spent on faults. The checks between rounds come on top. */
+  /** The time spent injecting faults so far, which excludes the checks between rounds. */
   get brokenForMs(): number {
     const { sinceMs, forMs } = this.#injecting
     return this.#injectedMs + Math.min(forMs, performance.now() - sinceMs)
@@ -78,12 +78,12 @@ export class LiveRun {
     return [...this.breaker.warnings, ...ofProbes]
   }
 
-  /** Whether it comes to a verdict on the workloads of the user. */
+  /** Whether the run gives a verdict on the user's workloads. */
   get isJudged(): boolean {
     return this.#options.isChecked || this.probers.length > 0
   }
 
-  /** Why a run that was asked for a verdict has none, although nothing was violated. */
+  /** The reason why the run cannot give the requested verdict although it found no violation, or undefined. */
   get undecided(): string | undefined {
     const { signal, isChecked } = this.#options
     if (!this.isJudged || this.violations.length > 0) return undefined
@@ -93,7 +93,7 @@ export class LiveRun {
     return isChecked && this.tally.counts().acknowledged === 0 ? 'no verdict: no write succeeded, so raise --for' : undefined
   }
 
-  /** Resolves when the time is up, a promise is broken, or the signal is aborted. */
+  /** Resolves when the time is up, a guarantee is violated, or the signal is aborted. */
   async run(): Promise<void> {
     const { forMs, seed, signal } = this.#options
     const kinds = await this.#kinds()
@@ -136,7 +136,7 @@ export class LiveRun {
     const plan = planLiveFaults(seed, kinds, targetsOf(status), { forMs, scale: status.timeScale })
     if (!isChecked) return this.#inject(plan, forMs, undefined)
     const nodes = status.machines.filter(({ name }) => name.startsWith('worker-')).length
-    // Objects of an earlier run would be writes of nobody to the checkers.
+    // The namespace must be new, because the checkers would report objects from an earlier run as writes that no client made.
     const namespace = `chaos-${seed}-${randomBytes(4).toString('hex')}`
     const round = new Round({ credentials: credentialsOf(status), namespace, seed, nodes, isStopped: () => signal.aborted })
     try {
@@ -166,7 +166,7 @@ export class LiveRun {
         onProgress(this.breaker.drawn.at(-1)?.text ?? '', round?.recorder.operations.length ?? 0)
       }
     }
-    const looking = look().catch(() => undefined) // If the cluster is gone, the breaker says so.
+    const looking = look().catch(() => undefined) // If the cluster is gone, the fault injector reports the error.
     try {
       await this.breaker.run(plan, forMs, signal)
     } finally {

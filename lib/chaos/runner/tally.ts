@@ -1,4 +1,4 @@
-// Counts what a chaos run exercised.
+// Counts the operations of a chaos run and the events that it provoked, such as elections, restarts and conflicts.
 
 import { isInDoubt } from '../../checkers/index.js'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
@@ -34,7 +34,7 @@ export class Tally {
         )
       this.#count('restart', Math.max(0, restarts - this.#restarts))
     }
-    // Who led last, while nobody does.
+    // Remember the previous leader of a component that currently has none.
     this.#leaders = { ...this.#leaders, ...leaders }
     this.#term = Math.max(this.#term, term)
     this.#restarts = restarts

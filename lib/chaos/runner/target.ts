@@ -14,7 +14,10 @@ export interface Target {
 
 export const statusOf = (target: Target): Promise<ClusterStatus> => target.call({ method: 'status', params: {} }) as Promise<ClusterStatus>
 
-/** Only what is the same each time it is asked. Supervisors and the wire, on `root`, keep the others alive. */
+/**
+ * Returns the fault targets that do not change over time. The `root` machine is excluded, because the other actors
+ * depend on its supervisors and its network actor.
+ */
 export function targetsOf({ actors, machines }: ClusterStatus): LiveTargets {
   const components = actors
     .filter(({ address, actor, removed }) => machineOf(address) !== 'root' && !comesAndGoes.includes(actor) && removed !== true)
@@ -23,7 +26,7 @@ export function targetsOf({ actors, machines }: ClusterStatus): LiveTargets {
   return { actors: components, machines: machines.map(({ name }) => name).filter(name => used.has(name)) }
 }
 
-/** Tries again until it is done: what is being healed may be slow to answer. */
+/** Tries `work` up to five times, because a component that is being healed may be slow to respond. */
 export async function insist(work: () => Promise<unknown>): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {

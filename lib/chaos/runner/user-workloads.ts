@@ -11,14 +11,14 @@ const judged = new Set(['Deployment', 'StatefulSet'])
 const recoveryMs = 120_000
 /** A kubelet waits up to five minutes before it starts a container or pulls an image again. */
 const backOffMs = 300_000
-/** A status may be older than the last fault, so it has to stay good for a while. */
+/** How long the workloads must stay healthy, because a status may predate the last fault. */
 const steadyMs = 2_000
 const readableMs = 10_000
 const pollMs = 500
 
 export class UserWorkloads {
   readonly #target: Target
-  /** Their uids. */
+  /** The UIDs of the workloads that were healthy before the run. */
   #whole: ReadonlySet<string> = new Set()
 
   constructor(target: Target) {
@@ -29,7 +29,7 @@ export class UserWorkloads {
     return this.#whole.size
   }
 
-  /** Notes those that are whole now. Rejects if the API does not tell. */
+  /** Records which workloads are currently healthy. Rejects if they cannot be read from the API. */
   async remember(): Promise<void> {
     for (const untilMs = performance.now() + readableMs; ; await sleep(pollMs)) {
       const found = await this.#read()
@@ -41,7 +41,10 @@ export class UserWorkloads {
     }
   }
 
-  /** Waits until they are whole again. Resolves to what they still lack at the end of that time. One that was deleted is not missed. */
+  /**
+   * Waits until the recorded workloads are healthy again, and resolves to the problems that remain at the timeout.
+   * Deleted workloads are ignored.
+   */
   async lacking(signal: AbortSignal, onWait: (text: string) => void): Promise<string[]> {
     const beganMs = performance.now()
     let withinMs = recoveryMs
@@ -58,7 +61,7 @@ export class UserWorkloads {
     return []
   }
 
-  /** What is wrong with each, by its uid; or why they cannot be read. */
+  /** Returns each workload's problem, if any, by UID. Returns an error message if the workloads cannot be read. */
   async #read(): Promise<Map<string, Problem | undefined> | string> {
     const reader = new ObjectReader()
     const objects = await reader.read(await statusOf(this.#target))

@@ -9,7 +9,7 @@ import { Reference } from './reference.js'
 import { checkApiWatches } from './watches.js'
 import { checkApiWrites } from './writes.js'
 
-/** `isQuiet`: the history ends with a time in which nothing failed, and watches that are open could catch up. */
+/** `isQuiet` means that the history ends with a period without failures, in which open watches could catch up. */
 export function checkApi(history: ApiHistory, isQuiet: boolean): readonly ApiViolation[] {
   const wrong = new ApiViolations()
   const reference = new Reference(history, wrong)

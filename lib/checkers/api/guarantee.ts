@@ -43,7 +43,7 @@ export interface ApiViolation {
   readonly excerpt: string
 }
 
-const ofOneMax = 5 // Per guarantee. The first few violations are enough.
+const ofOneMax = 5 // The first few violations of each guarantee are enough for a report.
 
 export class ApiViolations {
   readonly #found = new Map<ApiGuarantee, ApiViolation[]>()

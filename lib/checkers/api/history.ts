@@ -30,7 +30,7 @@ export interface ApiState {
   readonly tally: number | undefined
 }
 
-/** All of these labels, with these values. */
+/** A label selector. An object matches if it has all of these labels with these values. */
 export type ApiSelector = Readonly<Record<string, string>>
 
 export const selects = (selector: ApiSelector | undefined, { labels }: ApiState): boolean =>
@@ -43,10 +43,10 @@ export type ApiOutcome =
   | { readonly kind: 'gone' | 'marked'; readonly uid: string }
   | {
       readonly kind: 'failed'
-      /** HTTP status; 0: no answer. */
+      /** The HTTP status, or 0 if there was no response. */
       readonly code: number
       readonly reason: string
-      /** It took no effect, ever. */
+      /** Whether the request certainly had no effect and never will. */
       readonly definite: boolean
     }
 
@@ -57,24 +57,27 @@ export interface ApiAsked {
   readonly key: string
   /** The mark that this write leaves in the object, or '' if it leaves none. */
   readonly mark?: string
-  /** Preconditions. */
+  /** `sentRevision` and `sentUid` are the preconditions that were sent with a write. */
   readonly sentRevision?: number
   readonly sentUid?: string
-  /** The resourceVersion of a read: '' is consistent, '0' any, otherwise not older than; with `exact`, exactly. */
+  /**
+   * The resourceVersion parameter of a read. '' requests a consistent read and '0' accepts any version. Any other value
+   * is a minimum, or the exact version if `exact` is set.
+   */
   readonly version?: string
   readonly exact?: boolean
   readonly selector?: ApiSelector | undefined
   readonly limit?: number
-  /** A page after the first: the operation that asked for the first one. */
+  /** For a later page of a list, the ID of the operation that requested the first page. */
   readonly firstPage?: number
 }
 
 export interface ApiOperation extends ApiAsked {
   readonly id: number
   readonly invokedUs: number
-  /** Infinity: it has not returned, and may take effect at any time to come. */
+  /** This is Infinity if the operation has not returned, in which case it may take effect at any later time. */
   returnedUs: number
-  /** Undefined: the client was gone before the answer. */
+  /** This is undefined if the client stopped before the response arrived. */
   outcome: ApiOutcome | undefined
 }
 
@@ -82,17 +85,20 @@ export type ApiEvent =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly state: ApiState; readonly atUs: number }
   | { readonly type: 'BOOKMARK'; readonly revision: number; readonly atUs: number }
 
-/** One stream, from its opening to its end. */
+/** A single watch stream, from its opening to its end. */
 export interface ApiWatch {
-  /** The resourceVersion it was opened with. */
+  /** The resourceVersion that the watch started from. */
   readonly from: number
   readonly openedUs: number
   readonly events: ApiEvent[]
-  /** Undefined while it is open. */
+  /** The reason why the watch ended, or undefined while it is open. */
   ended: string | undefined
 }
 
-/** What a client knows at a revision, from a list or at a bookmark, and the watches that go on from there, one after the other. */
+/**
+ * The objects that a client knows at a revision, from a list or a bookmark, and the consecutive watches that continue
+ * from that revision.
+ */
 export interface ApiWatchSession {
   readonly client: string
   readonly prefix: string
@@ -102,11 +108,11 @@ export interface ApiWatchSession {
   readonly watches: ApiWatch[]
 }
 
-/** What the store did, as its own history tells. */
+/** A change to an object, taken from the store's own history. */
 export interface ApiChange {
   readonly key: string
   readonly revision: number
-  /** Undefined: it is deleted. */
+  /** This is undefined if the change deleted the object. */
   readonly state: ApiState | undefined
 }
 
@@ -115,9 +121,9 @@ export interface ApiHistory {
   readonly sessions: readonly ApiWatchSession[]
   /** All the store's changes to these resources. If undefined, the checker relies on what the clients saw. */
   readonly store: { readonly resources: ReadonlySet<string>; readonly changes: readonly ApiChange[] } | undefined
-  /** Prefixes of objects that nobody but these clients writes. */
+  /** The key prefixes of objects that only the recorded clients write. */
   readonly written: readonly string[]
-  /** Prefixes of objects that nobody but these clients creates and deletes. */
+  /** The key prefixes of objects that only the recorded clients create and delete. */
   readonly lived: readonly string[]
 }
 

@@ -7,12 +7,12 @@ import type { Reference, Version } from './reference.js'
 
 type Listed = Extract<ApiOutcome, { kind: 'list' }>
 
-/** A list with all its pages as far as they came. */
+/** A list, merged from all of its pages that were received. */
 interface Snapshot {
   readonly first: ApiOperation
   readonly revision: number
   readonly states: ApiState[]
-  /** There are more, behind the last state. */
+  /** Whether the server has more objects after the last one in `states`. */
   more: boolean
   returnedUs: number
 }
@@ -38,7 +38,7 @@ export function checkLists({ operations }: ApiHistory, reference: Reference, wro
 }
 
 function snapshotsOf(operations: readonly ApiOperation[], wrong: ApiViolations): Snapshot[] {
-  const snapshots = new Map<number, Snapshot>() // By the id of the first page.
+  const snapshots = new Map<number, Snapshot>() // Keyed by the operation ID of the first page.
   for (const operation of operations) {
     const { outcome, id, firstPage, returnedUs } = operation
     if (outcome?.kind !== 'list') continue
@@ -84,7 +84,10 @@ function checkSnapshot(snapshot: Snapshot, now: ReadonlyMap<string, Version>, re
   }
 }
 
-/** A deletion that nobody was told the revision of. One that is known to come later did not come before. */
+/**
+ * Whether the object may have been deleted at a revision that no client saw. This is ruled out if its deletion is known
+ * to come after the list.
+ */
 function mayBeGoneUnseen(reference: Reference, { key, revision }: Version, at: number, beforeUs: number): boolean {
   const next = reference.after(key, revision)
   if (next !== undefined && next.revision > at && next.state === undefined) return false

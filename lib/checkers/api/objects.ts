@@ -22,9 +22,9 @@ export function checkObjects(reference: Reference, wrong: ApiViolations): void {
 
 function checkLives(key: string, reference: Reference, wrong: ApiViolations): void {
   const complete = reference.isComplete(key)
-  const former = new Set<string>() // Uids.
+  const former = new Set<string>()
   let last: Version | undefined
-  let alive: Version | undefined // The last version that is a state.
+  let alive: Version | undefined // The last version that is not a deletion.
   for (const version of reference.of(key)) {
     const before = last
     last = version
@@ -47,7 +47,10 @@ function checkLives(key: string, reference: Reference, wrong: ApiViolations): vo
   }
 }
 
-/** Every write of these clients leaves its mark: under the same mark what is desired is the same, and no mark is taken away. */
+/**
+ * Every write by the recorded clients sets a new mark. So the desired state must not change while the mark stays the
+ * same, and a mark must never disappear.
+ */
 function checkKept(was: Version, before: ApiState, is: Version, after: ApiState, wrong: ApiViolations): void {
   if (before.mark === '') return
   if (after.mark === '' || (after.mark === before.mark && after.desired !== before.desired))
@@ -67,13 +70,17 @@ function checkDeletions(key: string, reference: Reference, wrong: ApiViolations)
     )
 }
 
-/** From one known version of an object to the next; `adjacent`: there is none between. */
+/**
+ * Checks the change from one known version of an object to the next. `adjacent` means that there is no unknown version
+ * between them.
+ */
 function checkSteps(was: Version, before: ApiState, is: Version, after: ApiState, adjacent: boolean, wrong: ApiViolations): void {
   const tell = (guarantee: Parameters<ApiViolations['add']>[0]): void => wrong.add(guarantee, describeVersion(was), describeVersion(is))
   if (before.created !== after.created) tell(apiGuarantees.immutable)
   if (before.deleting && !after.deleting) tell(apiGuarantees.deletionStays)
   if (before.generation > 0 || after.generation > 0) {
-    // As upstream: that it is to be deleted is a change of what is desired, but of definitions, which it marks by itself.
+    // As in upstream, setting the deletionTimestamp increases the generation. CRDs are the exception, because upstream
+    // marks them for deletion in separate code.
     const marks = after.deleting && !before.deleting && resourceOf(after.key) !== 'customresourcedefinitions'
     const changes = before.desired !== after.desired || marks
     const grown = after.generation - before.generation

@@ -15,7 +15,7 @@ export function checkReads(history: ApiHistory, reference: Reference, wrong: Api
     if (outcome === undefined) return
     const reads = verb === 'get' || verb === 'list'
     if (outcome.kind === 'failed') {
-      // That an object is not there is believed of a consistent state only, by whatever verb.
+      // A 404 counts as a read of the object's absence, whatever the verb, so it must be as fresh as any other read.
       if (outcome.code !== 404 || verb === 'create' || verb === 'list') return
       if (version === '') checkAbsent(operation, known.ofKey, reference, wrong)
       else if (version !== '0') checkAbsentSince(operation, Number(version), reference, wrong)
@@ -41,7 +41,7 @@ function checkGot(operation: ApiOperation, state: ApiState, { ofKey, gone }: Kno
 
 function checkListed(operation: ApiOperation, revision: number, { newest, own }: Known, wrong: ApiViolations): void {
   const { version = '', exact, firstPage } = operation
-  // Further pages are as of the first, however long ago that was.
+  // Later pages are served at the revision of the first page, however old that is.
   if (firstPage !== undefined || version === '0') return
   if (version !== '') {
     const asked = Number(version)
@@ -61,7 +61,7 @@ function checkOrder(operation: ApiOperation, state: ApiState, { newest, ofKey, g
   const isOwn = operation.mark !== undefined && operation.mark !== '' && operation.mark === state.mark
   const by = isOwn ? newest : ofKey
   if (gone !== undefined) wrong.add(apiGuarantees.writeOrder, describeApiOperation(operation), `${gone.client} had deleted it`)
-  // A write that changes nothing answers with what there is.
+  // A write that changes nothing returns the existing object, so its revision need not be new.
   else if (by !== undefined && (isOwn ? state.revision <= by.revision : state.revision < by.revision))
     wrong.add(apiGuarantees.writeOrder, describeApiOperation(operation), seenText(by))
 }

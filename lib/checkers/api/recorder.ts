@@ -5,7 +5,7 @@ import type { ApiList, ApiObject } from '../../kubernetes/object/index.js'
 import { crc32c } from '../../runtime/std/index.js'
 import type { ApiAsked, ApiHistory, ApiOperation, ApiOutcome, ApiSelector, ApiState, ApiWatch, ApiWatchSession } from './history.js'
 
-/** Which write an object shows; and how often a counter was increased. */
+/** The annotation that identifies the last write to an object. `tallyField` is the data key that holds a counter's value. */
 export const markAnnotation = 'chaos/operation'
 export const tallyField = 'tally'
 
@@ -32,7 +32,7 @@ export class ApiRecorder implements ApiHistory {
     return this.#nowUs()
   }
 
-  /** Marked, if it is a write, with its own number. */
+  /** Records the start of an operation. A create, update or patch gets the operation's ID as its mark. */
   begin(asked: ApiAsked): ApiOperation {
     const id = this.operations.length + 1
     const writes = asked.verb === 'create' || asked.verb === 'update' || asked.verb === 'patch'
@@ -48,14 +48,14 @@ export class ApiRecorder implements ApiHistory {
     return operation
   }
 
-  /** A failure that may have happened never returns: it may take effect at any time to come. */
+  /** Records an operation's outcome. An indeterminate failure gets no return time, because it may take effect at any later time. */
   end(operation: ApiOperation, outcome: ApiOutcome): ApiOutcome {
     operation.outcome = outcome
     if (outcome.kind !== 'failed' || outcome.definite) operation.returnedUs = this.#nowUs()
     return outcome
   }
 
-  /** From what is known at a revision on. */
+  /** Starts a watch session from the objects that the client knows at `revision`. */
   session(client: string, prefix: string, selector: ApiSelector | undefined, known: Iterable<ApiState>, revision: number): ApiWatchSession {
     const session: ApiWatchSession = { client, prefix, selector, known: [...known], revision, watches: [] }
     this.sessions.push(session)
@@ -81,12 +81,12 @@ export class ApiRecorder implements ApiHistory {
     return list.items.map(item => this.stateOf(resource, item))
   }
 
-  /** For a DELETED event: the last state, at the revision of the deletion. */
+  /** Summarises the object of a DELETED event, which is its last state with the revision of the deletion. */
   deletedState(resource: string, object: ApiObject): ApiState {
     return stateOf(resource, object)
   }
 
-  /** For a stored object, which has no resourceVersion. */
+  /** Summarises an object that was read from the store, where objects have no resourceVersion field. */
   storedState(resource: string, object: ApiObject, revision: number): ApiState {
     return this.stateOf(resource, { ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } })
   }
@@ -130,7 +130,7 @@ function desiredOf(resource: string, object: ApiObject): string {
   return digestOf(resource === 'pods' ? { ...(spec as object), nodeName: undefined } : spec)
 }
 
-/** Nothing, and a list or map without anything, are the same. */
+/** Treats a missing value and an empty list or map as equal. */
 const present = (value: unknown): unknown => (value === undefined || Object.keys(value as object).length === 0 ? null : value)
 
 function tallyOf(object: ApiObject): number | undefined {

@@ -1,6 +1,7 @@
-// The reference holds every known version of every object, in resourceVersion order. It comes from the store's own history if that was
-// read, and otherwise from what all clients saw. In that case unseen versions may be missing, so an object's absence proves something only
-// if no one but these clients could have deleted it.
+// Indexes every known version of every object in resourceVersion order, as the reference for the API checks. The
+// versions come from the store's own history if that was read, and otherwise from what the clients saw. In the second
+// case versions may be missing, so an object's absence proves something only if nothing but the recorded clients could
+// have deleted it.
 
 import { addTo, firstPlace } from '../../runtime/std/index.js'
 import { describeVersion } from './excerpt.js'
@@ -10,7 +11,7 @@ import { type ApiHistory, type ApiOperation, type ApiState, isRefused, resourceO
 export interface Version {
   readonly key: string
   readonly revision: number
-  /** Undefined: deleted. */
+  /** This is undefined if the version is a deletion. */
   readonly state: ApiState | undefined
   readonly seen: string
 }
@@ -21,8 +22,8 @@ export class Reference {
   readonly #history: ApiHistory
   readonly #byKey = new Map<string, Version[]>()
   readonly #byResource = new Map<string, Version[]>()
-  readonly #writers = new Map<string, ApiOperation>() // By mark.
-  readonly #deletes = new Map<string, ApiOperation[]>() // By key: those that may have taken effect.
+  readonly #writers = new Map<string, ApiOperation>()
+  readonly #deletes = new Map<string, ApiOperation[]>() // The delete requests that may have taken effect, by key.
 
   constructor(history: ApiHistory, wrong: ApiViolations) {
     this.#history = history
@@ -39,7 +40,7 @@ export class Reference {
       for (const event of watches.flatMap(watch => watch.events)) {
         if (event.type === 'BOOKMARK') continue
         if (event.type !== 'DELETED') this.#see(known, event.state, client, wrong)
-        // With a selector, it may as well only no longer be selected.
+        // With a selector, DELETED may also mean that the object no longer matches, so it does not prove a deletion.
         else if (selector === undefined) this.#see(known, event.state, client, wrong, true)
       }
     }
@@ -97,12 +98,12 @@ export class Reference {
     return this.of(key)[indexAfter(this.of(key), revision)]
   }
 
-  /** Every version of it is known. */
+  /** Whether every version of the object is known from the store's history. */
   isComplete(key: string): boolean {
     return this.#history.store?.resources.has(resourceOf(key)) === true
   }
 
-  /** Nobody but these clients creates and deletes it, whoever else may change it. */
+  /** Whether only the recorded clients create and delete the object. Other components may still update it. */
   hasOwnLife(key: string): boolean {
     return startsWithOne(key, this.#history.written) || startsWithOne(key, this.#history.lived)
   }
@@ -123,7 +124,7 @@ export class Reference {
     return this.#deletes.get(key) ?? []
   }
 
-  /** Whether the object may have gone after that revision, before that time. */
+  /** Whether the object may have been deleted after `revision` and before the time `beforeUs`. */
   mayBeGone(key: string, revision: number, beforeUs: number): boolean {
     if (this.of(key).some(version => version.state === undefined && version.revision > revision)) return true
     if (this.isComplete(key)) return false

@@ -2,14 +2,14 @@
 
 import type { ApiHistory, ApiOperation } from './history.js'
 
-/** The newest that was seen, and by whom, in which order of time. */
+/** Records that a client saw a revision at a given time. */
 export interface Sight {
   readonly revision: number
   readonly client: string
   readonly atUs: number
 }
 
-/** What had been seen when an operation was asked for. */
+/** What the clients had observed by the time an operation was invoked. */
 export interface Known {
   /** The newest revision that any client saw. */
   readonly newest: Sight | undefined
@@ -17,7 +17,7 @@ export interface Known {
   readonly own: Sight | undefined
   /** The newest revision seen of the requested object. */
   readonly ofKey: Sight | undefined
-  /** The uid of the answer was known to be gone. */
+  /** Set if a client had already seen the deletion of the UID that this operation returned. */
   readonly gone: Sight | undefined
 }
 
@@ -26,14 +26,14 @@ interface Moment {
   readonly asks: ApiOperation | undefined
   readonly key: string
   readonly revision: number
-  readonly gone: string // A uid.
+  readonly gone: string // The UID that was seen deleted or, for an invocation, the UID that it returned. Otherwise ''.
   readonly client: string
 }
 
-/** Calls `visit` for each operation, in the order in which they were asked for. */
+/** Calls `visit` for each operation, in the order of invocation. */
 export function visitKnown(history: ApiHistory, visit: (operation: ApiOperation, known: Known) => void): void {
   const moments = momentsOf(history)
-  // What is seen in the very moment in which another asks was not seen before.
+  // At equal times invocations sort first, because a simultaneous observation does not count as earlier.
   moments.sort((a, b) => a.us - b.us || (a.asks === undefined ? 1 : 0) - (b.asks === undefined ? 1 : 0))
   let newest: Sight | undefined
   const own = new Map<string, Sight>()

@@ -6,9 +6,9 @@ import { type ApiGuarantee, type ApiViolations, apiGuarantees } from './guarante
 import { type ApiEvent, type ApiHistory, type ApiState, type ApiWatch, type ApiWatchSession, resourceOf, selects } from './history.js'
 import { indexAfter, type Reference, type Version } from './reference.js'
 
-/** `isQuiet`: watches that are open have had the time to catch up. */
+/** `isQuiet` means that open watches have had time to catch up. */
 export function checkApiWatches({ sessions }: ApiHistory, reference: Reference, isQuiet: boolean, wrong: ApiViolations): void {
-  const last = new Map<string, ApiWatchSession>() // By client.
+  const last = new Map<string, ApiWatchSession>()
   for (const session of sessions) last.set(session.client, session)
   for (const session of sessions) new SessionCheck(session, reference, wrong).run(isQuiet && last.get(session.client) === session)
 }
@@ -47,7 +47,7 @@ class SessionCheck {
     if (catchesUp && open !== undefined) this.#passOver(Number.POSITIVE_INFINITY, apiGuarantees.watchCaughtUp, describeWatch(open))
   }
 
-  /** False: something is wrong, and what follows says no more. */
+  /** Returns false after a violation, because checking the later events would add no information. */
   #take(watch: ApiWatch, event: ApiEvent): boolean {
     if (event.type === 'BOOKMARK') {
       if (event.revision < this.#last) return this.#tell(apiGuarantees.bookmark, describeEvent(event), `after ${this.#last}`)
@@ -82,7 +82,7 @@ class SessionCheck {
     return this.#tell(apiGuarantees.watchOrdered, describeEvent(event), `after ${this.#last}`)
   }
 
-  /** What happened up to that revision, and was not told, must be none of this watch's business. */
+  /** Advances to `revision`, and checks that none of the skipped changes should have been delivered to this watch. */
   #passOver(revision: number, guarantee: ApiGuarantee, before: string): boolean {
     const { prefix, selector } = this.#session
     for (; this.#at < this.#versions.length; this.#at++) {

@@ -28,12 +28,12 @@ function checkWritten(operation: ApiOperation, state: ApiState, reference: Refer
   if (sentUid !== undefined && sentUid !== uid) wrong.add(apiGuarantees.precondition, text())
   if (verb === 'create') {
     const before = reference.asOf(key, revision - 1)
-    // What was there may be gone without anybody having seen it go, if somebody asked for it.
+    // If a deletion was requested, the previous object may be gone even though no client saw that happen.
     const goes = !reference.isComplete(key) && before !== undefined && reference.mayBeGone(key, before.revision, operation.returnedUs)
     if (before?.state !== undefined && !goes) wrong.add(apiGuarantees.createOnce, text(), describeVersion(before))
     return
   }
-  // An update that changes nothing is answered with what there is.
+  // An update that changes nothing returns the existing object at the same revision.
   if (sentRevision === undefined || sentRevision === revision) return
   const between = reference.after(key, sentRevision)
   if (sentRevision > revision) wrong.add(apiGuarantees.optimistic, text())
@@ -52,7 +52,7 @@ function checkDeleted(operation: ApiOperation, uid: string, reference: Reference
     wrong.add(apiGuarantees.noLostWrite, text(), describeVersion(last), `it still exists at ${returnedUs}`)
 }
 
-/** 409: Conflict, or AlreadyExists. */
+/** Checks that a 409 response, either Conflict or AlreadyExists, was justified. */
 function checkRefusal(
   operation: ApiOperation,
   reason: string,
@@ -73,13 +73,16 @@ function checkRefusal(
   const read = reference.at(key, sentRevision)
   if (read === undefined || (sentUid !== undefined && read.state?.uid !== sentUid)) return
   const since = reference.of(key).filter(({ revision }) => revision > sentRevision)
-  // A deletion leaves no state behind, and where the store was not read nobody may have seen it.
+  // A deletion leaves no state behind, so it can go unobserved unless the store's history was read.
   const deleted = !reference.isComplete(key) && reference.mayBeGone(key, sentRevision, returnedUs)
   if (!since.some(before) && !deleted)
     wrong.add(apiGuarantees.conflictOnlyIfChanged, describeApiOperation(operation), describeVersion(read))
 }
 
-/** Whether it may have been there at that time: its writer had asked by then, or is not known. */
+/**
+ * Whether the version may have existed at time `us`. This is true if its write had been invoked by then, or if its
+ * writer is unknown.
+ */
 function mayPrecede({ state }: Version, us: number, reference: Reference): boolean {
   const writer = state === undefined || state.mark === '' ? undefined : reference.writerOf(state.mark)
   return writer === undefined || writer.invokedUs < us

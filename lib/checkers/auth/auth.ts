@@ -1,9 +1,10 @@
-// Checks that the store allowed, rejected and answered each request according to the users and roles at that time.
+// Checks that the store allowed, rejected and responded to each request according to the users and roles at that time.
 //
-// order.ts derives the possible states from the responses, and places.ts finds in which of them an operation may have taken effect. An
-// operation is a violation only if it is wrong in all of those. A change with an unknown outcome counts as whatever explains the rest. An
-// unknown token is not a violation, because members forget tokens when they restart. Neither is `auth revision old`, which a member returns
-// if it looked up the permissions too early.
+// `order.ts` derives the possible auth states from the responses, and `places.ts` finds the states in which an
+// operation may have taken effect. An operation is a violation only if it is wrong in all of those states. A change
+// with an unknown outcome counts as applied or not, whichever explains the history. An unknown token is not a
+// violation, because members forget tokens when they restart. Neither is `auth revision old`, which a member returns if
+// it looked up the permissions too early.
 
 import { getOwn } from '../../runtime/std/index.js'
 import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
@@ -16,9 +17,9 @@ import { type AuthBounds, AuthPlaces } from './places.js'
 
 export interface AuthVerdict {
   readonly violations: readonly Violation[]
-  /** What could not be decided. Not a pass. */
+  /** The reason why the check was inconclusive, if it was. An inconclusive check is not a pass. */
   readonly unknown: string | undefined
-  /** Changes whose answers were lost, and that took effect for sure. */
+  /** The number of changes that certainly took effect although their response was lost. */
   readonly doubtsResolved: number
 }
 
@@ -62,7 +63,7 @@ function resolvedOf({ layers, last }: AuthOrder): number {
   return used.length === 0 ? 0 : used.reduce((least, count) => Math.min(least, count))
 }
 
-/** What is told later is not of before. */
+/** Checks that no response reports an older auth state than a response that returned before it was requested. */
 function checkOrder(order: AuthOrder): Violation[] {
   const places = new AuthPlaces(order)
   for (const one of order.known) {
@@ -110,7 +111,7 @@ class Judge {
     return broken === undefined ? undefined : this.#say(broken, operation, bounds, states)
   }
 
-  /** A change was allowed by what was just before it. */
+  /** Returns the range of positions to check an operation against. A change is authorized by the state just before it. */
   #boundsOf(operation: AuthOperation): AuthBounds {
     const bounds = this.#places.boundsOf(operation)
     if (!isKnown(operation)) return bounds
@@ -131,7 +132,10 @@ class Judge {
     }
   }
 
-  /** Who asks is looked up where it is answered; of a change, where it was asked for, by a member that may not know yet of a new password. */
+  /**
+   * Checks the token of a query, which is validated at the point where the query is served. Changes are not checked
+   * this way, because the member that receives one validates its token, and may not know of a new password yet.
+   */
   #queryTokenBroken({ caller, query, outcome }: AuthQueryOperation, states: readonly Placed[]): Guarantee | undefined {
     if (caller === undefined || query.type === 'status' || outcome?.ok !== true) return undefined
     const isRight = states.some(([place, { state }]) => !state.isEnabled || this.#isGood(caller, place))
@@ -150,13 +154,17 @@ class Judge {
       return { write: guarantees.authWrite, read: guarantees.authRead, staleRead: guarantees.authStaleRead }[kind]
     }
     const code = refusalOf(operation)
-    // One may have been taken for nobody where auth was not on yet.
+    // Even a caller with credentials can get this error, from a member that treated it as anonymous because auth was
+    // not enabled there yet.
     if (code === 'user empty') return states.some(([, { state }]) => state.isEnabled) ? undefined : guarantees.authNobody
     if (code === 'permission denied') return states.some(([, { state }]) => !may(state)) ? undefined : guarantees.authAllowed
     return undefined
   }
 
-  /** Whether a token may have been good there: nothing that ends it came after the last place at which it may have been given. */
+  /**
+   * Whether the caller's token may have been valid at this position. This is true unless it was revoked after the last
+   * position at which it may have been issued.
+   */
   #isGood({ login }: AuthCaller, place: AuthPlace): boolean {
     const given = login === undefined ? undefined : this.#logins.get(login)
     if (given === undefined) return true
@@ -169,7 +177,8 @@ class Judge {
     if (known !== undefined) return known
     const ends = this.#order.known.filter(one => endsTokens(one, given.name)).map(placeOf)
     const { high: place } = this.#places.boundsOf(given)
-    const token = { high: place % 2 === 0 ? place - 1 : place, ends } // Auth was on.
+    // A token is issued only while auth is enabled, so its position is odd.
+    const token = { high: place % 2 === 0 ? place - 1 : place, ends }
     this.#tokens.set(given.id, token)
     return token
   }
@@ -188,7 +197,7 @@ class Judge {
     return violation(guarantee, lines.join('\n'))
   }
 
-  /** The last change by then that is about that user, one of its roles, or whether auth is on. */
+  /** Returns the last change up to `until` that affects the user, one of its roles, or whether auth is enabled. */
   #causeOf(operation: AuthOperation, name: string | undefined, was: AuthState | undefined, until: AuthPlace): KnownOperation | undefined {
     const roles = name === undefined ? [] : (getOwn(was?.users, name)?.roles ?? [])
     return this.#order.known

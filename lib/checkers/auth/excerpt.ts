@@ -14,7 +14,7 @@ function nameOf(caller: AuthCaller | undefined): string {
   return ` as ${caller.user} by ${caller.login === undefined ? 'certificate' : `token ${caller.login}`}`
 }
 
-/** What was asked for, without who and when. */
+/** Describes an operation's request, without its client and times. */
 export function authAsked(operation: AuthOperation): string {
   switch (operation.kind) {
     case 'change':

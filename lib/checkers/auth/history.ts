@@ -3,7 +3,10 @@
 import type { Outcome } from '../../runtime/actor/index.js'
 import type { StoreAuthChange, StoreAuthQuery, StorePermission } from '../../store/storage/index.js'
 
-/** Neither a user nor a login: somebody who shows nothing. A user alone: by a certificate. With a login: by the token that it gave. */
+/**
+ * The identity of a caller. A caller with neither field is anonymous. With only `user` it authenticates by certificate,
+ * and with `login` by the token from that login.
+ */
 export interface AuthCaller {
   readonly user?: string | undefined
   /** The id of the login operation. */
@@ -13,24 +16,27 @@ export interface AuthCaller {
 interface AuthAsked {
   readonly client: string
   readonly to: string
-  /** Absent: a part of the store's own, which may do anything. */
+  /** This is absent for a request from one of the store's own components, which may do anything. */
   readonly caller?: AuthCaller | undefined
   readonly invokedUs: number
-  /** Infinity: in doubt, or never answered. */
+  /** This is Infinity if the operation is indeterminate or got no response. */
   returnedUs: number
 }
 
-/** What somebody must be allowed, all of it. */
+/** A permission that an operation requires on a whole key range. */
 export interface AuthNeed {
   readonly access: 'read' | 'write'
   readonly key: string
-  /** As in a request: absent, that key alone; one NUL, no upper end. */
+  /**
+   * The end of the range, as in an etcd request. If it is absent, the range is the single key. A single NUL character
+   * means no upper bound.
+   */
   readonly end?: string | undefined
 }
 
-/** An answer about users and roles: at which auth revision, whether auth was on, and what was asked for. */
+/** The response to a request about users and roles. It holds the auth revision, whether auth was enabled, and the requested data. */
 export interface AuthTold {
-  readonly revision: number // The revision of the keys.
+  readonly revision: number // The revision of the key-value store.
   readonly authRevision: number
   readonly isEnabled: boolean
   readonly users?: readonly string[] | undefined
@@ -38,7 +44,7 @@ export interface AuthTold {
   readonly permissions?: readonly StorePermission[] | undefined
 }
 
-/** An answer about keys: the revision of the store, and whether it is this request's own. */
+/** The response to a key operation. It holds the store's revision, and whether this request created that revision. */
 export interface AuthDone {
   readonly revision: number
   readonly wrote: boolean
@@ -70,11 +76,11 @@ export type AuthAccess = AuthOperation & { readonly kind: 'write' | 'read' | 'st
 export interface AuthHistory {
   readonly kind: 'auth'
   readonly operations: readonly AuthOperation[]
-  /** Changes of other users and roles were left out. */
+  /** Whether changes to unrelated users and roles were omitted. */
   readonly partial?: boolean | undefined
 }
 
-/** Refused for good: it took no effect. The code. */
+/** Returns the error code if the operation was definitely rejected, and so had no effect. */
 export function refusalOf({ outcome }: AuthOperation): string | undefined {
   return outcome?.ok === false && outcome.error.definite ? outcome.error.code : undefined
 }

@@ -5,7 +5,7 @@ import type { StoreAuthChange, StorePermission } from '../../store/storage/index
 import type { AuthNeed } from './history.js'
 
 export interface AuthUser {
-  /** Undefined: it has none. */
+  /** This is undefined if the user has no password. */
   readonly password: string | undefined
   readonly roles: readonly string[]
 }
@@ -19,7 +19,10 @@ export interface AuthState {
 export const noAuth: AuthState = { isEnabled: false, users: {}, roles: {} }
 const root = 'root'
 
-/** A text: why not, as the store says it. The same state: it was so already. */
+/**
+ * Returns the state after a change, or the store's error code if the change is rejected. Returns the same state object
+ * if the change is a no-op.
+ */
 export function changed(state: AuthState, change: StoreAuthChange): AuthState | string {
   switch (change.type) {
     case 'enable':
@@ -77,7 +80,7 @@ const withRole = (state: AuthState, name: string, permissions: readonly StorePer
   roles: { ...state.roles, [name]: permissions }
 })
 
-/** With it goes what was granted of it. */
+/** Deletes a role, and revokes it from all users. */
 function withoutRole(state: AuthState, name: string): AuthState | string {
   if (state.isEnabled && name === root) return 'invalid auth management'
   if (getOwn(state.roles, name) === undefined) return 'role not found'
@@ -105,7 +108,7 @@ const byKeys = (a: StorePermission, b: StorePermission): number => {
 
 export const isRoot = ({ users }: AuthState, name: string): boolean => getOwn(users, name)?.roles.includes(root) === true
 
-/** Whether a user may do all of that, with all its roles together. */
+/** Whether the user's roles together grant all the required permissions. */
 export function isPermitted(state: AuthState, name: string, needs: readonly AuthNeed[]): boolean {
   const user = getOwn(state.users, name)
   if (user === undefined) return false
@@ -119,16 +122,16 @@ export function isPermitted(state: AuthState, name: string, needs: readonly Auth
 
 interface KeyRange {
   readonly begin: string
-  /** Exclusive; undefined: none. */
+  /** The exclusive end of the range, or undefined if it has no upper bound. */
   readonly end: string | undefined
 }
 
 const rangeOf = ({ key, end = '' }: { readonly key: string; readonly end?: string | undefined }): KeyRange => {
-  if (end === '') return { begin: key, end: `${key}\0` } // The next key.
+  if (end === '') return { begin: key, end: `${key}\0` } // Appending NUL gives the next possible key.
   return { begin: key, end: end === '\0' ? undefined : end }
 }
 
-/** Goes from its begin to its end over whatever reaches further. */
+/** Whether the union of `ranges` covers the given range. It walks from the start, always following the range that extends furthest. */
 function isCovered({ begin, end }: KeyRange, ranges: readonly KeyRange[]): boolean {
   let at = begin
   for (;;) {
@@ -144,7 +147,7 @@ function isCovered({ begin, end }: KeyRange, ranges: readonly KeyRange[]): boole
   }
 }
 
-/** Equal texts of equal states. */
+/** Serializes a state canonically, so that equal states give equal strings. */
 export const authStateText = ({ isEnabled, users, roles }: AuthState): string =>
   JSON.stringify([isEnabled, Object.entries(users).sort(byName), Object.entries(roles).sort(byName)])
 

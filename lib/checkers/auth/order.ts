@@ -1,20 +1,21 @@
 // Derives the possible sequences of auth states from the responses that clients received.
 //
-// Every response about users and roles carries an auth revision and whether auth was on, which together give its place in the order. Each
-// change increases the revision by one, except enabling auth. So only a revision that no response claims needs a search among the changes
-// whose response was lost. All candidates are followed, and later responses usually leave few.
+// Every response about users and roles carries an auth revision and whether auth was enabled, which together give its
+// position in the order. Each change increases the revision by one, except enabling auth. So only a revision that no
+// response accounts for needs a search among the changes whose response was lost. All candidates are followed, and
+// later responses usually rule out most of them.
 
 import { firstLines, getOwn } from '../../runtime/std/index.js'
 import type { AuthChangeOperation, AuthHistory, AuthOperation, AuthQueryOperation } from './history.js'
 import { isInDoubtOf } from './history.js'
 import { type AuthState, authStateText, changed, noAuth } from './model.js'
 
-/** Twice the auth revision, and one more while auth is on. */
+/** A position in the order of auth states. It is twice the auth revision, plus one if auth is enabled. */
 export type AuthPlace = number
 
 export interface AuthNode {
   readonly state: AuthState
-  /** Changes in doubt that took effect by then, by number. */
+  /** The indexes of the indeterminate changes that were applied to reach this state. */
   readonly used: readonly number[]
   readonly before: AuthNode[]
   isPossible: boolean
@@ -29,9 +30,12 @@ export interface AuthContradiction {
 }
 
 export const authNodesMax = 20_000
-/** Over so many at one place, which changes made a state is forgotten: they may be taken to happen again, which explains more, never less. */
+/**
+ * If a position has more nodes than this, nodes with equal states are merged and forget which changes led to them.
+ * Those changes may then be applied again, which can only make the check more lenient.
+ */
 const layerNodesMax = 64
-const lateNodesMax = 2_000 // Behind the last answer.
+const lateNodesMax = 2_000 // The limit on nodes after the last response.
 const firstPlace: AuthPlace = 2
 
 export const isKnown = (operation: AuthOperation): operation is KnownOperation =>
@@ -39,24 +43,25 @@ export const isKnown = (operation: AuthOperation): operation is KnownOperation =
 
 export const placeOf = ({ outcome }: KnownOperation): AuthPlace => outcome.value.authRevision * 2 + (outcome.value.isEnabled ? 1 : 0)
 
-/** Whether an acknowledged change of that kind made the revision that its answer tells; another may have found that it was so already. */
+/** Whether an acknowledged change of this type always creates the revision in its response. The other types can succeed as no-ops. */
 export const isAlwaysEffective = ({ change: { type } }: AuthChangeOperation): boolean =>
   type !== 'grantRole' && type !== 'enable' && type !== 'disable'
 
 export class AuthOrder {
-  /** By place, ascending. */
+  /** The possible states at each position, in ascending order of position. */
   readonly layers = new Map<AuthPlace, AuthNode[]>()
   readonly known: readonly KnownOperation[]
   readonly last: AuthPlace
   contradiction: AuthContradiction | undefined
   unknown: string | undefined
-  /** What happened behind the last answer was too much to follow. */
+  /** Whether there were too many possible states after the last response to enumerate them all. */
   isOpen = false
   readonly #partial: boolean
   readonly #doubts: readonly AuthChangeOperation[]
   readonly #told = new Map<AuthPlace, KnownOperation[]>()
-  readonly #sameBefore: readonly number[] // For each change in doubt, the previous identical one, or -1.
-  readonly #returnedBy = new Map<AuthPlace, number>() // When somebody first knew that it had been reached.
+  readonly #sameBefore: readonly number[] // For each indeterminate change, the index of the previous identical one, or -1.
+  /** For each position, the earliest time at which a client knew that it had been reached. */
+  readonly #returnedBy = new Map<AuthPlace, number>()
   #nodes = 0
 
   constructor({ operations, partial = false }: AuthHistory) {
@@ -87,7 +92,7 @@ export class AuthOrder {
     this.#markPossible()
   }
 
-  /** From the states of one revision to those of the next. */
+  /** Derives the states at `revision` from the states at the previous revision. */
   #advance(revision: number): void {
     const off = revision * 2
     const [on, offBefore, onBefore] = [off + 1, off - 2, off - 1]
@@ -108,7 +113,10 @@ export class AuthOrder {
     return this.layers.get(place)?.length ?? 0
   }
 
-  /** What is on at a revision: what came so, and what was turned on. */
+  /**
+   * Builds the states of a revision in which auth is enabled. These are the states in `came`, plus those reached by
+   * enabling auth at this revision.
+   */
   #turnOn(off: AuthPlace, came: readonly AuthNode[] = []): void {
     const on = off + 1
     const asked = (this.#told.get(on) ?? []).filter(one => one.kind === 'change' && one.change.type === 'enable')
@@ -120,7 +128,10 @@ export class AuthOrder {
     if (nodes.length > 0) this.layers.set(on, nodes)
   }
 
-  /** States that a change leads to. `disables`: only what turns auth off. */
+  /**
+   * Returns the states at position `to` that one change can reach from `nodes`. If `disables` is set, only changes that
+   * disable auth count.
+   */
   #moved(nodes: readonly AuthNode[], to: AuthPlace, owners: readonly KnownOperation[], disables: boolean): AuthNode[] {
     const [owner] = owners
     if (owner !== undefined) {
@@ -141,7 +152,10 @@ export class AuthOrder {
     return typeof state === 'string' || state === node.state ? [] : [{ state, used: node.used, before: [node], isPossible: false }]
   }
 
-  /** By a change in doubt that was asked for before anybody knew of its effect. Of equal ones the first. */
+  /**
+   * Returns the states reached by one indeterminate change that was invoked before any client saw position `to`. Among
+   * identical changes, only the first unused one is tried.
+   */
   #doubtful(node: AuthNode, to: AuthPlace): AuthNode[] {
     const byUs = this.#returnedBy.get(to) ?? Number.POSITIVE_INFINITY
     return this.#doubts.flatMap((doubt, number) => {
@@ -152,7 +166,7 @@ export class AuthOrder {
     })
   }
 
-  /** Those that say what was told at that place; equal ones are one. */
+  /** Removes duplicate nodes, and keeps those that are consistent with all responses at this position. */
   #agreeing(place: AuthPlace, nodes: readonly AuthNode[]): AuthNode[] {
     const byText = new Map<string, AuthNode>()
     for (const node of nodes) {
@@ -199,7 +213,7 @@ export class AuthOrder {
     this.contradiction ??= { promise, by, what }
   }
 
-  /** What is in doubt to the end may still happen. */
+  /** Adds the states after the last response, because unresolved indeterminate changes may still take effect. */
   #goOn(): void {
     if (this.#doubts.length === 0) return
     const known = this.#nodes
@@ -217,7 +231,7 @@ export class AuthOrder {
     }
   }
 
-  /** Only what leads to what was told last may have been. */
+  /** Keeps only the nodes that lead to the last response or follow it. The other states cannot have occurred. */
   #markPossible(): void {
     const mark = (node: AuthNode): void => {
       const open = [node]
@@ -237,7 +251,7 @@ export class AuthOrder {
   }
 }
 
-/** Those of equal states as one, which has used only what all of them have. */
+/** Merges nodes with equal states. The merged node counts a change as applied only if all of those nodes applied it. */
 function merged(nodes: readonly AuthNode[]): AuthNode[] {
   const byState = new Map<string, AuthNode>()
   for (const node of nodes) {

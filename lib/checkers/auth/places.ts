@@ -7,7 +7,7 @@ import { type AuthNode, type AuthOrder, type AuthPlace, isAlwaysEffective, type 
 
 export interface AuthBounds {
   readonly low: AuthPlace
-  /** Infinity: whatever is still in doubt may have happened. */
+  /** This is Infinity if there is no upper bound, so any unresolved indeterminate change may have come first. */
   readonly high: AuthPlace
 }
 
@@ -19,8 +19,8 @@ interface Placed {
 
 export class AuthPlaces {
   readonly #order: AuthOrder
-  readonly #returned: readonly Placed[] // By when; each with the highest place up to it.
-  readonly #invoked: readonly Placed[] // By when; each with the lowest place from it on.
+  readonly #returned: readonly Placed[] // Sorted by return time. Each entry holds the highest position reported up to that time.
+  readonly #invoked: readonly Placed[] // Sorted by invocation time. Each entry holds the lowest position from that time on.
 
   constructor(order: AuthOrder) {
     this.#order = order
@@ -30,7 +30,7 @@ export class AuthPlaces {
     this.#invoked = highest(placed(one => one.invokedUs, lastBefore).reverse(), -1).reverse()
   }
 
-  /** The last answer about users and roles before that, at the highest place. */
+  /** Returns the auth response with the highest position among those that returned before this operation was invoked. */
   toldBefore({ invokedUs }: AuthOperation): KnownOperation | undefined {
     return this.#lastBefore(invokedUs)?.by
   }
@@ -41,7 +41,7 @@ export class AuthPlaces {
     return this.#withRevision(operation, { low, high })
   }
 
-  /** The states in which it may have taken effect, the newest first; undefined: they are too many to know. */
+  /** Returns the possible states within the bounds, newest first, or undefined if there are too many to enumerate. */
   statesOf({ low, high }: AuthBounds): (readonly [AuthPlace, AuthNode])[] | undefined {
     if (high > this.#order.last && this.#order.isOpen) return undefined
     const states: (readonly [AuthPlace, AuthNode])[] = []
@@ -53,7 +53,10 @@ export class AuthPlaces {
     return this.#returned[firstAt(this.#returned, us) - 1]
   }
 
-  /** A change that saw the revision of a write came after it; one that did not, before. Reads leave open what was at their own revision. */
+  /**
+   * Narrows the bounds by store revision. An auth change came after a write if it saw the write's revision, and before
+   * it otherwise. A read is not ordered relative to changes at its own revision.
+   */
   #withRevision(operation: AuthOperation, bounds: AuthBounds): AuthBounds {
     if (operation.kind === 'change' || operation.kind === 'query' || operation.kind === 'login') return bounds
     if (operation.outcome?.ok !== true) return bounds
@@ -69,10 +72,10 @@ export class AuthPlaces {
   }
 }
 
-/** Where something is at most that came before it. */
+/** Returns the highest position that an operation can have if it came before this one. */
 const lastBefore = (one: KnownOperation): AuthPlace => placeOf(one) - (one.kind === 'change' && isAlwaysEffective(one) ? 1 : 0)
 
-/** Each with the place that nothing up to it exceeds. */
+/** Replaces each entry's position with the running maximum, or with the running minimum if `sign` is -1. */
 function highest(placed: readonly Placed[], sign: 1 | -1 = 1): Placed[] {
   let best: Placed | undefined
   return placed.map(one => {
@@ -84,7 +87,7 @@ function highest(placed: readonly Placed[], sign: 1 | -1 = 1): Placed[] {
 /** Counts the entries before that time. `placed` is sorted by time. */
 const firstAt = (placed: readonly Placed[], us: number): number => firstPlace(placed.length, at => (placed[at] as Placed).us >= us)
 
-/** The first that was asked after that. */
+/** Returns the first entry whose time is after `us`. */
 function firstFrom(placed: readonly Placed[], us: number): Placed | undefined {
   return us === Number.POSITIVE_INFINITY ? undefined : placed[firstAt(placed, us + 0.5)]
 }

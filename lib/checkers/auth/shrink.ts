@@ -31,7 +31,7 @@ export function shrinkAuth(
   return without(smallest(begun.operations.filter(isDroppable), kept => breaks(without(kept))))
 }
 
-/** Changes of those who are named, of every role that they ever had, and of whether auth is on. */
+/** Drops all changes except those to the users in the violation, to any role that they ever had, and to whether auth is enabled. */
 function related(history: AuthHistory, asked: readonly AuthOperation[], named: readonly AuthOperation[]): AuthHistory {
   const users = new Set(['root'])
   const roles = new Set<string>()

@@ -1,6 +1,7 @@
-// Renders violations as one HTML page: the violated guarantees, their evidence, and a timeline of the surrounding history.
+// Renders violations as one HTML page: the violated guarantees, their evidence, and a timeline of the surrounding
+// history.
 //
-// Guarantee: the page is self-contained, has no scripts, and escapes all text from the history.
+// The page is self-contained, has no scripts, and escapes all text from the history.
 
 import { printable } from '../../runtime/std/index.js'
 import { timeOf } from '../excerpt.js'
@@ -22,7 +23,7 @@ export interface ViolationPage {
   readonly title: string
   readonly violations: readonly AnyViolation[]
   readonly history: AnyHistory
-  /** What could not be decided. */
+  /** The reason why the check was inconclusive, if it was. */
   readonly unknown?: string | undefined
 }
 
@@ -75,7 +76,7 @@ const legend = [
   .map(([name, text]) => `<span><i class="bar ${name}"></i>${text}</span>`)
   .join(' ')
 
-/** A wide timeline opens at its left end. */
+/** Links to the last marked bar, which may be out of view because a wide timeline opens at its left end. */
 function linkToMarked({ lanes }: Timeline): string {
   const marked = lanes.flatMap(({ bars }) => bars).filter(({ isMarked }) => isMarked)
   const last = marked.sort((a, b) => b.fromUs - a.fromUs)[0]

@@ -23,12 +23,12 @@ export interface Bar {
   readonly label: string
   readonly text: string
   readonly came: Came
-  /** A violation names it. */
+  /** Whether a violation refers to this bar. */
   readonly isMarked: boolean
   readonly fromUs: number
-  /** Infinity: open to the right. */
+  /** This is Infinity if the operation never returned, in which case the bar extends to the right edge. */
   readonly untilUs: number
-  /** Columns, from 0. */
+  /** `start` and `end` are zero-based column indexes. */
   readonly start: number
   readonly end: number
   readonly row: number
@@ -42,7 +42,7 @@ export interface Lane {
 
 export interface Timeline {
   readonly lanes: readonly Lane[]
-  readonly columns: readonly number[] // Their times.
+  readonly columns: readonly number[] // The time of each column.
   readonly shown: number
   readonly total: number
 }
@@ -92,7 +92,7 @@ export function timelineOf(history: AnyHistory, violations: readonly AnyViolatio
   }
 }
 
-/** `named`: what violations say, by which items are marked. */
+/** Converts a history to timeline items. An item is marked if it appears in `named`, the text of the violations. */
 export function itemsOf(history: AnyHistory, named: string): Item[] {
   if (isApi(history)) return [...apiItems(history, named)]
   if (isRegister(history)) return history.operations.map(operation => registerItem(operation, named))
@@ -102,7 +102,7 @@ export function itemsOf(history: AnyHistory, named: string): Item[] {
   return [...operations.map(operation => operationItem(operation, named)), ...watches.flatMap(watch => watchItems(watch, named))]
 }
 
-/** Those that are marked, and of the rest the nearest in time to any of them. */
+/** Selects up to `max` items: first the marked ones, and then those closest in time to a marked one. */
 function nearest(items: readonly Item[], max: number): Item[] {
   if (items.length <= max) return [...items]
   const marks = items.filter(({ isMarked }) => isMarked).map(({ fromUs }) => fromUs)
@@ -120,7 +120,7 @@ function nearest(items: readonly Item[], max: number): Item[] {
     .map(({ item }) => item)
 }
 
-/** An excerpt holds the whole line of what it names: the time alone tells most of the others. */
+/** Whether the excerpts contain an item's whole line. The time is checked first, because that rules out most items cheaply. */
 function isNamed(named: string, fromUs: number, text: () => string): boolean {
   return named.includes(timeOf(fromUs)) && named.includes(text())
 }
@@ -171,7 +171,7 @@ function watchItems(watch: WatchRecord, named: string): Item[] {
   for (const { atUs, revision, events } of batches) {
     const label = `${events.length} to ${revision}`
     const seen = `${client} > ${to} at ${timeOf(atUs)}, up to revision ${revision}: ${describeEvents(events)}`
-    // The batch that is wrong, of the watch that is named: an excerpt tells when it came.
+    // An excerpt identifies the violating batch of a watch by its arrival time.
     const isWrong = isMarked && named.includes(`at ${timeOf(atUs)}`)
     items.push({ lane, label, text: seen, came: 'seen', isMarked: isWrong, fromUs: atUs, untilUs: atUs })
   }

@@ -1,5 +1,6 @@
-// Converts a history and its violations to trace records, so that the playground can show it. Each operation becomes one message from
-// request to response, because its arrival time was not recorded. An operation that stayed in doubt becomes a lost message.
+// Converts a history and its violations to trace records, so that the playground can show it. Each operation becomes
+// one message from request to response, because its arrival time was not recorded. An indeterminate operation becomes a
+// lost message.
 
 import type { ActorRecord, MessageRecord, TraceRecord, VerdictRecord } from '../../runtime/trace/index.js'
 import { timeOf } from '../excerpt.js'
@@ -7,7 +8,7 @@ import { type AnyHistory, type AnyViolation, type Item, itemsOf } from './timeli
 
 const textLengthMax = 400
 
-/** In the order of time. */
+/** Returns the trace records sorted by time. */
 export function historyRecords(history: AnyHistory, violations: readonly AnyViolation[]): TraceRecord[] {
   const items = itemsOf(history, violations.map(({ excerpt }) => excerpt).join('\n'))
   const endUs = items.reduce((last, { fromUs, untilUs }) => Math.max(last, untilUs === Number.POSITIVE_INFINITY ? fromUs : untilUs), 0)
@@ -37,10 +38,10 @@ function messageOf({ lane, label, text, came, fromUs, untilUs }: Item, id: numbe
   }
 }
 
-/** The page tells that itself. */
+/** Matches the client and time at the start of a line. They are removed because the dashboard shows them separately. */
 const whoAndWhen = /^\S+(?: > \S+)? (?:\[[^\]]*\]|at \S+ ms,?) /
 
-/** As actors are addressed: by machine and name. */
+/** Returns an actor address, which has the form `machine/name`. */
 const placed = (machine: string, name: string): string => (name.includes('/') ? name : `${machine}/${name}`)
 
 const actorOf = (address: string): ActorRecord => ({
@@ -54,7 +55,7 @@ const actorOf = (address: string): ActorRecord => ({
   facts: {}
 })
 
-/** When the last was answered that it names. */
+/** Builds the record of a violation, timed at the last response that the violation refers to. */
 function verdictOf({ guarantee, excerpt }: AnyViolation, items: readonly Item[], endUs: number): VerdictRecord {
   const named = items.filter(({ isMarked, fromUs }) => isMarked && excerpt.includes(timeOf(fromUs)))
   const atUs = named.reduce((last, { fromUs, untilUs }) => Math.max(last, untilUs === Number.POSITIVE_INFINITY ? fromUs : untilUs), 0)

@@ -1,5 +1,5 @@
-// Laws are invariants written as functions of the cluster's state at one revision. This file finds the laws that a history violates.
-// Operator authors write their own, and standing.ts has those that hold in every cluster.
+// Finds the invariants that a history violates. An invariant is a function of the cluster's state at one revision.
+// Operator authors write their own, and `standing.ts` has those that hold in every cluster.
 
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { Moment, type StoredChange } from './moment.js'
@@ -68,7 +68,7 @@ export function brokenNow<O extends ApiObject>(laws: Laws<O>, now: Moment<O>): B
   return broken
 }
 
-/** `Deployment default/web`. */
+/** Formats an object's kind and name, such as `Deployment default/web`. */
 export const textOfObject = ({ kind, metadata }: ApiObject): string =>
   `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`
 
@@ -79,7 +79,7 @@ function textOf(before: ApiObject | undefined, after: ApiObject | undefined): st
   return `${textOfObject(after)} was ${done}${writers.length === 0 ? '' : ` by ${writers.join(' and ')}`}`
 }
 
-/** Whose fields are others than before. */
+/** Returns the field managers whose managedFields entries changed. */
 function writersOf(before: ApiObject | undefined, after: ApiObject): string[] {
   const entriesOf = (object: ApiObject | undefined): string[] => (object?.metadata.managedFields ?? []).map(entry => JSON.stringify(entry))
   const known = new Set(entriesOf(before))

@@ -1,4 +1,4 @@
-// A moment is the set of all objects in a cluster's store at one revision. Objects are in their storage version.
+// A snapshot of all objects in a cluster's store at one revision. Objects are in their storage version.
 
 import type { ApiObject } from '../../kubernetes/object/index.js'
 
@@ -18,7 +18,7 @@ export interface Named {
 }
 
 export class Moment<O extends ApiObject = ApiObject> {
-  /** The resourceVersion of this moment. */
+  /** The resourceVersion of this snapshot. */
   revision = 0
   readonly #objects = new Map<string, O>()
   readonly #kinds = new Map<string, Map<string, O>>()

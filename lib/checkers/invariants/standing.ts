@@ -13,7 +13,7 @@ export const standing: Laws = {
     each(now, object => {
       const { deletionTimestamp, finalizers = [] } = object.metadata
       if (deletionTimestamp === undefined) return undefined
-      // A namespace has a finalizer of its own, and waits for what is in it.
+      // The list may be empty for a namespace, which has its own finalizer in its spec and waits for its contents to be deleted.
       return `${textOfObject(object)} still exists${finalizers.length === 0 ? '' : `: it waits for ${finalizers.join(', ')}`}`
     }),
   'what has lost all its owners goes': now =>
@@ -41,7 +41,7 @@ function each(now: Moment, wrong: (object: ApiObject) => string | undefined): st
   return lines.length === 0 ? undefined : firstLines(lines, linesMax).join('\n')
 }
 
-/** As the garbage collector sees it: the owner is in the same namespace, or in none. */
+/** Whether the owner exists by the garbage collector's rules: it must be in the same namespace, or be cluster-scoped. */
 function isThere(now: Moment, { kind, name, uid }: OwnerReference, namespace: string | undefined): boolean {
   const owner = now.ofUid(uid)
   return (

@@ -9,22 +9,25 @@ import type { ApiChange, ApiOperation, ApiOutcome, ApiState } from '../api/histo
 import { ApiRecorder } from '../api/recorder.js'
 import type { StoredChange } from './moment.js'
 
-/** What an answer of the API showed a client. */
+/** A summary of one API response that a client received. */
 export interface Shown {
-  /** By its path: '' of the core group. */
+  /** The API group from the request path, which is '' for the core group. */
   readonly group: string
   readonly plural: string
-  /** '' without, or of all. */
+  /** This is '' for a cluster-scoped resource or a list across all namespaces. */
   readonly namespace: string
-  /** '' of a list. */
+  /** This is '' for a list. */
   readonly name: string
   readonly invokedUs: number
   readonly returnedUs: number
-  /** It had to be as new as all that was shown before. A write just shows what it left. */
+  /**
+   * Whether this is a read, which must be at least as new as all earlier responses. A write's response only shows the
+   * state that it produced.
+   */
   readonly isRead: boolean
   /** The resourceVersion of a list. */
   readonly revision: number
-  /** None of one object: it was not there. */
+  /** The objects returned. For a request for a single object, an empty array means that it was not found. */
   readonly objects: readonly { readonly namespace: string; readonly name: string; readonly revision: number }[]
 }
 
@@ -36,11 +39,11 @@ const changesMax = 200_000
 export class StoredHistory {
   readonly #recorder = new ApiRecorder({ nowUs: () => 0, written: [], lived: [] })
   readonly #changes: ApiChange[] = []
-  readonly #states = new Map<string, ApiState>() // Those that are there, by where they are stored.
-  /** Objects that are older are known as they were then. */
+  readonly #states = new Map<string, ApiState>() // The objects that currently exist, by store key.
+  /** The revision at which recording started. Older objects are known only in their state at this revision. */
   #since = 0
 
-  /** What there is at that revision. */
+  /** Records the objects that exist at the initial revision. */
   begin(changes: readonly StoredChange[], revision: number): void {
     this.#since = revision
     this.take(changes)
@@ -62,14 +65,14 @@ export class StoredHistory {
     if (this.#changes.length > changesMax) this.#changes.splice(0, this.#changes.length - changesMax)
   }
 
-  /** `shown`: what one client was shown, in the order in which it asked. */
+  /** Checks the history. `shown` holds the responses that one client received, in request order. */
   violations(shown: readonly Shown[] = []): readonly ApiViolation[] {
     const resources = new Set(this.#changes.map(({ key }) => key.slice(0, key.indexOf('/'))))
     const operations = this.#operationsOf(shown, resources)
     return checkApi({ operations, sessions: [], store: { resources, changes: this.#changes }, written: [], lived: [] }, false)
   }
 
-  /** What the store has no history of is left out. */
+  /** Converts responses to operations, and skips those about objects that the store's history does not cover. */
   #operationsOf(shown: readonly Shown[], resources: ReadonlySet<string>): ApiOperation[] {
     const first = new Map<string, ApiState>()
     const states = new Map<string, ApiState>()
@@ -97,10 +100,10 @@ export class StoredHistory {
     const plural = pluralOf.get(under)
     if (plural !== undefined && 'spec' in object) {
       const state = this.#recorder.storedState(plural, { ...object, spec: plain(object.spec) } as ApiObject, revision)
-      // An empty field may be a change, or none.
+      // Adding or removing an empty field may or may not increase the generation, so allow both.
       return { ...state, besides: `${state.besides} ${crc32c(encoder.encode(JSON.stringify(object.spec)))}` }
     }
-    // What its generation counts depends on its definition.
+    // Do not check the generation, because what it tracks depends on the resource's definition.
     const { generation: _, ...metadata } = object.metadata
     const [, , group = '', custom = ''] = under.split('/')
     const resource = plural ?? (custom === '' ? group : `${custom}.${group}`)
@@ -108,7 +111,7 @@ export class StoredHistory {
   }
 }
 
-/** Without what says nothing, and in one order: clients write the same in many ways. */
+/** Drops empty fields and sorts keys, because clients can write the same value in many ways. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain)
   if (typeof value !== 'object' || value === null) return value

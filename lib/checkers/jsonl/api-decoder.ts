@@ -15,7 +15,10 @@ import type {
 import type { Fields } from './fields.js'
 
 const verbs: readonly ApiVerb[] = ['get', 'list', 'create', 'update', 'patch', 'delete']
-/** A write that takes the last finalizer of what is being deleted ends it. */
+/**
+ * The kinds of response that each verb can have. A patch can return `gone`, because removing the last finalizer of a
+ * terminating object deletes it.
+ */
 const answers: Readonly<Record<ApiVerb, readonly Exclude<ApiOutcome['kind'], 'failed'>[]>> = {
   get: ['object'],
   list: ['list'],
@@ -94,7 +97,7 @@ export class ApiHistoryDecoder {
       ...optional('limit', line.optionalNumber('limit')),
       ...optional('firstPage', firstPage),
       invokedUs,
-      // What is in doubt may happen at any time to come.
+      // An indeterminate operation may take effect at any later time.
       returnedUs: outcome === undefined || (outcome.kind === 'failed' && !outcome.definite) ? Number.POSITIVE_INFINITY : returnedUs,
       outcome
     })

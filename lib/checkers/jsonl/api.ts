@@ -4,7 +4,7 @@
 import type { ApiEvent, ApiHistory, ApiOperation, ApiOutcome, ApiState, ApiWatch } from '../api/history.js'
 import { type HistoryHeader, historyFormat, historyVersion } from './jsonl.js'
 
-/** The lines of a history, without line ends. */
+/** Yields the lines of a history, without line terminators. */
 export function* encodeApiHistory(history: ApiHistory, header: HistoryHeader = {}): Generator<string> {
   const { operations, sessions, written, lived, store } = history
   const stored = store === undefined ? {} : { stored: [...store.resources] }
@@ -39,7 +39,7 @@ function outcomeData(outcome: ApiOutcome): object {
   }
 }
 
-/** What is as it is of most objects is left out. */
+/** Fields that have their default value are omitted. */
 function stateData({ key, uid, revision, content, ...rest }: ApiState): object {
   const { generation, desired, besides, labels, created, deleting, mark, tally } = rest
   return {

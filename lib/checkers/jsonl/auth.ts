@@ -6,7 +6,7 @@ import type { Fields } from './fields.js'
 import { type HistoryHeader, historyFormat, historyVersion, outcomeData, untilOf } from './jsonl.js'
 import { outcomeOf, timesOf } from './outcome.js'
 
-/** The lines of a history, without line ends. */
+/** Yields the lines of a history, without line terminators. */
 export function* encodeAuthHistory({ operations, partial }: AuthHistory, header: HistoryHeader = {}): Generator<string> {
   const some = partial === true ? { partial } : {}
   yield JSON.stringify({ format: historyFormat, version: historyVersion, kind: 'auth', ...header, ...some })

@@ -32,7 +32,7 @@ export class HistoryDecoder {
   readonly #operations: Operation[] = []
   readonly #registers: RegisterOperation[] = []
   readonly #watches = new Map<number, OpenWatch>()
-  readonly #words = new Map<string, string>() // One copy of each name, however many lines have it.
+  readonly #words = new Map<string, string>() // Holds one copy of each name, however many lines repeat it.
   #kind: Decoded['kind'] | undefined
   #api: ApiHistoryDecoder | undefined
   #leases: LeaseHistoryDecoder | undefined
@@ -42,7 +42,7 @@ export class HistoryDecoder {
   #initial: RegisterValue = null
   #lines = 0
 
-  /** What is wrong with that line; undefined: nothing. */
+  /** Decodes the next line. Returns an error message, or undefined if the line is valid. */
   take(text: string): string | undefined {
     this.#lines++
     if (text.trim() === '') return undefined
@@ -63,7 +63,7 @@ export class HistoryDecoder {
     }
   }
 
-  /** After the last line. A string says what is missing. */
+  /** Returns the history once the last line has been decoded, or an error message if the header is missing. */
   finish(): Decoded | string {
     const header = this.#header
     if (this.#kind === undefined) return `there is no header: line 1 must be {"format":"${historyFormat}","version":${historyVersion},...}`
@@ -170,7 +170,7 @@ export class HistoryDecoder {
     if (never && outcome === 'ok') line.refuse('until', 'a time, because the operation succeeded')
     const value = registerValueOf(line, 'value', kind === 'read' && outcome !== 'ok' ? null : undefined)
     const expected = kind === 'cas' ? registerValueOf(line, 'expected', undefined) : null
-    // What is in doubt may happen at any time to come, whenever its client gave up.
+    // An indeterminate operation may take effect at any later time, regardless of when its client gave up.
     const returnedUs = outcome === 'unknown' ? Number.POSITIVE_INFINITY : times.returnedUs
     return { client, key, invokedUs: times.invokedUs, returnedUs, kind, value, expected, outcome }
   }
@@ -199,7 +199,7 @@ function expectOf(line: Fields): NonNullable<HistoryHeader['expect']> {
   return { verdict, ...(guarantee === undefined ? {} : { guarantee }) }
 }
 
-/** Numbers and truth values are names of values too. */
+/** Numbers and booleans are also accepted as register values, and are converted to strings. */
 function registerValueOf(line: Fields, name: string, absent: RegisterValue | undefined): RegisterValue {
   const value = line.raw(name)
   if (value === undefined) return absent === undefined ? line.refuse(name, 'a value, or null') : absent

@@ -1,6 +1,6 @@
 // Reads the fields of one line of a history strictly. An invalid field is rejected with its path.
 
-/** Thrown, and caught where a line is taken: the text is for whoever wrote the line. */
+/** Thrown for an invalid field, and caught by the line decoder. The message is meant for the author of the history. */
 export class BadField extends Error {}
 
 export class Fields {
@@ -31,7 +31,7 @@ export class Fields {
     return this.has(name) ? this.string(name) : undefined
   }
 
-  /** A whole number that is not negative. */
+  /** Reads a non-negative integer. */
   number(name: string): number {
     const value = this.#of[name]
     return Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : this.refuse(name, 'a non-negative integer')
@@ -71,7 +71,7 @@ export class Fields {
     return value
   }
 
-  /** All of them, each a string. */
+  /** Reads all fields, each of which must be a string. */
   texts(): Readonly<Record<string, string>> {
     return Object.fromEntries(Object.keys(this.#of).map(name => [name, this.string(name)]))
   }

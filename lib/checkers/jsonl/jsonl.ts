@@ -14,21 +14,21 @@ export const historyVersion = 1
 
 export type Verdict = 'passed' | 'violated' | 'unknown'
 
-/** What the header may say beside format, version and kind. */
+/** The optional fields of the header, besides `format`, `version` and `kind`. */
 export interface HistoryHeader {
   readonly about?: string
-  /** What a check must come to: of a history that is kept to test the checker. The guarantee by its name. */
+  /** The expected result, for a history that is a test fixture of the checker. The guarantee is given by its name. */
   readonly expect?: { readonly verdict: Verdict; readonly guarantee?: string }
-  /** Nothing failed towards its end: a watch that is still open must have seen everything. */
+  /** Whether the history ends with a period without failures, so that every watch that is still open must have caught up. */
   readonly quiet?: boolean
-  /** The store compacts by itself, and not only when it is asked. */
+  /** Whether the store compacts automatically, and not only on request. */
   readonly compactsByItself?: boolean
 }
 
 const encoder = new TextEncoder()
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** The lines of a history of a store, without line ends. */
+/** Yields the lines of a store history, without line terminators. */
 export function* encodeHistory(history: History, header: HistoryHeader = {}): Generator<string> {
   const partial = history.partial === true ? { partial: true } : {}
   yield JSON.stringify({ format: historyFormat, version: historyVersion, kind: 'store', ...header, ...partial })
@@ -105,7 +105,7 @@ const kvData = ({ key, value, createRevision, modRevision, version, lease }: Sto
   ...(lease === 0 ? {} : { lease })
 })
 
-/** A deletion has no more than a key and a revision. */
+/** A delete event is encoded with just its key and revision instead of a full key-value. */
 const eventData = ({ type, kv, prev }: StoreEvent): object => ({
   type,
   ...(type === 'put' ? { kv: kvData(kv) } : { key: kv.key, modRevision: kv.modRevision }),
@@ -117,7 +117,7 @@ function bytesData(bytes: Uint8Array): string | { base64: string } {
     const text = strict.decode(bytes)
     if (encoder.encode(text).length === bytes.length) return text
   } catch {
-    // Not UTF-8.
+    // The bytes are not valid UTF-8, so fall back to base64.
   }
   return { base64: encodeBase64(bytes) }
 }

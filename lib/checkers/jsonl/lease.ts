@@ -6,9 +6,9 @@ import { type HistoryHeader, historyFormat, historyVersion, outcomeData, untilOf
 import { outcomeOf, timesOf } from './outcome.js'
 
 const perMillion = 1_000_000
-const noLease = -1 // The remaining TTL of a missing lease. Lines omit it.
+const noLease = -1 // The remaining TTL of a lease that does not exist. The encoding omits the field in that case.
 
-/** The lines of a history, without line ends. */
+/** Yields the lines of a history, without line terminators. */
 export function* encodeLeaseHistory({ operations, clocks, steadyUs }: LeaseHistory, header: HistoryHeader = {}): Generator<string> {
   const { rateMax, jumps } = clocks
   yield JSON.stringify({

@@ -75,7 +75,7 @@ export const rangeOf = (of: Fields): StoreRange => ({
   serializable: of.optionalBoolean('serializable')
 })
 
-/** `results` may be left out where the transaction was nothing but puts. */
+/** `results` may be omitted if the branch that ran contains only puts. */
 export const txnAnswerOf = (of: Fields, txn: StoreTxn): StoreTxnAnswer => ({ ...branchOf(of, txn), revision: of.number('revision') })
 
 function branchOf(of: Fields, { success, failure }: StoreTxn): { succeeded: boolean; results: readonly StoreOpResult[] } {
@@ -106,7 +106,7 @@ export const rangeAnswerOf = (of: Fields): StoreRangeAnswer => ({ ...keyValuesOf
 
 export const compactAnswerOf = (of: Fields): { readonly revision: number } => ({ revision: of.number('revision') })
 
-/** `createRevision` and `version` may be left out of what its revision created. */
+/** `createRevision` and `version` may be omitted for a key that was created at its `modRevision`. */
 function kvOf(of: Fields): StoreKeyValue {
   const modRevision = of.number('modRevision')
   return {

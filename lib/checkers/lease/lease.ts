@@ -1,8 +1,9 @@
 // Checks the responses about leases against the store's guarantees.
 //
-// Each lease id is granted once, and each key is attached once and never overwritten or deleted. So every response shows whether a lease
-// existed at some instant, and no search is needed. An operation with an unknown outcome counts as whatever explains the rest. The store
-// uses its leader's clock, and `clocks` bounds how much faster that may have run than the history's clock.
+// Each lease ID is granted once, and each key is attached once and never overwritten or deleted. So every response
+// shows whether a lease existed at some instant, and no search is needed. An operation with an unknown outcome counts
+// as applied or not, whichever explains the history. The store uses its leader's clock, and `clocks` bounds how much
+// faster that may have run than the history's clock.
 
 import type { Outcome } from '../../runtime/actor/index.js'
 import { addTo } from '../../runtime/std/index.js'
@@ -15,20 +16,20 @@ interface LeaseAsked {
   /** The lease id. */
   readonly id: number
   readonly invokedUs: number
-  /** Infinity: in doubt, or never answered. */
+  /** This is Infinity if the operation is indeterminate or got no response. */
   returnedUs: number
 }
 
 export type LeaseOperation = LeaseAsked &
   (
     | { readonly kind: 'grant'; readonly ttlSeconds: number; outcome: Outcome<{ readonly ttlSeconds: number }> | undefined }
-    /** 0 seconds: there is no such lease. */
+    /** A renewal. A TTL of 0 in the response means that the lease does not exist. */
     | { readonly kind: 'keepAlive'; outcome: Outcome<{ readonly ttlSeconds: number }> | undefined }
     | { readonly kind: 'revoke'; outcome: Outcome<object> | undefined }
-    /** What is left of it: -1, there is none. */
+    /** A query for the remaining TTL, which is -1 if the lease does not exist. */
     | { readonly kind: 'look'; outcome: Outcome<LeaseLook> | undefined }
     | { readonly kind: 'attach'; readonly key: string; outcome: Outcome<object> | undefined }
-    /** A linearizable read of all keys that are or were this lease's. */
+    /** A linearizable read of all keys that were ever attached to this lease. */
     | { readonly kind: 'read'; outcome: Outcome<{ readonly keys: readonly string[] }> | undefined }
   )
 
@@ -48,19 +49,22 @@ export interface LeaseClocks {
 export interface LeaseHistory {
   readonly operations: readonly LeaseOperation[]
   readonly clocks: LeaseClocks
-  /** From then on one leader led, by a right clock, and nothing failed. Absent: that was never so. */
+  /** The time from which the leader was stable, its clock was correct, and nothing failed. It is absent if that never happened. */
   readonly steadyUs?: number | undefined
 }
 
-/** After its time to live: an election's time that leases are given by a new leader, and what it takes to revoke and to answer. */
+/**
+ * How long a lease may outlive its TTL. This covers the election timeout by which a new leader extends leases, and the
+ * time to revoke and respond.
+ */
 export const leaseEndsWithinUs = 5_000_000
-/** How long after it was asked a request in doubt may still take effect. */
+/** How long after its invocation an indeterminate request may still take effect. */
 const lingersUs = 5_000_000
-/** Clocks are read in whole milliseconds. */
+/** A tolerance for rounding, because clocks are read in whole milliseconds. */
 const grainUs = 5_000
 const notFound = 'lease not found'
 
-/** That it was there, or was to be, and for how long from when it was asked. */
+/** A period in which a response guarantees that the lease exists, counted from the invocation of the request. */
 interface Promised {
   readonly fromUs: number
   readonly forUs: number
@@ -68,19 +72,19 @@ interface Promised {
   readonly by: LeaseOperation
 }
 
-/** What all operations on one lease told. */
+/** What all the operations on one lease reveal about it. */
 interface Told {
   readonly promised: Promised[]
   readonly alive: LeaseOperation[]
   readonly gone: LeaseOperation[]
-  /** May have revoked it. */
+  /** The revoke requests that may have taken effect. */
   readonly revokes: LeaseOperation[]
-  /** Acknowledged. */
+  /** The attach requests that were acknowledged. */
   readonly attached: (LeaseOperation & { readonly kind: 'attach' })[]
   readonly asked: Set<string>
   readonly looks: (LeaseOperation & { readonly kind: 'look' })[]
   readonly reads: (LeaseOperation & { readonly kind: 'read' })[]
-  /** When it may have been renewed last, and for how long at most. */
+  /** The latest time at which the lease may have been renewed. `ttlUs` is the longest TTL that it may have received. */
   renewedUs: number
   ttlUs: number
 }
@@ -111,7 +115,7 @@ function toldBy(operations: readonly LeaseOperation[]): Told {
   }
   for (const operation of operations) if (operation.kind === 'attach') noteAttached(told, operation)
   for (const operation of operations) note(told, operation)
-  // Before anybody knew that it was there it may not have been granted yet.
+  // A missing lease counts as gone only after a client has seen it exist. Before that, it may not have been granted yet.
   const knownUs = told.alive.reduce((least, { returnedUs }) => Math.min(least, returnedUs), Number.POSITIVE_INFINITY)
   return { ...told, gone: told.gone.filter(({ invokedUs }) => invokedUs > knownUs) }
 }
@@ -177,19 +181,19 @@ function noteLook(told: Told, operation: LeaseOperation & { readonly kind: 'look
   told.promised.push({ fromUs: operation.invokedUs, forUs, guarantee: guarantees.leaseTimeTrue, by: operation })
 }
 
-/** By how much a member's clock went on between two instants, at most. */
+/** Returns the most that a member's clock can have advanced between two instants. */
 function advanceOf({ rateMax, jumps }: LeaseClocks, fromUs: number, toUs: number): number {
   const leaps = jumps.filter(({ atUs }) => atUs >= fromUs && atUs <= toUs).reduce((sum, { byUs }) => sum + byUs, 0)
   return (toUs - fromUs) * rateMax + leaps
 }
 
-/** It must not be gone while it was promised to be there. */
+/** Checks that the lease did not disappear during a guaranteed lifetime, unless it was revoked. */
 function checkLife({ promised, gone, revokes }: Told, clocks: LeaseClocks): Violation[] {
   const revokedUs = revokes.reduce((least, { invokedUs }) => Math.min(least, invokedUs), Number.POSITIVE_INFINITY)
   for (const end of gone) {
     if (revokedUs <= end.returnedUs) continue
     for (const { fromUs, forUs, guarantee, by } of promised) {
-      if (fromUs > end.returnedUs) continue // It came back: a matter of its own.
+      if (fromUs > end.returnedUs) continue // The lease reappeared, which `checkGone` reports.
       const passedUs = advanceOf(clocks, fromUs, end.returnedUs)
       if (passedUs + grainUs >= forUs) continue
       const what = `guaranteed for ${timeOf(forUs)}, but gone within ${timeOf(Math.round(passedUs))}`

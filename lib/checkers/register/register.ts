@@ -1,22 +1,25 @@
 // A register history holds reads, writes and compare-and-swaps of single-value keys, as Jepsen-like tools record them. It has no revisions,
 // so checking linearizability needs a search (search.ts).
 
-/** Null: nothing was ever written. */
+/** The value is null if the register was never written. */
 export type RegisterValue = string | null
 
 export interface RegisterOperation {
   readonly client: string
   readonly key: string
   readonly invokedUs: number
-  /** Infinity: it has not returned, and may take effect at any time to come. */
+  /** This is Infinity if the operation has not returned, in which case it may take effect at any later time. */
   readonly returnedUs: number
   readonly kind: 'read' | 'write' | 'cas'
-  /** Read: what was seen. Write: what was written. Cas: what was put in the place of `expected`. */
+  /** The value that a read returned, that a write stored, or that a compare-and-swap stored in place of `expected`. */
   readonly value: RegisterValue
   readonly expected: RegisterValue
   /**
-   * `ok`: it was done. `differed`: a cas that found something else than `expected`. `failed`: it took no effect, ever.
-   * `unknown`: it may have.
+   * The outcome of the operation:
+   * - `ok`: it succeeded.
+   * - `differed`: a compare-and-swap found a value other than `expected`.
+   * - `failed`: it had no effect and never will.
+   * - `unknown`: it may have taken effect.
    */
   readonly outcome: 'ok' | 'differed' | 'failed' | 'unknown'
 }

@@ -8,7 +8,7 @@ import { type RegisterFound, registerStepsMax, searchRegister } from './search.j
 
 export interface RegistersVerdict {
   readonly violations: readonly Violation[]
-  /** What could not be decided. Not a pass. */
+  /** The reason why the check was inconclusive, if it was. An inconclusive check is not a pass. */
   readonly unknown: string | undefined
 }
 

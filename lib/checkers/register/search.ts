@@ -7,12 +7,12 @@
 import { assert } from '../../runtime/std/index.js'
 import type { RegisterOperation, RegisterValue } from './register.js'
 
-/** Calls tried, in a whole history. */
+/** The limit on attempts to place a call, across a whole history. */
 export const registerStepsMax = 5_000_000
 const placedLastMax = 8
-const memoCharactersMax = 1 << 27 // Each takes two bytes.
+const memoCharactersMax = 1 << 27 // Each character takes two bytes.
 const wordBits = 16
-const wordsAtOnce = 4_096 // That one call takes as arguments.
+const wordsAtOnce = 4_096 // The number of arguments to pass to one `String.fromCharCode` call.
 
 export interface RegisterFound {
   readonly verdict: 'passed' | 'violated' | 'unknown'
@@ -23,7 +23,7 @@ export interface RegisterFound {
   readonly stuck: RegisterOperation | undefined
 }
 
-/** One call, or one return if `isReturn`, in a list by time. */
+/** A call or a return of an operation, in a linked list that is sorted by time. */
 interface Entry {
   readonly operation: Candidate
   readonly isReturn: boolean
@@ -33,11 +33,14 @@ interface Entry {
 
 interface Candidate {
   readonly of: RegisterOperation
-  readonly at: number // Among those that returned, or among those that did not, by the time of the call.
+  readonly at: number // The index among the definite or the indefinite candidates, which are sorted by call time.
   readonly isDefinite: boolean
   readonly value: number
   readonly expected: number
-  /** An operation that did not return either, was called before, and would do the same: whatever this one explains, that one does. */
+  /**
+   * An earlier indefinite operation with the same effect. It is always placed first, because it explains everything
+   * that this one could.
+   */
   readonly twin: Candidate | undefined
   call: Entry | undefined
   back: Entry | undefined
@@ -47,7 +50,10 @@ interface Candidate {
 interface Frame {
   readonly candidate: Candidate
   readonly state: number
-  /** A read that fits changes nothing, so that nothing is gained by placing it later. */
+  /**
+   * Whether the placement has no useful alternative. A read that matches the state changes nothing, so placing it later
+   * gains nothing.
+   */
   readonly isForced: boolean
 }
 
@@ -63,14 +69,15 @@ class RegisterSearch {
   readonly #head: Entry
   readonly #definite: Candidate[] = []
   readonly #indefinite: Candidate[] = []
-  readonly #placedInDoubt: Uint16Array // A bit each. Thousands may be placed, and a configuration names them all.
+  /** One bit per indefinite operation. This must be compact, because thousands may be placed and every memo key includes them all. */
+  readonly #placedInDoubt: Uint16Array
   readonly #values = new Map<RegisterValue, number>()
   readonly #frames: Frame[] = []
   readonly #tried = new Set<string>()
   #characters = 0
   #state: number
   #definiteLeft: number
-  #prefix = 0 // All definite operations before it are placed.
+  #prefix = 0 // All definite operations before this index are placed.
   #furthest = 0
   #furthestLast: readonly RegisterOperation[] = []
   #differs = false
@@ -88,7 +95,7 @@ class RegisterSearch {
       return [call, operation.back]
     })
     const timeOf = ({ operation, isReturn }: Entry): number => (isReturn ? operation.of.returnedUs : operation.of.invokedUs)
-    // What is called as something else returns runs beside it.
+    // At equal times calls sort before returns, so the two operations count as concurrent.
     entries.sort((a, b) => timeOf(a) - timeOf(b) || Number(a.isReturn) - Number(b.isReturn))
     this.#head = { operation: undefined as never, isReturn: false, next: undefined, prev: undefined }
     let last = this.#head
@@ -107,7 +114,10 @@ class RegisterSearch {
     return this.#values.size - 1
   }
 
-  /** What took no effect, and reads without an answer, explain nothing and need no explanation. */
+  /**
+   * Selects the operations to search. Failed operations and reads without a response are dropped, because they do not
+   * constrain the order.
+   */
   #candidates(operations: readonly RegisterOperation[]): Candidate[] {
     const sorted = operations
       .filter(({ outcome, kind }) => outcome !== 'failed' && !(outcome === 'unknown' && kind === 'read'))
@@ -122,7 +132,7 @@ class RegisterSearch {
     const candidates: Candidate[] = []
     for (const of of sorted) {
       const isDefinite = of.outcome !== 'unknown'
-      // In doubt, and nobody saw its value or came to need it: as well left out.
+      // An indeterminate write can be dropped if no operation read or expected its value.
       if (!isDefinite && !this.#differs && !wanted.has(of.value)) continue
       const list = isDefinite ? this.#definite : this.#indefinite
       const name = `${of.kind} ${this.#number(of.value)} ${this.#number(of.expected)}`
@@ -190,8 +200,9 @@ class RegisterSearch {
   }
 
   /**
-   * Whether an operation that may come next has use for the value. In an order in which what follows is a write, what is in
-   * doubt could as well have been left out; only a cas that found something else might have needed it.
+   * Whether an operation that may come next reads or expects this value. If not, the next write would overwrite it
+   * unseen, so the indeterminate operation need not be placed. The exception is a failed compare-and-swap, which any
+   * value may explain.
    */
   #isWanted({ value, call }: Candidate): boolean {
     if (this.#differs) return true
@@ -202,7 +213,7 @@ class RegisterSearch {
     return false
   }
 
-  /** Takes back the last placement that had an alternative, and everything after it. */
+  /** Undoes the last placement that had an alternative, and all placements after it. */
   #retreat(): Frame | undefined {
     for (let frame = this.#frames.pop(); frame !== undefined; frame = this.#frames.pop()) {
       this.#state = frame.state
@@ -235,7 +246,10 @@ class RegisterSearch {
     this.#placedInDoubt[word] = (this.#placedInDoubt[word] as number) ^ (1 << (at % wordBits))
   }
 
-  /** What is placed and where it led. Everything definite before the prefix is placed, so only the rest is named. */
+  /**
+   * Returns the memo key for the register's value and the set of placed operations. All definite operations in the
+   * prefix are placed, so only the others are listed.
+   */
   #configuration(): string {
     let name = `${this.#state}:${this.#prefix}`
     let ahead = this.#definite.length - this.#definiteLeft - this.#prefix
@@ -257,7 +271,7 @@ function unlink(entry: Entry | undefined): void {
   if (entry.next !== undefined) entry.next.prev = entry.prev
 }
 
-/** In the opposite order of unlinking: an entry knows where it was. */
+/** Restores an entry from its own pointers. Entries must be relinked in the reverse order of unlinking. */
 function relink(entry: Entry | undefined): void {
   if (entry === undefined) return
   if (entry.prev !== undefined) entry.prev.next = entry

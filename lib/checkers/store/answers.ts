@@ -3,13 +3,13 @@
 import type { StoreKeyValue, StoreOpResult, StoreRangeAnswer, StoreTxnAnswer } from '../../store/storage/index.js'
 import { equalKeyValues, equalLists, type Operation, opsOf, performed, type TxnOperation } from './history.js'
 
-/** What a range found. */
+/** A range response without its revision. */
 export type Found = Omit<StoreRangeAnswer, 'revision'>
 
-/** Whether it reads what was, so that more than the newest state matters to it. */
+/** Whether a transaction reads at an earlier revision, so that it depends on more than the current state. */
 export const isPast = (txn: TxnOperation['txn']): boolean => opsOf(txn).some(op => op.type === 'range' && (op.revision ?? 0) > 0)
 
-/** The key-values in an answer that are whole, and of revisions before it. */
+/** Returns the complete key-values in a response, which reveal what earlier revisions wrote. Keys-only results are skipped. */
 export function keyValuesOf(operation: Operation): readonly StoreKeyValue[] {
   if (operation.outcome?.ok !== true) return []
   if (operation.kind === 'range') return operation.query.keysOnly === true ? [] : operation.outcome.value.kvs

@@ -1,8 +1,10 @@
-// Tracks which write in doubt the search has assigned to each unclaimed revision. On a contradiction it jumps back to the latest choice
-// that the contradiction depends on, and skips those in between (conflict-directed backjumping: Prosser, 1993).
+// Tracks which indeterminate write the search has assigned to each revision that no acknowledged write claims. On a
+// contradiction it jumps back to the latest choice that the contradiction depends on, and skips those in between
+// (conflict-directed backjumping: Prosser, 1993).
 //
-// A choice is an offer: a set of writes with the same effect. Which of them was used only affects which remain, so that is solved by
-// matching (matching.ts) instead of searching, together with the later revisions that are known to need a write.
+// Each choice picks a group of writes with the same effect. Which write of the group was used only affects which writes
+// remain, so that is solved by bipartite matching (`matching.ts`) instead of searching. The matching also covers the
+// later revisions that are known to need a write.
 
 import { firstPlace } from '../../runtime/std/index.js'
 import type { Doubt, Doubts, Evidence, Offer } from './doubts.js'
@@ -11,15 +13,15 @@ import { Matching } from './matching.js'
 import type { Model } from './model.js'
 import { Needs } from './needs.js'
 
-/** What a contradiction depends on. */
+/** The choices that a contradiction depends on. */
 export class Conflict {
-  /** Every choice so far. */
+  /** Whether the contradiction depends on every choice made so far. */
   isOfAll = false
-  /** Choices, by their revisions. */
+  /** The revisions of the choices involved. */
   readonly choices = new Set<number>()
-  /** Those of them that matter by the writes they use up, and not by what these do. */
+  /** The subset of `choices` that matter because they use up writes, and not because of the effect of those writes. */
   readonly uses = new Set<number>()
-  /** What the others matter by: what they do to these keys. */
+  /** The keys through which the remaining choices affect the contradiction. */
   readonly keys = new Set<string>()
 
   merge(other: Conflict, but: number): void {
@@ -35,24 +37,28 @@ export interface Choice {
   readonly suspects: readonly Doubt[] | undefined
   readonly offers: readonly Offer[]
   next: number
-  /** Why the offers so far failed. */
+  /** The combined causes of failure of the groups tried so far. */
   readonly conflict: Conflict
-  /** If an offer failed that changes none of these keys: because of them. So will every other that changes none of them. */
+  /**
+   * Set when a group failed because of these keys although it changes none of them. Any other group that changes none
+   * of them would fail too, and is skipped.
+   */
   idle: ReadonlySet<string> | undefined
 }
 
-const suspectsMax = 20 // With more than this, the keys that each may change are not examined.
-const keySteps = 0.1 // To look at one key.
-const skipSteps = 0.02 // To pass something over.
+const suspectsMax = 20 // If a revision has more candidate writes than this, we do not examine which keys each one may change.
+const keySteps = 0.1 // The cost in steps of examining one key.
+const skipSteps = 0.02 // The cost in steps of skipping a group or a choice.
 
 type Evidences = (revision: number) => Evidence
 
 export class Choices {
-  /** What was done, in steps. */
+  /** The work done so far, in search steps. */
   steps = 0
   readonly #stack: Choice[] = []
   readonly #matching = new Matching()
-  readonly #ahead = new Map<number, readonly TxnOperation[]>() // Revisions that need a write by what is known of them alone.
+  /** The candidate writes of the revisions whose evidence alone restricts them. These revisions are matched in advance. */
+  readonly #ahead = new Map<number, readonly TxnOperation[]>()
   readonly #needs: Needs
   readonly #doubts: Doubts
   readonly #model: Model
@@ -65,7 +71,7 @@ export class Choices {
     this.#needs = new Needs(doubts, unclaimed)
     for (const revision of unclaimed) {
       const domain = doubts.suspects(revision, evidenceOf(revision))?.map(({ operation }) => operation)
-      // One that cannot be explained is for the replay to find, which says why.
+      // A revision that cannot be matched is left to the replay, which reports the reason.
       if (domain !== undefined && this.#matching.set(revision, domain) === undefined) this.#ahead.set(revision, domain)
     }
   }
@@ -74,7 +80,7 @@ export class Choices {
     return this.#stack.length
   }
 
-  /** The writes that took a revision. */
+  /** The writes that are currently assigned to a revision. */
   get taken(): TxnOperation[] {
     return this.#stack.flatMap(({ revision }) => this.#matching.taken(revision) ?? [])
   }
@@ -84,7 +90,10 @@ export class Choices {
     return this.#doubts.keys.keysIn(range)
   }
 
-  /** Those of a range that are there, or are not, and that no one knows to be so without the choices. */
+  /**
+   * Returns the keys of a range whose presence in the model equals `isThere` only because of the choices made, and not
+   * because of a known fact.
+   */
   doubtfulIn(range: { readonly key: string; readonly end?: string | undefined }, isThere: boolean, revision: number): readonly string[] {
     return this.keysIn(range).filter(key => {
       if ((this.#model.at(key, revision) !== undefined) !== isThere) return false
@@ -101,7 +110,7 @@ export class Choices {
     return choice
   }
 
-  /** The next offer that may be of use, if its writes are not all used up. */
+  /** Chooses the next group that may help and that still has an unused write. */
   take(choice: Choice): Offer | undefined {
     const { revision, offers, idle, conflict } = choice
     while (choice.next < offers.length) {
@@ -119,20 +128,23 @@ export class Choices {
     return undefined
   }
 
-  /** After the model took that offer: keys that need more writes than there are revisions left. */
+  /**
+   * Returns the keys that need more writes than there are revisions left, if any. Call it after the model has applied
+   * the chosen write.
+   */
   needing({ revision }: Choice, offer: Offer): readonly string[] | undefined {
     this.steps += this.#needs.steps
     return this.#needs.take(revision, changesOf(offer), this.#model)
   }
 
-  /** So many revisions have, whatever way they are shared out, fewer writes than they are. */
+  /** Adds these revisions to the conflict, because together they have too few candidate writes for any assignment. */
   #blameUses(revisions: ReadonlySet<number>, conflict: Conflict, but: number): void {
     for (const revision of revisions) {
       const choice = revision === but ? undefined : this.#at(revision)
       if (choice === undefined) continue
       conflict.choices.add(revision)
       conflict.uses.add(revision)
-      // What else might have taken it would, in another state.
+      // In a different state other candidates might have fitted this revision, so their dependencies are involved too.
       const domain = new Set(this.#matching.domain(revision))
       for (const doubt of choice.suspects ?? [])
         if (!domain.has(doubt.operation)) this.blame(conflict, this.dependenciesOf(doubt), revision)
@@ -149,7 +161,7 @@ export class Choices {
     return firstPlace(this.#stack.length, at => (this.#stack[at] as Choice).revision >= revision)
   }
 
-  /** All choices that what these keys are at that revision may depend on. */
+  /** Adds to the conflict all choices that may affect the state of these keys at `revision`. */
   blame(conflict: Conflict, keys: Iterable<string>, revision: number): void {
     const left: [key: string, revision: number][] = [...keys].map(key => [key, revision])
     const done = new Set<string>()
@@ -174,7 +186,7 @@ export class Choices {
     }
   }
 
-  /** Whether it is known without any search what a revision did to a key. */
+  /** Whether the effect of a revision on a key is known without any search. */
   #isCertain({ revision, suspects }: Choice, key: string): boolean {
     if (this.#evidenceOf(revision).seen !== undefined) return true
     if (suspects === undefined) return false
@@ -182,7 +194,7 @@ export class Choices {
     return suspects.length <= suspectsMax && !suspects.some(({ keys }) => keys.includes(key))
   }
 
-  /** What it would do depends on these keys. */
+  /** Returns the keys that the effect of a write depends on. */
   dependenciesOf(doubt: Doubt): readonly string[] {
     return [...doubt.keys, ...this.#comparedBy(doubt)]
   }
@@ -191,7 +203,10 @@ export class Choices {
     return comparesOf(operation.txn).flatMap(compare => this.#doubts.keys.keysIn(compare))
   }
 
-  /** The latest choice that it depends on, all after it undone. Undefined: there is none. */
+  /**
+   * Jumps back to the latest choice that the conflict depends on, and undoes all later choices. Returns undefined if
+   * there is no such choice.
+   */
   back(conflict: Conflict): Choice | undefined {
     for (let choice = this.#stack.at(-1); choice !== undefined; choice = this.#stack.at(-1)) {
       if (conflict.isOfAll || conflict.choices.has(choice.revision)) {
@@ -203,7 +218,7 @@ export class Choices {
     return undefined
   }
 
-  /** What that choice took led to that. */
+  /** Records that the choice's current group led to `conflict`, and releases its write. */
   failed(choice: Choice, conflict: Conflict): void {
     this.#release(choice)
     const offer = choice.offers[choice.next - 1]
@@ -213,11 +228,11 @@ export class Choices {
     choice.conflict.merge(conflict, choice.revision)
   }
 
-  /** Takes the last choice away, which has nothing left to try; what that depends on. */
+  /** Pops the last choice, which has no alternatives left, and returns the causes of its failure. */
   exhaust(): Conflict {
     const choice = this.#stack.at(-1) as Choice
     const { conflict, suspects, idle, revision } = choice
-    // In another state they would do something else.
+    // The candidates would have other effects in a different state, so the keys that they depend on are involved too.
     const keys = new Set<string>()
     const blame = (doubts: readonly Doubt[]): void => {
       for (const doubt of doubts) if (doubt.from <= revision) for (const key of this.dependenciesOf(doubt)) keys.add(key)
@@ -234,7 +249,7 @@ export class Choices {
   #release({ revision }: Choice): void {
     this.#needs.undo(revision)
     const ahead = this.#ahead.get(revision)
-    // What it gives back is there again, so this cannot fail.
+    // This cannot fail, because the write that the revision releases is available to it again.
     if (ahead === undefined) this.#matching.remove(revision)
     else this.#matching.set(revision, ahead)
   }

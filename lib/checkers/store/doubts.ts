@@ -10,24 +10,27 @@ import { countBetween, isOfOne, type KeyFacts, KeyFactsTable } from './key-facts
 import { isIn, type Model } from './model.js'
 import type { Floors } from './order.js'
 
-/** A write in doubt. */
+/** A write whose response was lost, so it may or may not have taken effect. */
 export interface Doubt {
   readonly at: number
   readonly operation: TxnOperation
-  /** The first revision it may have taken: not one that was known when it was asked for, by somebody else's doing. */
+  /**
+   * The lowest revision that the write may have created. Any revision that was already known at its invocation belongs
+   * to another write.
+   */
   readonly from: number
-  /** That it may change. */
+  /** The keys that the write may change. */
   readonly keys: readonly string[]
-  /** It puts, whatever there is. */
+  /** Whether the write only puts, regardless of the current state. */
   readonly isPlain: boolean
 }
 
-/** Writes that do the same, in the order in which they were asked for. */
+/** A group of writes with the same effect, in the order of invocation. */
 export interface Offer {
   readonly doubts: readonly Doubt[]
 }
 
-/** What is known of a revision that nobody claims. */
+/** What watches and responses reveal about a revision that no acknowledged write claims. */
 export interface Evidence {
   readonly seen: readonly StoreEvent[] | undefined
   readonly glimpsed: readonly StoreKeyValue[] | undefined
@@ -36,31 +39,34 @@ export interface Evidence {
 export interface DoubtsQuestion {
   readonly lost: readonly TxnOperation[]
   readonly floors: Floors
-  /** Key-values in answers and events; of deletions, too. */
+  /** The key-values seen in responses and events, including those of deletions. */
   readonly told: Iterable<StoreKeyValue>
   readonly claims: Iterable<TxnOperation>
   readonly reads: Iterable<Operation>
 }
 
-/** How a write would fit into what is known of its keys later. */
+/** How well a write fits the later facts about its keys. */
 interface Fit {
-  /** By which revision something that was told needs it; Infinity: nothing does. */
+  /** The revision by which some response requires this write, or Infinity if none does. */
   readonly deadline: number
-  /** What it asks of the future: 0 nothing, 1 an acknowledged deletion that there is, 2 another write in doubt. */
+  /**
+   * What must later remove the key that the write puts: 0 for nothing, 1 for a known acknowledged deletion, and 2 for
+   * another indeterminate write.
+   */
   readonly debt: number
-  /** How many more keys there are after it. */
+  /** The net number of keys that the write adds. */
   readonly adds: number
 }
 
 type KeyFit = Omit<Fit, 'adds'>
 
 const free: KeyFit = { deadline: Number.POSITIVE_INFINITY, debt: 0 }
-const stepOffers = 50 // Looked at in one step.
+const stepOffers = 50 // Examining this many groups of writes counts as one search step.
 
 export class Doubts {
   readonly all: readonly Doubt[]
   readonly keys: KeyFactsTable
-  readonly #byName = new Map<string, Doubt[]>() // Those that would do the same, by the time they were asked for.
+  readonly #byName = new Map<string, Doubt[]>() // The writes grouped by effect, each group in the order of invocation.
   readonly #byPut = new Map<string, Doubt[]>()
   readonly #byKey = new Map<string, Doubt[]>()
 
@@ -116,17 +122,20 @@ export class Doubts {
     addTo(this.#byName, JSON.stringify(effectOf(txn, matters)), doubt)
   }
 
-  /** What it costs to ask who may have taken a revision, in steps. */
+  /** The cost in search steps of ranking the candidates for one revision. */
   get steps(): number {
     return 1 + Math.ceil(this.#byName.size / stepOffers)
   }
 
-  /** Those that may change that key. */
+  /** Returns the writes that may change the key. */
   changing(key: string): readonly Doubt[] {
     return this.#byKey.get(key) ?? []
   }
 
-  /** Who may have taken that revision by what is known of it alone. Undefined: nothing is known of it. */
+  /**
+   * Returns the writes that may have created a revision, based only on the evidence about that revision. Returns
+   * undefined if there is no evidence.
+   */
   suspects(revision: number, { seen, glimpsed }: Evidence): readonly Doubt[] | undefined {
     const puts = glimpsed?.[0] ?? seen?.find(({ type }) => type === 'put')?.kv
     const key = this.keys.putAt.get(revision)?.values().next().value
@@ -141,11 +150,12 @@ export class Doubts {
 
   #putting({ key, value }: StoreKeyValue): readonly Doubt[] {
     const suspects = this.#byPut.get(putName(key, value)) ?? []
-    const keeping = this.#byPut.get(anyValue(key)) // What the value is, another write decided.
+    // A put with `ignoreValue` keeps the value of an earlier write, so it can match any value.
+    const keeping = this.#byPut.get(anyValue(key))
     return keeping === undefined ? suspects : [...new Set([...suspects, ...keeping])]
   }
 
-  /** Who may have taken that revision, the likeliest first; each offer by what it would do to the state that the model has. */
+  /** Returns the writes that may have created a revision, most likely first, grouped by their effect on the model's current state. */
   of(revision: number, suspects: readonly Doubt[] | undefined, model: Model): readonly Offer[] {
     return suspects === undefined ? this.#unknown(revision, model) : byEffect(revision, suspects, model)
   }
@@ -160,8 +170,8 @@ export class Doubts {
       offers.push({ doubts: count === alike.length ? alike : alike.slice(0, count), ...fit, latest: latest.at })
     }
     offers.sort((a, b) => a.deadline - b.deadline || a.debt - b.debt || b.latest - a.latest)
-    // Offers that no response needs mostly differ in how many keys they leave, so try one that adds, one that replaces and one that
-    // deletes.
+    // Groups that no response needs mostly differ in how many keys they leave, so first try one that adds, one that
+    // replaces and one that deletes.
     const places = new Map<number, number>()
     const ranked = offers.map(offer => {
       const place = places.get(offer.adds) ?? 0
@@ -172,7 +182,7 @@ export class Doubts {
     return ranked.map(({ offer }) => offer)
   }
 
-  /** Undefined: what is known of its keys leaves no room for it, or it would change nothing. */
+  /** Returns undefined if the write contradicts the known facts about its keys, or would change nothing. */
   #fit({ operation: { txn } }: Doubt, revision: number, model: Model): Fit | undefined {
     let { deadline, debt } = free
     let adds = 0
@@ -203,7 +213,7 @@ function fitOfPut(key: string, facts: KeyFacts, revision: number, model: Model):
   const next = facts.next(revision, ({ create }) => create !== undefined)
   if (next?.create === undefined) return free
   if (next.create === 0 || next.create > revision) {
-    // What it puts has to go again.
+    // The key is known to be absent or recreated later, so something must delete it after this put.
     const until = next.create === 0 ? next.revision : next.create - 1
     if (until <= revision) return undefined
     if (countBetween(facts.deletes, revision, until) > 0) return { deadline: Number.POSITIVE_INFINITY, debt: 1 }
@@ -227,19 +237,19 @@ function fitOfDelete(key: string, facts: KeyFacts, revision: number, model: Mode
   return others === 0 ? { deadline: until, debt: 0 } : free
 }
 
-/** Whether something that is known says that the key was as before at that revision. */
+/** Whether a known fact shows that the key did not change at this revision. */
 function isUntouched(facts: KeyFacts, revision: number): boolean {
   const next = facts.next(revision, ({ mod }) => mod !== undefined)
   return next?.mod !== undefined && next.mod > 0 && next.mod < revision
 }
 
-const anyValue = (key: string): string => key // No name of a put has no NUL in it.
+const anyValue = (key: string): string => key // This cannot collide with a result of `putName`, which always contains a NUL.
 const putName = (key: string, value: Uint8Array): string => `${key}\0${binaryText(value)}`
 
 const isPlain = ({ txn: { compares, success } }: TxnOperation): boolean =>
   compares.length === 0 && success.every(op => op.type === 'range' || (op.type === 'put' && !op.ignoreValue && !op.ignoreLease))
 
-/** What a transaction would do, as a plain value: what it reads changes nothing, nor what puts are answered. */
+/** Returns a transaction's effect as plain data. Reads and `prevKv` flags are ignored, because they do not change the state. */
 function effectOf(txn: StoreTxn, matters: (put: StorePut) => boolean): unknown {
   const effects = (ops: readonly StoreOp[]): unknown[] =>
     ops

@@ -1,7 +1,8 @@
 // Finds direct contradictions between what individual responses and events say about a key.
 //
-// Guarantee: dropping operations or watches never adds a contradiction. So a finding proves a violation even in a partial history, and the
-// history can be shrunk freely. Finding nothing proves nothing: linearizability.ts checks that every response can be explained.
+// Dropping operations or watches never adds a contradiction. So a contradiction proves a violation even in a partial
+// history, and the history can be shrunk freely. The absence of contradictions proves nothing, so `linearizability.ts`
+// checks that every response can be explained.
 
 import { equalBytes, firstPlace } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange } from '../../store/storage/index.js'
@@ -15,7 +16,7 @@ import { checkStream, firstRevision } from './watch-stream.js'
 
 type By = () => string
 
-/** That a revision put or deleted a key. What is not known is absent. */
+/** The fact that a revision put or deleted a key. Fields whose value is unknown are absent. */
 interface Change {
   readonly revision: number
   readonly type: 'put' | 'delete'
@@ -26,7 +27,7 @@ interface Change {
   readonly by: By
 }
 
-/** That a key was, at a revision, what `modRevision` had put; 0: that it was not there. */
+/** The fact that at `revision` a key had the value written at `modRevision`. A `modRevision` of 0 means that the key did not exist. */
 interface State {
   readonly revision: number
   readonly modRevision: number
@@ -135,7 +136,7 @@ class Facts {
     if (outcome?.ok !== true) return
     const { revision } = outcome.value
     const done = performed(txn, outcome.value)
-    const written = new Map<string, Change>() // The last of each key counts.
+    const written = new Map<string, Change>() // Only the last write to each key in the transaction counts.
     const isWriting = hasWritten(txn, outcome.value)
     for (const [op, result] of done) {
       if (op.type === 'put') written.set(op.key, { revision, type: 'put', value: op.value, isWatched: false, by })
@@ -144,7 +145,7 @@ class Facts {
         const gone = op.end === undefined && result.deleted > 0 ? [op.key] : result.prevs.map(({ key }) => key)
         for (const key of gone) written.set(key, { revision, type: 'delete', isWatched: false, by })
       } else if (op.type === 'range' && result?.type === 'range') {
-        // In a transaction that writes it depends on what came before it there.
+        // In a transaction that writes, a read also sees the preceding operations, so it does not show the state at a single revision.
         if (!isWriting) this.#addRead(op, result.kvs, result.more, op.revision || revision, by)
         else for (const kv of result.kvs) if (kv.modRevision < revision) this.#addKeyValue(kv, op.keysOnly !== true, false, by)
       }
@@ -163,7 +164,7 @@ class Facts {
     return wrong
   }
 
-  /** What a range did not have, though it is known elsewhere. */
+  /** Records a key as absent if it is known from elsewhere, but a range that covers it did not return it. */
   #addAbsent(): void {
     for (const { query, revision, keys, by } of this.#ranges) {
       const state = { revision, modRevision: 0, guarantee: guarantees.values, by }
@@ -175,7 +176,7 @@ class Facts {
     }
   }
 
-  /** Changes that a watch was to see, and was told past. */
+  /** Finds a change that a watch should have delivered, but skipped. */
   missing(watch: WatchRecord): Violation[] {
     const first = firstRevision(watch)
     const told = watch.batches.reduce((most, { revision }) => Math.max(most, revision), 0)
@@ -220,7 +221,8 @@ function contradictionOf(key: string, { changes, states }: KeyFacts): Violation 
     if (state.modRevision > 0) {
       if (last !== undefined && last.revision > state.modRevision) return say(state.guarantee, state.by, last.by)
     } else {
-      // Before it something that is not known may have deleted the key; but not where the same life goes on.
+      // An unknown deletion may explain the key's absence, unless the key was put at this very revision, or a later
+      // version shows that it existed throughout.
       if (last?.type === 'put' && last.revision === state.revision) return say(state.guarantee, state.by, last.by)
       if (next?.createRevision !== undefined && next.createRevision <= state.revision) return say(state.guarantee, state.by, next.by)
     }

@@ -30,17 +30,17 @@ export class Glimpses {
     return this.#puts.get(revision)
   }
 
-  /** All puts there are. */
+  /** Returns the observed puts of all revisions. */
   all(): StoreKeyValue[] {
     return [...this.#puts.values()].flat()
   }
 
-  /** Keys that were created then. */
+  /** Returns the keys that are known to have been created at this revision. */
   createdAt(revision: number): ReadonlySet<string> {
     return this.#created.get(revision) ?? none
   }
 
-  /** Whose answer showed that put first. */
+  /** Returns the first operation whose response showed this put. */
   by(kv: StoreKeyValue): Operation {
     return this.#by.get(kv) as Operation
   }

@@ -1,4 +1,5 @@
-// A store history records the clients' requests, their times and their outcomes. Times are microseconds on a clock that no client has.
+// A store history records the clients' requests, their times and their outcomes. Times are microseconds on a single
+// clock that no client can read.
 
 import type { Failure, Outcome } from '../../runtime/actor/index.js'
 import { equalBytes } from '../../runtime/std/index.js'
@@ -19,11 +20,11 @@ interface Asked {
   readonly client: string
   readonly to: string
   readonly invokedUs: number
-  /** Infinity: it has not returned, and may take effect at any time to come. */
+  /** This is Infinity if the operation has not returned, in which case it may take effect at any later time. */
   returnedUs: number
 }
 
-/** An operation without an outcome failed indefinitely: the client was gone before the answer. */
+/** An operation without an outcome is indeterminate, because its client stopped before the response arrived. */
 export type Operation = Asked &
   (
     | { readonly kind: 'txn'; readonly txn: StoreTxn; outcome: Outcome<StoreTxnAnswer> | undefined }
@@ -40,25 +41,25 @@ export interface WatchedBatch {
   readonly events: readonly StoreEvent[]
 }
 
-/** One stream, from its opening to its end. A client that goes on with another stream begins another record. */
+/** A single watch stream, from its opening to its end. A client that resumes on a new stream starts a new record. */
 export interface WatchRecord {
   readonly client: string
   readonly to: string
   readonly request: StoreWatch
   readonly openedUs: number
   readonly batches: WatchedBatch[]
-  /** Undefined while it is open. */
+  /** How the watch ended, or undefined while it is open. */
   ended: Failure | 'closed' | undefined
 }
 
 export interface History {
   readonly operations: readonly Operation[]
   readonly watches: readonly WatchRecord[]
-  /** Operations were left out: a revision that nobody claims may have been anything. */
+  /** Whether operations were omitted. If so, a revision that no write claims may have made any change. */
   readonly partial?: boolean
 }
 
-/** Whether a transaction that was answered so changed anything: only then is the answer's revision its own. */
+/** Whether a transaction changed anything, according to its response. Only then did it create the revision in the response. */
 export function hasWritten(txn: StoreTxn, answer: Performed): boolean {
   const { succeeded, results } = answer
   return (succeeded ? txn.success : txn.failure).some((op, at) => {
@@ -70,10 +71,13 @@ export function hasWritten(txn: StoreTxn, answer: Performed): boolean {
 
 type Performed = Pick<StoreTxnAnswer, 'succeeded' | 'results'>
 
-/** An operation that is no transaction in itself. */
+/** An operation of a transaction that is not itself a nested transaction. */
 export type PlainOp = Exclude<StoreOp, { readonly type: 'txn' }>
 
-/** What a transaction did by its answer, those of nested ones in their place, each with its result. */
+/**
+ * Returns the operations that a transaction executed according to its response, each with its result. Nested
+ * transactions are flattened.
+ */
 export function performed(txn: StoreTxn, { succeeded, results }: Performed): (readonly [PlainOp, StoreOpResult | undefined])[] {
   return (succeeded ? txn.success : txn.failure).flatMap((op, at) => {
     const result = results[at]
@@ -82,17 +86,20 @@ export function performed(txn: StoreTxn, { succeeded, results }: Performed): (re
   })
 }
 
-/** All that a transaction may do, in any branch of it. */
+/** Returns the operations in all branches of a transaction, including nested ones. */
 export function opsOf({ success, failure }: StoreTxn): PlainOp[] {
   return [...success, ...failure].flatMap(op => (op.type === 'txn' ? opsOf(op) : [op]))
 }
 
-/** Those of the transactions in it, too. */
+/** Returns the comparisons of a transaction and of its nested transactions. */
 export function comparesOf({ compares, success, failure }: StoreTxn): StoreCompare[] {
   return [...compares, ...[...success, ...failure].flatMap(op => (op.type === 'txn' ? comparesOf(op) : []))]
 }
 
-/** Revision of an answer; undefined for what failed and for compactions, whose answers are of no place in the order. */
+/**
+ * Returns the revision of a response. It is undefined for failures, and for compactions, whose responses have no
+ * position in the order.
+ */
 export function revisionOf(operation: Operation): number | undefined {
   if (operation.kind === 'compact' || operation.outcome?.ok !== true) return undefined
   return operation.outcome.value.revision
@@ -107,7 +114,7 @@ export const equalKeyValues = (a: StoreKeyValue, b: StoreKeyValue): boolean =>
     a.lease === b.lease &&
     equalBytes(a.value, b.value))
 
-/** Without `prev`: not every watch asks for it. */
+/** Ignores `prev`, because not every watch requests it. */
 export const equalEvents = (a: StoreEvent, b: StoreEvent): boolean => a.type === b.type && equalKeyValues(a.kv, b.kv)
 
 export function equalLists<V>(a: readonly V[], b: readonly V[], equal: (a: V, b: V) => boolean): boolean {

@@ -1,5 +1,5 @@
-// Collects, by revision, what responses and events say about the keys that writes in doubt may have changed. Every explanation of the
-// history must agree with these facts, because the replay is compared with them.
+// Collects, by revision, what responses and events say about the keys that indeterminate writes may have changed. Every
+// explanation of the history must agree with these facts, because the replay is compared with them.
 
 import { firstPlace } from '../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreRange } from '../../store/storage/index.js'
@@ -7,16 +7,16 @@ import { type Operation, opsOf, performed, type TxnOperation } from './history.j
 import { isIn } from './model.js'
 import { isWrite } from './order.js'
 
-/** What a key was at a revision, as far as that is known. */
+/** The known part of a key's state at one revision. */
 export interface KeyFact {
   readonly revision: number
-  /** 0: it was not there. */
+  /** The key's create revision, or 0 if the key did not exist. */
   readonly create?: number | undefined
   readonly mod?: number | undefined
   readonly version?: number | undefined
   /**
-   * Nothing of it is unknown, and a replay that came past that revision agrees: whatever was before it does not matter to what
-   * comes after.
+   * Whether the key's state is fully known, and any replay that gets past this revision agrees with it. Earlier changes
+   * to the key then have no effect on later revisions.
    */
   readonly isWhole: boolean
 }
@@ -26,14 +26,17 @@ const nothing: ReadonlyMap<string, unknown> = new Map()
 type Range = { readonly key: string; readonly end?: string | undefined }
 
 export class KeyFacts {
-  /** By acknowledged writes, ascending. */
+  /** The revisions of the acknowledged puts, in ascending order. `deletes` is the same for deletions. */
   readonly puts: number[] = []
   readonly deletes: number[] = []
-  readonly facts: KeyFact[] = [] // Ascending by revision.
-  /** The first revision that a write in doubt may have changed it at, and whether one may have deleted it. */
+  readonly facts: KeyFact[] = [] // Sorted by ascending revision.
+  /**
+   * The first revision at which an indeterminate write may have changed the key. `isDeletable` is set if such a write
+   * may have deleted it.
+   */
   from = Number.POSITIVE_INFINITY
   isDeletable = false
-  /** Some transaction may delete it and put it again, so that what is created at a revision may have been there before. */
+  /** Whether one transaction may both delete and put the key. If so, the key may have existed just before its create revision. */
   isReplaceable = false
 
   sort(): void {
@@ -42,7 +45,7 @@ export class KeyFacts {
     this.facts.sort((a, b) => a.revision - b.revision)
   }
 
-  /** The first that holds, at that revision or after it. */
+  /** Returns the first fact at or after `revision` that satisfies the predicate. */
   next(revision: number, holds: (fact: KeyFact) => boolean): KeyFact | undefined {
     const { facts } = this
     for (let at = placeOf(facts, revision); at < facts.length; at++) {
@@ -52,19 +55,22 @@ export class KeyFacts {
     return undefined
   }
 
-  /** Whether it was there at that revision, if there is no doubt, whatever the writes in doubt did. */
+  /** Returns whether the key existed at `revision`, or undefined if that depends on the indeterminate writes. */
   presence(revision: number): boolean | undefined {
     if (this.isReplaceable) return undefined
     const next = this.next(revision, ({ create }) => create !== undefined)
     if (next?.create === undefined) return undefined
     if (next.create > 0 && next.create <= revision) return true
     const last = this.facts[placeOf(this.facts, revision + 1) - 1]
-    // What is put in between has to be deleted in between.
+    // If the key was put between the two facts, it must also have been deleted between them.
     const couldGo = this.isDeletable || countBetween(this.deletes, last?.revision ?? 0, next.revision) > 0
     return last?.create === 0 && !couldGo && countBetween(this.puts, last.revision, revision) === 0 ? false : undefined
   }
 
-  /** The last revision before that one at which all of it is known. Before the first revision nothing is there. */
+  /**
+   * Returns the last revision before `revision` at which the key's state is fully known. That is at least 1, when the
+   * store is empty.
+   */
   lastWhole(revision: number): number {
     const { facts } = this
     for (let at = placeOf(facts, revision) - 1; at >= 0; at--) {
@@ -81,7 +87,7 @@ export function countBetween(revisions: readonly number[], after: number, upTo: 
   return place(upTo) - place(after)
 }
 
-/** The index of the first fact at or after the revision. This is a hot path, for which firstPlace is too slow. */
+/** The index of the first fact at or after the revision. This is a hot path, for which `firstPlace` is too slow. */
 export function placeOf(facts: readonly KeyFact[], revision: number): number {
   let low = 0
   let high = facts.length
@@ -95,8 +101,8 @@ export function placeOf(facts: readonly KeyFact[], revision: number): number {
 
 export class KeyFactsTable {
   readonly #keys = new Map<string, KeyFacts>()
-  readonly #names: readonly string[] // Ascending.
-  /** Revisions that put these keys, whatever the values. */
+  readonly #names: readonly string[]
+  /** The keys that each revision is known to have put, even if the values are unknown. */
   readonly putAt = new Map<number, Set<string>>()
 
   constructor(lost: readonly TxnOperation[], claims: Iterable<TxnOperation>) {
@@ -126,7 +132,7 @@ export class KeyFactsTable {
     return this.#keys
   }
 
-  /** The keys of a range that writes in doubt may change. */
+  /** Returns the keys of a range that indeterminate writes may change. */
   keysIn(range: Range): readonly string[] {
     if (isOfOne(range)) return this.#keys.has(range.key) ? [range.key] : []
     const start = firstPlace(this.#names.length, at => (this.#names[at] as string) >= range.key)
@@ -151,7 +157,7 @@ export class KeyFactsTable {
     this.#is(key, { revision, create: 0, mod: 0, version: 0, isWhole: true })
   }
 
-  /** A key-value of an answer or event; of a deletion its version is 0. */
+  /** Records a key-value from a response or an event. A version of 0 means a deletion. */
   addKeyValue(kv: StoreKeyValue): void {
     const { key, modRevision, createRevision } = kv
     const facts = this.#keys.get(key)
@@ -196,7 +202,7 @@ export class KeyFactsTable {
     for (const [op, result] of performed(txn, operation.outcome.value)) {
       if (op.type === 'put') after.set(op.key, 'put')
       else if (op.type === 'range' && result?.type === 'range') {
-        // In a transaction that writes, a key may be as what came before left it there.
+        // Keys that this transaction has already changed are skipped, because the read sees those changes.
         if (!op.revision) this.#addRange(op, result.kvs, result.more, before, after)
       } else if (op.type === 'delete' && result?.type === 'delete') {
         if (op.prevKv === true || result.deleted === 0) this.#addRange(op, result.prevs, false, before, after)
@@ -212,7 +218,7 @@ export class KeyFactsTable {
     }
   }
 
-  /** What holds if it is compared as `equal`, and what holds if it is not and was compared as `notEqual`. */
+  /** Records the equality that a comparison proves, which is when an `equal` comparison succeeded or a `notEqual` comparison failed. */
   #addCompare(compare: StoreCompare, held: StoreCompare['result'], revision: number): void {
     const { key, target, result, operand } = compare
     if (target === 'value' || target === 'lease' || result !== held || !isOfOne(compare)) return
@@ -242,7 +248,10 @@ export class KeyFactsTable {
 
 export const isOfOne = ({ end }: Range): boolean => end === undefined || end === ''
 
-/** Whether what is not in the answer is not there, or comes behind the limit. */
+/**
+ * Whether the query is unfiltered and in key order, so that a key missing from the response either does not exist or
+ * lies beyond the limit.
+ */
 const isPlainRange = (query: StoreRange): boolean =>
   (query.sortTarget ?? 'key') === 'key' &&
   query.sortOrder !== 'descend' &&

@@ -27,22 +27,22 @@ import { Model } from './model.js'
 import { checkOrder, Floors, isWrite, type Sight, sightsOf } from './order.js'
 import { differenceOf } from './watch.js'
 
-/** Writes considered for revisions that no answer claims, and revisions replayed after a wrong try. */
+/** The limit on search steps. A step is a write considered for an unclaimed revision, or a revision replayed after a failed attempt. */
 export const searchStepsMax = 1_000_000
-const rangeSteps = 10 // The cost of a read of many keys.
+const rangeSteps = 10 // The cost in steps of a read of many keys.
 
 export interface OperationsVerdict {
   readonly violations: readonly Violation[]
   /** Why the search gave up. */
   readonly unknown: string | undefined
-  /** The history found, up to its last revision or to where it went wrong. */
+  /** The replayed history, up to its last revision or to the first violation. */
   readonly model: Model
   readonly revisionLast: number
-  /** How many operations without an answer took effect. */
+  /** The number of operations that took effect although their response was lost. */
   readonly doubtsResolved: number
 }
 
-/** All events of a revision, where somebody who watched everything saw them. */
+/** All events of each revision that was seen by a watch on all keys. */
 export type Observations = ReadonlyMap<number, readonly StoreEvent[]>
 
 export function checkOperations(
@@ -62,20 +62,21 @@ export function checkOperations(
     return { violations: wrong, unknown, model, revisionLast, doubtsResolved }
   }
   if (operations.some(isLost)) return judge(true)
-  // Where nothing must be searched, what single answers show only says sooner what is wrong.
+  // If no search is needed, the puts that responses reveal only locate a violation earlier, so they are collected only
+  // after one is found.
   const verdict = judge(false)
   return verdict.violations.length === 0 ? verdict : judge(true)
 }
 
-/** Whether it may have happened, and nobody was told. */
+/** Whether this is a transaction that may have taken effect without being acknowledged. */
 const isLost = ({ kind, outcome }: Operation): boolean => kind === 'txn' && outcome?.ok !== true && outcome?.error.definite !== true
 
-/** What the last contradiction is about: these keys, at that revision. Undefined: anything before it. */
+/** The keys and the revision that the last contradiction concerns. Undefined means that it may depend on anything earlier. */
 type About = { readonly keys: () => Iterable<string>; readonly revision: number } | undefined
 
 class Replay {
   readonly model = new Model()
-  /** What needs no replay. */
+  /** The violations that are found without replaying. */
   readonly wrong: Violation[] = []
   readonly revisionLast: number
   unknown: string | undefined
@@ -83,16 +84,16 @@ class Replay {
   readonly #claims = new Map<number, TxnOperation>()
   readonly #glimpses = new Glimpses()
   readonly #reads = new Map<number, Operation[]>()
-  readonly #lost: TxnOperation[] = [] // No answer: it may have happened.
+  readonly #lost: TxnOperation[] = [] // The transactions that got no response, and so may have taken effect.
   readonly #refused: TxnOperation[] = []
   readonly #choices: Choices
   #about: About
-  /** The last thing that went wrong is that a choice has nothing left. */
+  /** Whether the last failure was that a choice ran out of alternatives. */
   #isExhausted = false
   #stepsLeft: number
   #deepest: { revision: number; violation: Violation } | undefined
 
-  /** Without `hints` nothing that single answers show is kept. */
+  /** If `hints` is undefined, the puts that individual responses reveal are not collected. */
   constructor(
     operations: readonly Operation[],
     observed: Observations,
@@ -149,13 +150,13 @@ class Replay {
       else this.wrong.push(violation(guarantees.uniqueRevision, `${describeOperation(other)}\n${describeOperation(operation)}`))
       return
     }
-    // A read of the past says what was true then.
+    // A read at an earlier revision is checked against the state at that revision.
     const asked = operation.kind === 'range' ? operation.query.revision || revision : revision
     const at = Math.min(asked, revision)
     addTo(this.#reads, at, operation)
   }
 
-  /** What it answers is what went wrong in the try that came furthest. */
+  /** Replays the history. If every attempt fails, it returns the violation from the attempt that got furthest. */
   run(): Violation[] {
     let wrong = this.#checkReads(1)
     while (wrong === undefined && this.model.revision < this.revisionLast) {
@@ -175,7 +176,7 @@ class Replay {
     return wrong === undefined ? [] : [wrong]
   }
 
-  /** What is decided at the first try costs nothing. */
+  /** Steps are counted only after the first failed attempt. */
   get #canGoOn(): boolean {
     if (this.#deepest === undefined) this.#choices.steps = 0
     return this.#stepsLeft > this.#choices.steps
@@ -188,7 +189,10 @@ class Replay {
     return this.#tryNext(this.#choices.open(revision))
   }
 
-  /** Takes the latest choice that the contradiction depends on and that has something left to try. Undefined: that went well. */
+  /**
+   * Retries from the latest choice that the contradiction depends on and that has an alternative left. Returns
+   * undefined if the alternative fits.
+   */
   #retry(): Violation | undefined | 'no more' {
     let conflict = this.#conflict()
     for (let choice = this.#choices.back(conflict); choice !== undefined; choice = this.#choices.back(conflict)) {
@@ -200,7 +204,7 @@ class Replay {
     return 'no more'
   }
 
-  /** Why the last try failed. A choice that has nothing left to try knows best. */
+  /** Returns the causes of the last failure. If a choice ran out of alternatives, these are the causes that it accumulated. */
   #conflict(): Conflict {
     if (this.#isExhausted) return this.#choices.exhaust()
     const conflict = new Conflict()
@@ -231,7 +235,7 @@ class Replay {
     return this.#unexplained(revision)
   }
 
-  /** Whether it leaves too few revisions for what is needed. */
+  /** Returns a violation if the choice leaves too few revisions for the writes that later responses require. */
   #overdrawn(choice: Choice, offer: Offer): Violation | undefined {
     const { revision } = choice
     const keys = this.#choices.needing(choice, offer)
@@ -244,7 +248,7 @@ class Replay {
     )
   }
 
-  /** An acknowledged write at its revision. */
+  /** Replays an acknowledged write at its revision. */
   #take(operation: TxnOperation, revision: number): Violation | undefined {
     const answer = this.model.apply(operation.txn)
     const told = operation.outcome?.ok === true ? operation.outcome.value : undefined
@@ -266,7 +270,7 @@ class Replay {
     return this.#checkReads(revision)
   }
 
-  /** Whether what was observed of that revision is something else. */
+  /** Returns a violation if what clients observed of this revision differs from the model. */
   #misfit(revision: number): Violation | undefined {
     const seen = this.#observed.get(revision)
     const events = this.model.events(revision)
@@ -285,7 +289,7 @@ class Replay {
     const difference = seen === undefined ? undefined : differenceOf(seen, events)
     if (seen === undefined || difference === undefined) return undefined
     this.#about = { keys: () => [...seen, ...events].map(({ kv }) => kv.key), revision }
-    // Another event altogether: which of the two is right nobody knows.
+    // If the events differ entirely, we cannot tell whether the watch or the write is wrong.
     const guarantee = difference === guarantees.watchTrue ? guarantees.values : difference
     return this.#wrong(revision, guarantee, () => `at revision ${revision} was seen: ${describeEvents(seen)}\n${right()}`)
   }
@@ -294,7 +298,7 @@ class Replay {
     const seen = this.#observed.get(revision)
     const what = seen === undefined ? 'was returned, but no possible write explains it' : `was seen: ${describeEvents(seen)}`
     const excerpt = `revision ${revision} ${what}`
-    // To look for who might have is dear: once for how far the search has come.
+    // Searching for the responsible write is expensive, so do it only when the search has got further than before.
     if (seen === undefined || revision <= (this.#deepest?.revision ?? 0)) return violation(guarantees.noInvention, excerpt)
     for (const [guarantee, operations] of this.#suspects()) {
       const culprit = operations.find(operation => this.#would(operation, revision))
@@ -303,7 +307,7 @@ class Replay {
     return violation(guarantees.noInvention, excerpt)
   }
 
-  // Who might have written it, had it been allowed to.
+  // The writes that could have created an unexplained revision, each with the guarantee that this would violate.
   #suspects(): [Violation['guarantee'], Iterable<TxnOperation> & { find: TxnOperation[]['find'] }][] {
     return [
       [guarantees.refusedIsNothing, this.#refused],
@@ -317,13 +321,13 @@ class Replay {
     const seen = this.#observed.get(revision)
     if (seen === undefined) return false
     this.model.apply(txn)
-    // By value: a write that came a second time has another version.
+    // Compare with the replayed events, because a write that is applied a second time has a different version.
     const fits = this.model.revision === revision && equalLists(seen, this.model.events(revision), equalEvents)
     this.model.undoTo(revision - 1)
     return fits
   }
 
-  /** Words are dear: only for a try that came further than all before. */
+  /** Formatting an excerpt is expensive, so it is done only for an attempt that got further than all earlier ones. */
   #wrong(revision: number, guarantee: Violation['guarantee'], excerpt: () => string): Violation {
     const deepest = this.#deepest
     return deepest !== undefined && revision <= deepest.revision ? deepest.violation : violation(guarantee, excerpt())
@@ -357,12 +361,12 @@ class Replay {
     return this.#wrong(revision, guarantees.values, excerpt)
   }
 
-  /** Keys by which what was told differs from what the replay gives. */
+  /** Returns the keys on which the recorded response differs from the model's response. */
   #differing({ txn, outcome }: TxnOperation, answer: StoreTxnAnswer): Iterable<string> {
     if (outcome?.ok !== true) return []
     const ops = performed(txn, answer)
     const told = performed(txn, outcome.value)
-    // Another branch was taken somewhere: which keys matter is what was compared.
+    // If a different branch was taken anywhere, the compared keys are the ones that matter.
     const isOfOneBranch = ops.length === told.length && ops.every(([op], at) => op === told[at]?.[0])
     if (!isOfOneBranch || answer.succeeded !== outcome.value.succeeded)
       return comparesOf(txn).flatMap(compare => this.#choices.keysIn(compare))
@@ -378,7 +382,8 @@ class Replay {
     const keys = told.kvs.filter(kv => !right.kvs.some(other => equalKeyValues(kv, other))).map(({ key }) => key)
     for (const kv of right.kvs) if (!told.kvs.some(other => equalKeyValues(kv, other))) keys.push(kv.key)
     if (keys.length > 0 || told.count === right.count) return keys
-    // Too many: one of those that are there is not. Too few: one of the others is.
+    // Only the counts differ. If the model has too many keys, one of its present keys must be absent. If it has too
+    // few, one of its absent keys must be present.
     return this.#choices.doubtfulIn(query, right.count > told.count, this.model.revision)
   }
 

@@ -7,7 +7,10 @@ export class Matching {
   readonly #takenBy = new Map<TxnOperation, number>()
   readonly #takes = new Map<number, TxnOperation>()
 
-  /** Gives that revision one of these writes, whatever it had. If there is no way, everything stays as it was: these revisions leave none. */
+  /**
+   * Assigns one of the writes in `domain` to the revision, replacing its previous candidates. If that is impossible, it
+   * changes nothing and returns the revisions that compete for too few writes.
+   */
   set(revision: number, domain: readonly TxnOperation[]): ReadonlySet<number> | undefined {
     const before = this.#domains.get(revision)
     const taken = this.#takes.get(revision)
@@ -34,7 +37,7 @@ export class Matching {
     return this.#domains.get(revision) ?? []
   }
 
-  /** What it has for now: another of its domain will do as well. */
+  /** Returns the write currently assigned to the revision. It may later be swapped for another write in the revision's domain. */
   taken(revision: number): TxnOperation | undefined {
     return this.#takes.get(revision)
   }
@@ -49,9 +52,9 @@ export class Matching {
     this.#takenBy.delete(operation)
   }
 
-  /** Breadth first, so that no path is longer than it must be: deep recursion has no bound. */
+  /** Finds an augmenting path. The search is breadth-first, which gives the shortest path and avoids unbounded recursion. */
   #augment(start: number, tried: Set<number>): boolean {
-    const from = new Map<TxnOperation, number>() // The revision that asked for it.
+    const from = new Map<TxnOperation, number>() // The revision from which the search reached each write.
     tried.add(start)
     for (const revision of tried) {
       for (const operation of this.domain(revision)) {

@@ -18,19 +18,19 @@ import type { PlainOp } from './history.js'
 type Range = { readonly key: string; readonly end?: string | undefined }
 
 const noValue = new Uint8Array(0)
-const unbounded = '\0' // As the `end` of a range, etcd's word for no end.
+const unbounded = '\0' // In etcd, this value as the `end` of a range means that there is no upper bound.
 
 export const isIn = ({ key, end }: Range, of: string): boolean =>
   end === undefined || end === '' ? of === key : of >= key && (end === unbounded || of < end)
 
 export class Model {
-  revision = 1 // As etcd: the first write is of revision 2.
+  revision = 1 // As in etcd, the first write creates revision 2.
   readonly #versions = new Map<string, StoreKeyValue[]>()
-  readonly #keys: string[] = [] // Ascending.
-  readonly #events: StoreEvent[][] = [[], []] // By revision.
+  readonly #keys: string[] = [] // Sorted in ascending order.
+  readonly #events: StoreEvent[][] = [[], []] // Indexed by revision.
   #changing: StoreEvent[] = []
 
-  /** What a revision changed. */
+  /** Returns the changes that a revision made. */
   events(revision: number): readonly StoreEvent[] {
     return this.#events[revision] ?? []
   }
@@ -43,7 +43,7 @@ export class Model {
     return kv === undefined || kv.version === 0 ? undefined : kv
   }
 
-  /** The keys of a range that there ever were, ascending. */
+  /** Returns all keys in the range that ever existed, in ascending order. */
   keysIn(range: Range): readonly string[] {
     if (range.end === undefined || range.end === '') return this.#versions.has(range.key) ? [range.key] : []
     const first = firstPlace(this.#keys.length, at => (this.#keys[at] as string) >= range.key)
@@ -61,7 +61,7 @@ export class Model {
     const count = all.length
     if (query.countOnly === true) return { kvs: [], count, more: false }
     const limit = query.limit || Number.POSITIVE_INFINITY
-    // As etcd: a target without an order sorts only what the limit leaves, and one more.
+    // As in etcd, a sort target without a sort order sorts only the first `limit + 1` keys.
     const wanted = isChosen(query) ? all.filter(kv => isBetween(query, kv)) : all.slice(0, limit + 1)
     if ((query.sortTarget ?? 'key') !== 'key' || query.sortOrder === 'descend') wanted.sort((a, b) => orderOf(query, a, b))
     const kept = wanted.slice(0, limit)
@@ -69,7 +69,7 @@ export class Model {
     return { kvs, count, more: wanted.length > kept.length }
   }
 
-  /** Gives the answer, and takes a revision if anything changed. */
+  /** Executes a transaction and returns its response. The revision increases if anything changed. */
   apply(txn: StoreTxn): StoreTxnAnswer {
     this.#changing = []
     const { succeeded, results } = this.#doAll(txn)
@@ -77,26 +77,26 @@ export class Model {
     return { succeeded, revision: this.revision, results }
   }
 
-  /** Takes back the changes of every revision after that one. */
+  /** Undoes the changes of all revisions after `revision`. */
   undoTo(revision: number): void {
     for (; this.revision > revision; this.revision--) {
       for (const { kv } of this.#events.pop() ?? []) this.#versions.get(kv.key)?.pop()
     }
   }
 
-  /** What a transaction would do now, those of nested ones in their place. */
+  /** Returns the operations that a transaction would execute in the current state, with nested transactions flattened. */
   chosen(txn: StoreTxn): readonly PlainOp[] {
     const ops = txn.compares.every(compare => this.#holds(compare)) ? txn.success : txn.failure
     return ops.flatMap(op => (op.type === 'txn' ? this.chosen(op) : [op]))
   }
 
-  /** A nested transaction compares with what was before the outermost: the revision is not yet another. */
+  /** A nested transaction compares against the state before the outermost transaction, because the revision has not advanced yet. */
   #doAll(txn: StoreTxn): { readonly succeeded: boolean; readonly results: StoreOpResult[] } {
     const succeeded = txn.compares.every(compare => this.#holds(compare))
     return { succeeded, results: (succeeded ? txn.success : txn.failure).map(op => this.#do(op)) }
   }
 
-  /** Over a range: of every key there; a range without keys is as a key that is not there. */
+  /** A comparison over a range must hold for every key in it. An empty range is treated like a missing key. */
   #holds(compare: StoreCompare): boolean {
     const there = this.keysIn(compare)
       .map(key => this.at(key, this.revision))
@@ -107,7 +107,7 @@ export class Model {
   #holdsOf(compare: StoreCompare, kv: StoreKeyValue | undefined): boolean {
     let order: number
     if (compare.target === 'value') {
-      if (kv === undefined) return false // As etcd: a key that is not there has no value.
+      if (kv === undefined) return false // As in etcd, a value comparison on a missing key always fails.
       order = compareBytes(kv.value, compare.operand)
     } else {
       const of = { version: kv?.version, create: kv?.createRevision, mod: kv?.modRevision, lease: kv?.lease }[compare.target] ?? 0
@@ -118,7 +118,7 @@ export class Model {
 
   #do(op: StoreOp): StoreOpResult {
     const next = this.revision + 1
-    // What this transaction did so far is seen by what follows in it.
+    // Later operations in a transaction see the changes of the earlier ones.
     if (op.type === 'range') return { type: 'range', ...this.range(op, op.revision || next) }
     if (op.type === 'txn') return { type: 'txn', ...this.#doAll(op) }
     if (op.type === 'put') {
@@ -160,7 +160,7 @@ export class Model {
   }
 }
 
-/** Whether all of the range are looked at before the limit. */
+/** Whether the whole range is read before the limit is applied. */
 const isChosen = ({ sortOrder = 'none', minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: StoreRange): boolean =>
   sortOrder !== 'none' || [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision].some(bound => (bound ?? 0) > 0)
 
@@ -169,7 +169,7 @@ function isBetween(query: StoreRange, { modRevision, createRevision }: StoreKeyV
   return modRevision <= (query.maxModRevision || Infinity) && createRevision <= (query.maxCreateRevision || Infinity)
 }
 
-/** Equals stay in the order of their keys. */
+/** Compares two key-values by the query's sort target. Ties stay in key order. */
 function orderOf({ sortTarget = 'key', sortOrder }: StoreRange, a: StoreKeyValue, b: StoreKeyValue): number {
   const order = {
     key: () => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0),

@@ -1,6 +1,6 @@
-// Counts how many more writes in doubt the known facts require, and by when, and checks that enough unclaimed revisions remain. This
-// rejects a wrong choice long before a response contradicts it. Only keys that no write in doubt changes together with another key are
-// counted, so that each need takes its own revision.
+// Counts how many more indeterminate writes the known facts require, and by which revisions, and checks that enough
+// unclaimed revisions remain. This rejects a wrong choice long before a response contradicts it. A key is counted only
+// if no indeterminate write changes it together with another key, so that each required write takes its own revision.
 
 import { firstPlace } from '../../runtime/std/index.js'
 import type { StoreKeyValue } from '../../store/storage/index.js'
@@ -15,7 +15,7 @@ interface Step {
 
 export class Needs {
   readonly #unclaimed: readonly number[]
-  /** For each unclaimed revision, how many of those up to it are not needed by then. */
+  /** For each unclaimed revision, the number of free revisions up to it minus the number of writes that are required by then. */
   readonly #spare: Int32Array
   readonly #of = new Map<string, readonly number[]>()
   readonly #steps: Step[] = []
@@ -32,16 +32,19 @@ export class Needs {
       this.#of.set(key, [])
       this.#set(key, needsOf(facts, 1, undefined))
     }
-    // There are too few from the beginning: the replay will say what is wrong.
+    // If there are too few revisions from the start, skip the counting and let the replay report the violation.
     this.#isCounting = this.#short(0) === undefined
   }
 
-  /** What looking at all of it costs, in steps. */
+  /** The cost in search steps of one pass over the unclaimed revisions. */
   get steps(): number {
     return this.#unclaimed.length / 1000
   }
 
-  /** A write took that revision, and changed these keys. If that leaves too few, it is as if it had not, and these need too many. */
+  /**
+   * Records that a write took `revision` and changed `keys`. If too few revisions would remain, it undoes that and
+   * returns the keys that need too many.
+   */
   take(revision: number, keys: readonly string[], model: Model): readonly string[] | undefined {
     if (!this.#isCounting) return undefined
     const place = this.#place(revision)
@@ -70,7 +73,7 @@ export class Needs {
     for (const [key, needs] of last.before) this.#set(key, needs)
   }
 
-  /** The first place from that one on up to which there are too few. */
+  /** Returns the first index at or after `from` at which there are too few revisions. */
   #short(from: number): number | undefined {
     for (let at = from; at < this.#spare.length; at++) if ((this.#spare[at] as number) < 0) return at
     return undefined
@@ -93,14 +96,14 @@ export class Needs {
   }
 }
 
-/** By when writes in doubt have to have changed a key that is as it is after that revision, each once; not before. */
+/** Returns one deadline revision for each indeterminate write that a key still requires, given its state after `revision`. */
 function needsOf(facts: KeyFacts, revision: number, now: StoreKeyValue | undefined): number[] {
   const needs: number[] = []
   const { puts, deletes } = facts
   let life = now?.createRevision ?? 0
   let version = now?.version ?? 0
-  let counted = revision // Up to which puts are in `version`.
-  let since = revision // From when on nothing was deleted for all that is known.
+  let counted = revision // The puts up to this revision are included in `version`.
+  let since = revision // The last revision at which the key's presence is known. No later deletion has been accounted for.
   const ended = (until: number): void => {
     const lastPut = puts[firstPlace(puts.length, at => (puts[at] as number) > until) - 1] ?? 0
     const alive = lastPut > since ? lastPut : life > 0 ? since : undefined
@@ -116,7 +119,7 @@ function needsOf(facts: KeyFacts, revision: number, now: StoreKeyValue | undefin
       continue
     }
     if (life !== create) {
-      if (create <= since) break // They contradict each other.
+      if (create <= since) break // The facts contradict each other.
       ended(create - 1)
       life = create
       version = 0

@@ -6,7 +6,7 @@ import { describeOperation, describeWatch, timeOf } from '../excerpt.js'
 import { guarantees, type Violation, violation } from '../guarantee.js'
 import { hasWritten, type Operation, revisionOf, type WatchRecord } from './history.js'
 
-/** Somebody knew at that time that the store had reached that revision. */
+/** Records that at `atUs` a client knew that the store had reached `revision`. */
 export interface Sight {
   readonly atUs: number
   readonly revision: number
@@ -15,9 +15,9 @@ export interface Sight {
 
 const describeSight = ({ by }: Sight): string => ('kind' in by ? describeOperation(by) : describeWatch(by))
 
-/** What was known when. */
+/** Tracks the newest revision that any client knew at each time, which is a lower bound for later responses. */
 export class Floors {
-  readonly #sights: readonly Sight[] // Ascending by time and, what is older left out, by revision.
+  readonly #sights: readonly Sight[] // Ascending in both time and revision, because observations of older revisions are dropped.
 
   constructor(sights: Iterable<Sight>) {
     const newest: Sight[] = []
@@ -30,17 +30,20 @@ export class Floors {
     this.#sights = newest
   }
 
-  /** The newest revision that anybody knew before that time. */
+  /** Returns the newest revision that any client knew before time `us`. */
   before(us: number): Sight | undefined {
     return this.#known(us, false)
   }
 
-  /** The newest revision that anybody knew by then. */
+  /** Returns the newest revision that any client knew at or before time `us`. */
   knownBy(us: number): number {
     return this.#known(us, true)?.revision ?? 0
   }
 
-  /** The last before that time, or at it, too. Asked of every operation: without a closure, and never for an element before the first. */
+  /**
+   * Finds the last observation before `us`, or also at `us` if `atIt` is set. It runs for every operation, so it avoids
+   * closures and negative array indexes.
+   */
   #known(us: number, atIt: boolean): Sight | undefined {
     let low = 0
     let high = this.#sights.length
@@ -63,11 +66,11 @@ export function sightsOf(operations: readonly Operation[]): Sight[] {
   return sights
 }
 
-/** Whether an operation that changed something was answered: then its revision is its own. */
+/** Whether an operation was acknowledged and changed something, so that it created the revision in its response. */
 export const isWrite = (operation: Operation): boolean =>
   operation.kind === 'txn' && operation.outcome?.ok === true && hasWritten(operation.txn, operation.outcome.value)
 
-/** A read that says it may be old promises nothing about time. */
+/** A serializable read may be stale, so it has no real-time guarantee. */
 const mayBeOld = (operation: Operation): boolean => operation.kind === 'range' && operation.query.serializable === true
 
 export function checkOrder(operations: readonly Operation[], floors: Floors): Violation[] {
@@ -95,10 +98,12 @@ function refusedFuture(operation: Operation, floor: number): Violation['guarante
 }
 
 /**
- * A serializable read is answered from the state its member has, however old. But that state only goes forward: no read of
- * one client at one member is older than one that the same member had answered it before. That is all: another member may be
- * further behind, and so may be a member that passed this client's write on to its leader. It holds across a restart, too: a
- * member serves nothing until it has again what it had (where etcd did, that counted as a bug: etcd #3879, #16666).
+ * Checks that one client's serializable reads at one member never go back in revision. Such a read is served from the
+ * member's own state, which may be stale but only moves forward.
+ *
+ * Nothing more is guaranteed. Another member may be further behind, and so may a member that forwarded this client's
+ * write to the leader. The guarantee also holds across restarts, because a member serves nothing until it has recovered
+ * its previous state. etcd treated violations of this as bugs (etcd #3879, #16666).
  */
 export function checkSerializable(operations: readonly Operation[]): Violation[] {
   const wrong: Violation[] = []
@@ -120,7 +125,10 @@ export function checkSerializable(operations: readonly Operation[]): Violation[]
   return wrong
 }
 
-/** Refusals as compacted need a compaction that was asked for, answered or not. */
+/**
+ * Checks that a read is rejected as compacted only if a later revision was requested for compaction, whether or not
+ * that request got a response.
+ */
 export function checkCompacted(operations: readonly Operation[], compactionsUnseen: boolean): Violation[] {
   if (compactionsUnseen) return []
   let highest = 0

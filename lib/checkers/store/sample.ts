@@ -22,7 +22,7 @@ const thinkUs = 400
 const takesUs = 2_000
 const lateUs = 100_000 // Some lost writes take effect up to this much later.
 const batchRevisionsMax = 20
-const narrowKeys = 10 // Keys in a narrow range.
+const narrowKeys = 10
 
 interface Slot {
   readonly client: number
@@ -50,7 +50,7 @@ export function sampleHistory(shape: SampleShape): History {
   return { operations, watches }
 }
 
-/** In the order in which they take effect. */
+/** Generates the times of all operations, sorted by when they take effect. */
 function slotsOf({ operations, clients, lostShare }: SampleShape, random: Random): Slot[] {
   assert(clients > 0, 'a history has clients')
   const free = new Array<number>(clients).fill(0)
@@ -90,7 +90,7 @@ function txnOf(chance: number, key: string, name: string, model: Model): StoreTx
   const gone: StoreOp = { type: 'delete', key, prevKv: true }
   if (chance < 0.5) return { compares: [], success: [gone], failure: [] }
   if (chance < 0.9) return { compares: [], success: [put], failure: [] }
-  // Half of them find what they expect.
+  // Half of the conditional writes compare against the current revision, and so succeed.
   const operand = chance < 0.95 ? (model.at(key, model.revision)?.modRevision ?? 0) : 1
   return { compares: [{ key, target: 'mod', result: 'equal', operand }], success: [put], failure: [{ type: 'range', key }] }
 }

@@ -11,7 +11,7 @@ import { checkStream } from './watch-stream.js'
 
 export interface StoreVerdict {
   readonly violations: readonly Violation[]
-  /** What could not be decided. Not a pass. */
+  /** The reason why the check was inconclusive, if it was. An inconclusive check is not a pass. */
   readonly unknown: string | undefined
   readonly revisionLast: number
   readonly doubtsResolved: number
@@ -19,9 +19,9 @@ export interface StoreVerdict {
 
 export interface StoreQuestion {
   readonly history: History
-  /** The watches that see every key, on which the history is rebuilt. */
+  /** Selects the watches that see every key. The store's history is rebuilt from their events. */
   readonly isWhole: (watch: WatchRecord) => boolean
-  /** No revision from here on may be compacted. Infinity: the store compacts by itself. */
+  /** Only revisions below this one may be compacted. It is Infinity if the store compacts automatically. */
   readonly compactedMax: number
   /** The history ends without faults, so every open watch must have seen everything. */
   readonly isQuiet: boolean
@@ -38,12 +38,12 @@ export function checkStore({ history, isWhole, compactedMax, isQuiet }: StoreQue
   const broken = [...streams.values()].filter(found => found !== undefined)
   const violations = [...broken, ...observed.violations, ...checkSerializable(operations), ...verdict.violations]
   violations.push(...checkCompacted(operations, compactedMax === Number.POSITIVE_INFINITY))
-  // Without a history there is nothing to compare watches with.
+  // Watches can be compared with the model only if the replay succeeded.
   if (violations.length === 0 && unknown === undefined) {
     violations.push(...checkWatches(watches, { model, revisionLast, compactedMax }))
     if (isQuiet) violations.push(...checkCaughtUp(watches, isWhole, revisionLast))
   }
-  // What no search could decide may still contradict itself.
+  // If the search gave up, the history may still contain a direct contradiction.
   if (violations.length === 0 && unknown !== undefined) violations.push(...checkFacts(history))
   return { violations, unknown: violations.length > 0 ? undefined : unknown, revisionLast, doubtsResolved }
 }
@@ -51,7 +51,7 @@ export function checkStore({ history, isWhole, compactedMax, isQuiet }: StoreQue
 function checkCaughtUp(watches: readonly WatchRecord[], isWhole: (watch: WatchRecord) => boolean, revisionLast: number): Violation[] {
   return (
     watches
-      // One from now on knows of no revision before its first event.
+      // A watch without a start revision has no known position until its first batch.
       .filter(({ request, batches }) => request.startRevision > 0 || batches.length > 0)
       .filter(watch => watch.ended === undefined && isWhole(watch))
       .filter(({ batches, request }) => Math.max(request.startRevision - 1, batches.at(-1)?.revision ?? 0) < revisionLast)

@@ -7,7 +7,10 @@ import { type Guarantee, guarantees, type Violation, violation } from '../guaran
 import type { WatchedBatch, WatchRecord } from './history.js'
 import { isIn } from './model.js'
 
-/** The first revision a watch must tell of. Undefined: it is from now on, and what that was is not known yet. */
+/**
+ * Returns the first revision that a watch must deliver. It is undefined if the watch has no start revision and has
+ * received nothing yet.
+ */
 export function firstRevision({ request, batches }: WatchRecord): number | undefined {
   if (request.startRevision > 0) return request.startRevision
   const first = batches[0]
@@ -41,12 +44,12 @@ export function checkStream(watch: WatchRecord): Violation | undefined {
 }
 
 interface Said {
-  told: number // The revision told last.
-  last: number // That of the event sent last, the greatest so far.
-  readonly keys: Set<string> // The keys of that revision's events. A deletion may have any number.
+  told: number // The highest revision that a batch has reported.
+  last: number // The revision of the last event, which is the highest so far.
+  readonly keys: Set<string> // The keys of the events at that revision. A range deletion may have any number of them.
 }
 
-/** Revisions ascend: an event is new if its revision is, and all others are looked through only where they do not. */
+/** Whether the event is a duplicate. Revisions normally ascend, so earlier events are searched only if this one is out of order. */
 function wasSent(
   { kv: { key, modRevision } }: StoreEvent,
   { last, keys }: Said,
@@ -55,7 +58,8 @@ function wasSent(
 ): boolean {
   if (modRevision > last) return false
   if (modRevision === last) return keys.has(key)
-  const before = batches.slice(0, batches.indexOf(within) + 1) // In its own batch it is behind a greater one: another is before that.
+  // This includes the event's own batch, so a duplicate shows up as a second match.
+  const before = batches.slice(0, batches.indexOf(within) + 1)
   return before.flatMap(({ events }) => events).filter(({ kv }) => kv.key === key && kv.modRevision === modRevision).length > 1
 }
 

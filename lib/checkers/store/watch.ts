@@ -1,5 +1,6 @@
-// Combines what watches delivered and compares it with the history: reliable, resumable, bookmarkable, atomic, accurate, prevKV, and
-// created or modified. watch-stream.ts checks each stream by itself.
+// Combines the events that watches delivered, and compares them with the replayed history. It checks that watches are
+// reliable, resumable, bookmarkable, atomic and accurate, and that previous values, create revisions and versions are
+// correct. `watch-stream.ts` checks each stream by itself.
 
 import { addTo, equalBytes } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../store/storage/index.js'
@@ -11,15 +12,15 @@ import type { Sight } from './order.js'
 import { firstRevision } from './watch-stream.js'
 
 export interface Observed {
-  /** Events of each revision that somebody saw who watched everything. */
+  /** The events of each revision that was seen by a watch on all keys. */
   readonly events: ReadonlyMap<number, readonly StoreEvent[]>
   readonly sights: readonly Sight[]
-  /** Puts of which a watch told that did not see everything, or that it saw no more of than what was there before. */
+  /** Puts that are known without the rest of their revision, from a watch on only some keys or from the previous value of an event. */
   readonly hints: readonly StoreKeyValue[]
   readonly violations: readonly Violation[]
 }
 
-/** Puts together what was watched on streams that are sound; `isWhole` tells the watches that see every key. */
+/** Merges the events of watch streams that passed `checkStream`. `isWhole` selects the watches that see every key. */
 export function observe(watches: readonly WatchRecord[], isWhole: (watch: WatchRecord) => boolean): Observed {
   const events = new Map<number, readonly StoreEvent[]>()
   const tellers = new Map<number, WatchRecord>()
@@ -55,7 +56,7 @@ export function observe(watches: readonly WatchRecord[], isWhole: (watch: WatchR
   return { events, sights, hints, violations }
 }
 
-/** Mostly those of one revision, which cost no copy. */
+/** Groups events by revision. The common case of a single revision needs no copy. */
 function byRevision(events: readonly StoreEvent[]): readonly (readonly [number, readonly StoreEvent[]])[] {
   const first = events[0]?.kv.modRevision
   if (first === undefined) return []
@@ -65,7 +66,7 @@ function byRevision(events: readonly StoreEvent[]): readonly (readonly [number, 
   return [...groups]
 }
 
-/** What is wrong with what a watch saw of a revision. */
+/** Returns the guarantee that is violated if a watch's events for one revision differ from the expected events. */
 export function differenceOf(seen: readonly StoreEvent[], right: readonly StoreEvent[]): Guarantee | undefined {
   if (equalLists(seen, right, equalEvents)) return undefined
   if (isPart(seen, right)) return guarantees.watchAtomic
@@ -73,15 +74,15 @@ export function differenceOf(seen: readonly StoreEvent[], right: readonly StoreE
   return equalLists(seen, right, isAsIs) ? guarantees.watchCreated : guarantees.watchTrue
 }
 
-/** Some of the whole, but not all of it. */
+/** Whether the first list is a non-empty proper subset of the second. */
 const isPart = (some: readonly StoreEvent[], whole: readonly StoreEvent[]): boolean =>
   some.length > 0 && some.length < whole.length && some.every(one => whole.some(other => equalEvents(one, other)))
 
 export interface WatchQuestion {
-  /** The history up to `revisionLast`. */
+  /** The history, replayed up to `revisionLast`. */
   readonly model: Model
   readonly revisionLast: number
-  /** No revision from there on was compacted. */
+  /** Only revisions below this one may have been compacted. */
   readonly compactedMax: number
 }
 
@@ -117,7 +118,7 @@ function checkWatch(watch: WatchRecord, question: WatchQuestion): Violation | un
   return undefined
 }
 
-/** What a batch must hold, and nothing else. */
+/** Checks that a batch holds exactly the expected events. */
 function compare(watch: WatchRecord, batch: WatchedBatch, next: number, question: WatchQuestion, say: Say): Violation | undefined {
   const { events, revision, atUs } = batch
   const { model, compactedMax } = question
@@ -150,16 +151,16 @@ const isWanted = (request: WatchRecord['request'], { type, kv }: StoreEvent): bo
 
 const describePrev = (kv: StoreKeyValue | undefined): string => describeEvents(kv === undefined ? [] : [{ type: 'put', kv }])
 
-/** All of a revision was left out: which promise that breaks depends on what else the stream was sent. */
+/** Returns the guarantee that a watch violates by skipping a whole revision, which depends on the other events that it delivered. */
 export function missingOf({ batches, request }: WatchRecord, revision: number): Guarantee {
   const has = (holds: (modRevision: number) => boolean): boolean =>
     batches.some(({ events }) => events.some(({ kv }) => holds(kv.modRevision)))
-  // Nothing came after it: only the revision that was told says that it was sent.
+  // No later event was delivered, so only the revision reported by a batch claims that this one was sent.
   if (!has(sent => sent > revision)) return guarantees.watchBookmarkable
   return request.startRevision > 0 && !has(sent => sent < revision) ? guarantees.watchResumable : guarantees.watchReliable
 }
 
-/** What was compacted need not be told: at the revision before the event, or any before it. */
+/** Checks an event's previous value, which may be missing if the revision before the event may have been compacted. */
 function fits(told: StoreKeyValue | undefined, right: StoreKeyValue | undefined, revision: number, compactedMax: number): boolean {
   if (told === undefined) return right === undefined || revision <= compactedMax
   return right !== undefined && equalKeyValues(told, right)

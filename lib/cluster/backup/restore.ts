@@ -32,7 +32,8 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
   }
   const addresses = addressesOf(content.mvcc)
   if (addresses !== undefined) fs.writeFileSync(path.join(dataDir, 'addresses.json'), `${JSON.stringify(addresses)}\n`, { mode: 0o600 })
-  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs: 0, stores, kubernetesVersion }) // Last: without it there is no cluster here.
+  // Write the metadata last, because the directory does not count as a cluster without it.
+  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs: 0, stores, kubernetesVersion })
   await release()
   return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from, kubernetesVersion }
 }
@@ -54,8 +55,9 @@ function writeMember(dataDir: string, member: string, { fileName, pieces, log }:
 }
 
 /**
- * The addresses that the objects have: pods of 127.P.0.0/16, services of 127.S.0.0/16. The new cluster takes the same if they are
- * free: a Service keeps its address for life. Undefined: the state is not of a cluster, and any will do.
+ * Finds the loopback ranges that the backup's objects use: 127.P.0.0/16 for pods and 127.S.0.0/16 for Services. The new
+ * cluster claims the same ranges if they are free, because a Service never changes its address. Returns undefined if
+ * the backup has no such objects, in which case any ranges will do.
  */
 function addressesOf(mvcc: Mvcc): { readonly podOctet: number; readonly serviceOctet: number } | undefined {
   const podOctet = octetOf(mvcc, '/registry/minions/', /"podCIDR":"127\.(\d+)\./)

@@ -20,9 +20,9 @@ import { factsOf, partsOf } from './snapshot-file.js'
 
 interface SaveOptions {
   readonly dataDir: string
-  /** If a stopped cluster has lost files, what is left is saved. */
+  /** If set, a stopped cluster that has lost files is backed up from the remaining ones. */
   readonly acceptLoss?: boolean
-  /** Sends one request to the cluster, if it runs. */
+  /** Sends a control request to the running cluster. */
   ask<R>(method: string, params: unknown, timeoutMs?: number): Promise<R>
   onProgress(text: string): void
 }
@@ -36,7 +36,7 @@ const freshTimeoutMs = 70_000
 const pingTimeoutMs = 2_000
 const progressEveryBytes = 16 << 20
 
-/** `loss` says why acknowledged writes may be missing. */
+/** In the result, `loss` explains why acknowledged writes may be missing, if that is the case. */
 export async function saveBackup(file: string, options: SaveOptions) {
   const temporary = `${file}.part`
   const descriptor = fs.openSync(temporary, 'w', 0o600)

@@ -18,7 +18,10 @@ export function factsOf({ header, mvcc }: SnapshotContent) {
   return { kubernetesVersion, clusterId: header.clusterId, revision: mvcc.revision, keys: found.count }
 }
 
-/** Without the SHA-256 that etcdctl appends to what it saves, which has to be right. */
+/**
+ * Reads a snapshot file in chunks. If the file ends with the SHA-256 that etcdctl appends, that checksum is verified
+ * and not yielded.
+ */
 export function* partsOf(file: string): Generator<Uint8Array> {
   const descriptor = fs.openSync(file, 'r')
   try {

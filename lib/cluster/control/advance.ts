@@ -7,13 +7,16 @@ export interface ClockParams {
   readonly scale?: number
 }
 
-// A step waits until what fell due in every thread has run: some milliseconds, more on a busy machine.
+// Each step waits until the due timers of every thread have run, which takes a few milliseconds, or more on a busy machine.
 const fineStepMs = 1_000
 const fineMsMax = 3_600_000
 const coarseSteps = 100
 const stepsPerCall = 50
 
-/** Up to an hour second by second; what is longer in a hundred steps. `onPart` may end it before its time: the time stays where it has come to. */
+/**
+ * A duration of up to an hour advances in steps of one second, and a longer one in a hundred steps. If `onPart` returns
+ * false, the advance stops at the time reached so far.
+ */
 export async function advance<A>(
   ask: (params: ClockParams) => Promise<A>,
   advanceMs: number,

@@ -114,7 +114,7 @@ async function whenReady(cluster: ControlledCluster): Promise<unknown> {
   }
 }
 
-/** The code that runs them is loaded for the first that is started. */
+/** The experiment code is loaded when the first experiment starts. */
 async function answerAboutExperiments(cluster: ControlledCluster, method: string, params: unknown): Promise<unknown> {
   if (method === 'startExperiment') {
     const { Experiments } = await import('./experiments.js')
@@ -124,7 +124,7 @@ async function answerAboutExperiments(cluster: ControlledCluster, method: string
   return { progress: cluster.experiments?.progress }
 }
 
-/** What is asked about the clock, nodes, their images, users' controllers and programs, and the members of the store. */
+/** Handles the requests about the clock, nodes, images, users' controllers and programs, and the store's members. */
 function answerAboutMachines(cluster: ControlledCluster, method: string, params: unknown): unknown {
   switch (method) {
     case 'clock':

@@ -15,7 +15,7 @@ import type { ChangeableCluster } from './machines.js'
 import { endMachine } from './machines.js'
 
 export interface NewController extends Omit<Controller, 'reconcile'> {
-  /** Its file, compiled. */
+  /** The compiled source of the controller's file. */
   readonly module: string
 }
 
@@ -28,7 +28,7 @@ interface Served {
   readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean; readonly verbs: string[] }[]
 }
 
-/** Each has a thread of its own. */
+/** The number is limited because each controller has its own thread. */
 const controllersMax = 16
 const namePattern = /^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/
 const rbac = 'rbac.authorization.k8s.io'
@@ -47,7 +47,7 @@ export async function addController(cluster: ChangeableCluster, asked: NewContro
   const isReplaced = names.includes(name)
   if (!isReplaced && names.length >= controllersMax)
     throw new Error(`a cluster can have at most ${controllersMax} controllers: \`kabuki controller remove NAME\` removes one`)
-  // They elect no leader.
+  // Users' controllers have no leader election, so only one member of the cluster may run each.
   if (
     !isReplaced &&
     cluster.membership?.keys !== undefined &&
@@ -74,7 +74,8 @@ export async function removeController(cluster: ChangeableCluster, { name }: { r
   if (!names.includes(name))
     throw new Error(`no controller ${JSON.stringify(name)} was added${names.length === 0 ? '' : `, only ${names.join(', ')}`}`)
   const [machine, reason] = [controllerMachine(name), 'it was removed from the cluster']
-  // It dies before its supervisor ends, and so with this reason: by that the page knows not to miss it.
+  // Kill the controller before its supervisor stops, so that it exits with this reason. The dashboard uses the reason
+  // to tell a removal from a failure.
   await Promise.all([endMachine(cluster, machine, reason), cluster.runtime.killThread(`${machine}/reconciler`, reason)])
   removeAddedController(cluster.dataDir, name)
   cluster.plan = cluster.replan(cluster.nodeChanges)
@@ -97,7 +98,10 @@ async function resourceOf(cluster: ChangeableCluster, { apiVersion, kind }: Cont
   return { group, version, kind, plural: found.name, namespaced: found.namespaced }
 }
 
-/** The API judges the rules. Both kinds are created by an update. */
+/**
+ * Writes the ClusterRole and its binding, and leaves it to the API to validate the rules. For both kinds, a PUT creates
+ * a missing object.
+ */
 async function grant(cluster: ChangeableCluster, name: string, rules: readonly object[]): Promise<void> {
   const put = async (kind: string, fields: object): Promise<unknown> => {
     const object = { apiVersion: `${rbac}/v1`, kind, metadata: { name }, ...fields }
@@ -110,7 +114,7 @@ async function grant(cluster: ChangeableCluster, name: string, rules: readonly o
   })
 }
 
-/** Resolves when it has listed all that it watches. */
+/** Starts the controller, and resolves once it has listed every kind that it watches. */
 async function begin(cluster: ChangeableCluster, machine: MachinePlan): Promise<void> {
   const { runtime } = cluster
   const address = machine.children[0]?.address as Ref<ReconcilerProtocol>

@@ -11,16 +11,16 @@ import { deletePods, noSuchNode } from './nodes.js'
 
 export interface DrainParams {
   readonly name: string
-  /** Pods without a controller may be lost, and a node that is not Ready is not waited for. */
+  /** If set, pods without a controller may be lost, and we do not wait for a node that is not Ready. */
   readonly force: boolean
-  /** What is left is deleted, whatever a budget says. */
+  /** Marks the final attempt. Together with `force`, it deletes the remaining pods regardless of disruption budgets. */
   readonly isLast: boolean
 }
 
 export interface Drained {
-  /** Empty: the Node is deleted. */
+  /** The pods that remain, each with the reason. An empty list means that the Node has been deleted. */
   readonly left: readonly { readonly pod: string; readonly why: string }[]
-  /** The pods that this step has evicted. */
+  /** The number of pods that this step evicted. */
   readonly evicted: number
   readonly podCidr?: string
 }
@@ -53,7 +53,7 @@ export async function drainNode(cluster: ClusterActors, { name, force, isLast }:
     throw new Error(`${failed}: no controller would replace ${firstNames(lost, namedMax)}. Delete or move such pods, or add --force`)
   if (node.spec.unschedulable !== true) {
     answered(await askApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), failed)
-    pods = await listPods() // One may have come meanwhile.
+    pods = await listPods() // List again, because a pod may have been scheduled before the node was cordoned.
   }
   const isReady = node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
   const ending = isReady ? 'it is terminating' : 'the node is not Ready, and cannot confirm that it has stopped'

@@ -18,13 +18,13 @@ export class Experiments {
 
   constructor(cluster: ClusterInfo & { readonly ended: Promise<void> }, control: Control) {
     this.#cluster = cluster
-    // The run ends at its next question to a cluster that stops, so it keeps no process alive.
+    // Once the cluster is stopping, the experiment fails at its next control request, so that it does not keep the process alive.
     this.#control = (method, params) =>
       cluster.isStopping ? Promise.reject(new Error('the cluster is being stopped')) : control(method, params)
     void cluster.ended.then(() => this.stop())
   }
 
-  /** Throws if it is refused. */
+  /** Throws if the experiment is invalid or cannot run now. */
   start(given: unknown): void {
     const { shape, plan } = this.#cluster
     if (this.progress !== undefined && this.progress.report === undefined)
@@ -56,7 +56,7 @@ export class Experiments {
     }).then(end, (error: Error) => end(refusedReport({ file, host: 'threads', seed }, error.message)))
   }
 
-  /** The run heals what it broke, and ends without a verdict. */
+  /** Stops the experiment, which heals its faults and ends without a verdict. */
   stop(): void {
     this.#stopping.abort()
   }

@@ -1,7 +1,9 @@
-// Measures when a client could first write after a fault. A probe creates one Event over HTTPS, at the address that kubectl uses.
+// Measures when a client could first write after a fault. A probe creates one Event over HTTPS, at the address that
+// kubectl uses.
 //
-// The probe never uses up an API fault meant for the client under test: its user is exempt from rules, and it waits out the rules that hit
-// every write. It stops when it succeeds or when nobody polls it any more.
+// The probe never uses up an API fault that is meant for the client under test. Its user is exempt from fault rules,
+// and it waits for the end of any rule that affects every write. It stops when it succeeds, or when no caller polls it
+// any more.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,9 +18,9 @@ import type { ActionLog, LoggedAction } from './page.js'
 
 export interface FirstWrite {
   readonly action: ActionRecord
-  /** The fault hits something that every write passes. */
+  /** Whether the fault affects a component that every write passes through. */
   readonly isConcerned: boolean
-  /** When the API acknowledged the write, as a moment of the trace. */
+  /** The trace time at which the API acknowledged the write. */
   atUs?: number
   /** Why the latest attempt has not succeeded. */
   failure?: string
@@ -30,16 +32,19 @@ export interface ProbedCluster extends ClusterInfo {
 }
 
 interface Params {
-  /** The fault or healing. Without it, the call only loads this code, which would otherwise count as time without writes. */
+  /**
+   * The id of the fault or heal. Without it, the call only preloads this module, whose load time would otherwise count
+   * as part of the outage.
+   */
   readonly id?: string
-  /** Write nothing after a fault that does not concern writes. */
+  /** If set, the probe does not write after a fault that cannot affect writes. */
   readonly ifConcerned?: boolean
 }
 
 const retryMsMin = 50
 /** The retry delay as a share of the time so far: a long outage needs less precision, and every attempt costs a handshake. */
 const retryShare = 0.02
-/** After so long, another attempt starts beside one that hangs: it may reach another apiserver. */
+/** If an attempt hangs for this long, another starts in parallel, because it may reach a different API server. */
 const patienceMs = 1_000
 const attemptMs = 30_000
 const unaskedMsMax = 10_000
@@ -48,7 +53,7 @@ const alreadyExists = 409
 
 const probes = new WeakMap<LoggedAction, Probe>()
 
-/** Returns what is known so far. Null: the fault is not among the latest. */
+/** Returns the result so far, or null if the fault is not in the log of recent actions. */
 export async function firstWriteAfter(cluster: ProbedCluster, { id = '', ifConcerned = false }: Params): Promise<FirstWrite | null> {
   const { host, injector } = await cluster.faults()
   const logged = cluster.actions.latest(id)
@@ -101,7 +106,7 @@ class Probe {
     this.#isRunning = false
   }
 
-  /** Returns why it failed. Like each run of kubectl, it opens its own connection. */
+  /** Tries one write, and returns the error message if it fails. Like each run of kubectl, it opens a new connection. */
   async #attempt(): Promise<string | undefined> {
     const { apiUrl: api, dataDir, runtime } = this.#cluster
     const connection = new Connection(credentialsOf({ api, dataDir }), 'HTTP/1.1')

@@ -1,13 +1,15 @@
-// A process that follows the cluster's clock. lib/testing/clock has the other end, for Go and for Node.
+// The cluster's connection to one process that follows its clock. The other end, for Go and for Node, is in
+// lib/testing/clock.
 //
-// A command is four big-endian 64-bit integers, and gets one line in response. All times are milliseconds.
+// A command is four big-endian 64-bit integers, and the response is one line. All times are in milliseconds.
+// - `0 0 0 0` asks whether the process is idle. The response is `busy`, or `idle TRANSFERS NOW DUE...`. TRANSFERS is a
+//   counter that changes with each use of the network, NOW is the monotonic clock, and each DUE is a timer's due time
+//   on that clock.
+// - `1 AHEAD BY TRANSFERS` sets the wall clock AHEAD of the machine's, and advances the monotonic clock by BY. The
+//   response is `moved`, or `busy` if the process is working or its counter has changed. A counter of -1 forces the
+//   move. This is always the first command.
 //
-//   0 0 0 0               Are you idle? `busy`, or `idle TRANSFERS NOW DUE...`: a count that changes with each use of the network, the
-//                         monotonic clock, and when each timer is due on that clock.
-//   1 AHEAD BY TRANSFERS  Set your wall clock AHEAD of the machine's, and move your monotonic clock BY. `moved`, or `busy` if you are at
-//                         work or the count has changed. The count -1 forces the move. This is the first command.
-//
-// A Go test also sends `sleep UNTIL`, to ask that idle time be skipped until then.
+// A Go test can also send `sleep UNTIL`, to ask the cluster to skip idle time until then.
 
 import type { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
@@ -18,21 +20,21 @@ export interface FollowingProgram {
   readonly user: string
   /** Replicas have the same group. */
   readonly group: string
-  /** The processes that relay its requests. */
+  /** The pids of the processes that relay the program's requests. */
   readonly relays: readonly number[]
   isPaused: boolean
 }
 
-/** A process that has not responded for this long counts as busy. Its response is awaited again at the next look. */
+/** A process that does not respond within this time counts as busy. Later polls keep waiting for the same response. */
 const responseMs = 250
 
 export class Follower {
   readonly program: FollowingProgram
-  /** How far the cluster has moved without it. */
+  /** How far this process's clock lags behind the cluster's. */
   behindMs = 0
   /** The monotonic time until which a test sleeps. */
   sleepsUntilMs = 0
-  /** What it reported when it was last idle. */
+  /** The timers that the process reported when it was last idle. */
   sight: TimerSight = { nowMs: 0, dues: [], lasting: [] }
   #transfers = 0
   #duesAtMove: readonly number[] = []
@@ -54,7 +56,7 @@ export class Follower {
       })
   }
 
-  /** Resolves to `idle` only if it was idle at the previous look too, and has not used the network since. */
+  /** Resolves to `idle` only if the process was also idle at the previous poll, and has not used the network since. */
   async look(): Promise<'idle' | 'changed' | 'busy'> {
     const line = this.#waiting.length > 0 ? '' : await inTime(this.#ask(0, 0, 0, 0))
     if (!line.startsWith('idle ')) return 'busy'
@@ -65,7 +67,10 @@ export class Follower {
     return isSame ? 'idle' : 'changed'
   }
 
-  /** Unless it is forced, the process refuses if it has done anything since the last look, because a request may be in flight. */
+  /**
+   * Moves the process's clock to the cluster's time. Unless forced, the process rejects the move if it has been active
+   * since the last poll, because a request may be in flight.
+   */
   async catchUp(aheadMs: number, isForced: boolean): Promise<void> {
     const byMs = this.behindMs
     this.behindMs = 0

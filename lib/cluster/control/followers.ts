@@ -32,7 +32,7 @@ export interface SkipParams {
   readonly steps?: number
   /** The users of the programs that must follow. The call returns as soon as one does not. */
   readonly users?: readonly string[]
-  /** Returns after the first request that is not routine. */
+  /** If set, the call returns after the first API request that is not background traffic, such as a Lease renewal. */
   readonly untilRequest?: boolean
 }
 
@@ -44,10 +44,10 @@ export interface SkipReply {
 /** A standby takes over a Lease that it has not seen change for 15 s, so it must see several renewals in that time. */
 const replicaStepMsMax = 2_000
 const busyMsMax = 30_000
-/** A component that retries for this long while nothing changes is waiting for something that does not come. */
+/** A component that retries for this long while nothing changes is assumed to be stuck, and stops counting as busy. */
 const retriesMs = 2_000
 const lookMsMax = 50
-/** A sleep is skipped in steps of at most a hundredth of it, but these may be a second long. */
+/** A sleep is skipped in steps of at most a hundredth of its length, or one second if that is longer. */
 const stepsPerSleep = 100
 const sleepStepMsMin = 1_000
 const socketPathMax = 100 // Node truncates a longer path without an error.
@@ -83,7 +83,7 @@ export class Followers {
     return this.#follows(params.user)
   }
 
-  /** Tells every program the time, for example after the clock was set back. */
+  /** Sends the current time to every program, for example after the clock was set back. */
   async synchronize(): Promise<void> {
     await Promise.all([...this.#all].map(follower => follower.catchUp(this.#aheadMs, true)))
   }
@@ -117,7 +117,7 @@ export class Followers {
     void follower.catchUp(this.#aheadMs, true)
   }
 
-  /** A test that is never idle gets no error. It sleeps in real time until it is. */
+  /** Skips a Go test's sleep. A test that is not idle gets no error, but sleeps in real time until it becomes idle. */
   async #skipSleep(follower: Follower): Promise<void> {
     const leftMs = (): number => (this.#all.has(follower) ? follower.sleepsUntilMs - follower.sight.nowMs : 0)
     await this.#cluster.beforeClockMoves()
@@ -145,7 +145,7 @@ export class Followers {
       await this.#catchUp()
       skippedMs += stepMs
     }
-    // A paused program reads this when it continues.
+    // A paused program reads this command when it resumes.
     for (const follower of this.#all) if (follower.behindMs > 0) void follower.catchUp(this.#aheadMs, true)
     return { skippedMs, steps }
   }
@@ -155,7 +155,7 @@ export class Followers {
     await Promise.all(behind.map(follower => follower.catchUp(this.#aheadMs, false)))
   }
 
-  /** Resolves to false if it was cut short. It never leaves a program behind the cluster. */
+  /** Resolves to false if `isCutShort` ended the wait. It never returns while a program's clock lags behind the cluster's. */
   async #untilIdle(isCutShort: () => boolean): Promise<boolean> {
     for (const beganMs = performance.now(); ; ) {
       const busy = await this.#whoIsBusy()
@@ -172,8 +172,9 @@ export class Followers {
   }
 
   /**
-   * Follows the path of a message: from the programs through their relays to the cluster, and back. Anything that was in flight at the
-   * first look has changed a program's count, or keeps someone busy, by the second.
+   * Returns the name of a busy program or component, if there is one. It checks along the path of a message: from the
+   * programs through their relays to the cluster, and back. A message that was in flight at the first poll has, by the
+   * second, changed a program's transfer counter or made its receiver busy.
    */
   async #whoIsBusy(): Promise<string | undefined> {
     const { where } = this.#cluster.runtime
@@ -197,7 +198,7 @@ export class Followers {
     return relaying() ?? (await first(state => state !== 'idle')) ?? (this.#awake.length > followers.length ? 'a new process' : undefined)
   }
 
-  /** Kubelets and leaders send requests all the time, and a test may poll. */
+  /** Records a request as activity unless it is routine. Kubelets and leaders send requests all the time, and a test may poll. */
   #heard({ user, groups, resource, changed }: RecordedRequest): void {
     if (resource === 'leases' || resource === 'events' || (resource === 'nodes' && user.startsWith('system:node:'))) return
     const isOwn = [...this.#programs.values()].some(({ program }) => groups.includes(program.group))

@@ -19,9 +19,12 @@ export type Whose = Pick<HistoryOptions, 'user' | 'group'>
 
 /** The limit applies to writes and reads separately. */
 const entriesMax = 50_000
-/** An entry with a long command or many changes counts once more for each so many characters. */
+/** A large entry, such as one with a long command or many changes, counts towards the limit once per this many characters. */
 const entryLength = 1_024
-/** A paused apiserver is waited for no longer. What it has answered, it has told before. */
+/**
+ * How long to wait for an API server, which may be paused. Giving up loses nothing, because a server reports each
+ * request before it responds.
+ */
 const catchUpTimeoutMs = 2_000
 const openTimeoutMs = 20_000
 const reads = ['get', 'list', 'watch']
@@ -56,12 +59,12 @@ export class History {
     }
   }
 
-  /** It is told of each request from now on. */
+  /** Registers a listener for every future request. */
   listen(listener: (request: RecordedRequest) => void): void {
     this.#listeners.push(listener)
   }
 
-  /** All that was answered before this call, in the order in which it ended. */
+  /** Returns the requests that were completed before this call, in order of completion. */
   async read({ after = 0, reads = false, ...whose }: HistoryOptions): Promise<HistoryEntry[]> {
     await this.#askServers(catchUpTimeoutMs)
     const kept = reads ? [this.#writes, this.#reads] : [this.#writes]
@@ -74,14 +77,17 @@ export class History {
     return reads ? entries.sort((a, b) => a.sequence - b.sequence) : entries
   }
 
-  /** Who has last changed each Lease, by `namespace/name`. A holder renews often, so what is forgotten does not matter. */
+  /**
+   * Returns the user that last changed each Lease, keyed by `namespace/name`. Dropped entries do not matter, because a
+   * holder renews often.
+   */
   async leaseWriters(): Promise<Record<string, string>> {
     await this.#askServers(catchUpTimeoutMs)
     const writes = this.#writes.after(0).filter(({ changed, apiGroup }) => changed && apiGroup === 'coordination.k8s.io')
     return Object.fromEntries(writes.map(({ namespace, name, user }) => [`${namespace}/${name}`, user]))
   }
 
-  /** Rejects if an apiserver that lives does not say. */
+  /** Returns the requests that are still open. Rejects if a running API server does not reply in time. */
   async open(whose: Whose): Promise<OpenRequest[]> {
     const answers = await this.#askServers(openTimeoutMs)
     if (answers.some(answer => !answer.ok && answer.error.code === 'timeout'))
@@ -105,9 +111,9 @@ export class History {
 const isOf = ({ user, group }: Whose, asker: Pick<HistoryEntry, 'user' | 'groups'>): boolean =>
   (user === undefined || user === asker.user) && (group === undefined || asker.groups.includes(group))
 
-/** The latest entries, in order. */
+/** A bounded buffer of the most recent entries, in order. */
 class Latest {
-  /** The sequence of the last one that was dropped. */
+  /** The sequence number of the last entry that was dropped. */
   forgotten = 0
   #entries: HistoryEntry[] = []
   #first = 0

@@ -34,7 +34,7 @@ const programsMax = 256
 export const listPrograms = ({ dataDir }: ChangeableCluster): readonly ListedProgram[] =>
   Object.entries(readAddedImages(dataDir)).map(([name, { env: _, ...program }]) => ({ name, ...program }))
 
-/** Throws an Error that says what is wrong, and has changed nothing then. */
+/** If the request is invalid, this throws without changing anything. */
 export async function addProgram(
   cluster: ChangeableCluster,
   asked: NamedProgram
@@ -50,7 +50,7 @@ export async function addProgram(
   return { name, replaced }
 }
 
-/** Answers its full name. Null: no program has that name. */
+/** Returns the image's full name, or null if no program has that name. */
 export async function removeProgram(cluster: ChangeableCluster, asked: { readonly name: string }): Promise<string | null> {
   const reference = parseImage(String(asked.name))
   const name = reference === undefined ? '' : formatImage(reference)

@@ -27,7 +27,7 @@ import { joiningRoutes } from './routes.js'
 
 export interface JoinParams {
   readonly ttlMs: number
-  /** Default: what it was the last time, or upstream's. */
+  /** The default is the repository from the previous call, or else upstream's. */
   readonly imageRepository?: string
 }
 
@@ -35,11 +35,11 @@ export interface JoinCommand {
   readonly command: string
   readonly token: string
   readonly expires: string
-  /** Absent: the add-on was deleted. */
+  /** This is absent if the kube-proxy add-on was deleted. */
   readonly kubeProxyImage?: string
-  /** How many of kabuki's own nodes have the taint. */
+  /** The number of kabuki's own nodes that have the stand-in taint. */
   readonly tainted: number
-  /** Commands for this machine, and for the node. */
+  /** The routing commands to run on this machine (`here`) and on the joining node (`there`). */
   readonly routes: { readonly here: readonly string[]; readonly there: readonly string[] }
   readonly warnings: readonly string[]
 }
@@ -97,7 +97,10 @@ export async function joinCommand(cluster: ClusterInfo, { ttlMs, imageRepository
   return { command, token, expires, ...(image !== undefined && { kubeProxyImage: image }), tainted, routes, warnings }
 }
 
-/** Names this kabuki in `cluster-info`, unless an administrator has put a load balancer there. A node goes on to use what it says. */
+/**
+ * Writes this process's URL into `cluster-info`, unless an administrator has set another one, such as a load
+ * balancer's. A node keeps using that URL after it has joined.
+ */
 async function publish(cluster: ClusterInfo, own: string): Promise<{ readonly server: string; readonly hash: string }> {
   const found = (await read<ConfigMap>(cluster, infoPath))?.data?.kubeconfig ?? ''
   const [, server = ''] = /\bserver"?: *"?([^\s",]+)/.exec(found) ?? []
@@ -143,7 +146,7 @@ async function servicesOf(cluster: ClusterInfo): Promise<Pick<JoinFacts, 'servic
   return { serviceRange, clusterDns: formatIp(ipAt(parseIpRange(serviceRange) as IpRange, clusterDnsIndex)) }
 }
 
-/** The API servers do it. Answers how many have the taint. */
+/** Has the API servers taint kabuki's own nodes, and waits for that. Returns the number of tainted nodes. */
 async function taintStandIns(cluster: ClusterInfo): Promise<number> {
   await create(cluster, standInSettingsMap)
   const isOff = (await read<ConfigMap>(cluster, `${mapsPath}/${standInSettingsMap.metadata.name}`))?.data?.taint === 'false'
@@ -156,7 +159,7 @@ async function taintStandIns(cluster: ClusterInfo): Promise<number> {
   return nodes.filter(({ spec }) => spec.taints?.some(({ key }) => key === standInLabel)).length
 }
 
-/** Undefined: there is none. */
+/** Returns undefined if the object does not exist. */
 async function read<T>(cluster: ClusterInfo, path: string): Promise<Partial<T> | undefined> {
   const answer = await askApi<T>(cluster, 'GET', path)
   return answer.status === 404 ? undefined : answered(answer, failed)
@@ -167,7 +170,7 @@ async function create(cluster: ClusterInfo, object: KubeadmObject): Promise<void
   if (answer.status !== 409) answered(answer, failed)
 }
 
-/** False: somebody else has changed it, and it stays so. */
+/** Returns false if another field manager has changed the object, in which case that change is kept. */
 async function apply(cluster: ClusterInfo, object: KubeadmObject, manager = 'kabuki'): Promise<boolean> {
   const answer = await askApi(cluster, 'APPLY', `${collectionOf(object)}/${object.metadata.name}?fieldManager=${manager}`, object)
   if (answer.status !== 409) answered(answer, failed)

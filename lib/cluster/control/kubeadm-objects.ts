@@ -4,9 +4,9 @@ import { standInLabel } from '../../kubernetes/names/index.js'
 import { clusterPodRange } from '../../kubernetes/network/index.js'
 
 export interface JoinFacts {
-  /** `v1.34.0` */
+  /** The Kubernetes release, such as `v1.34.0`. */
   readonly release: string
-  /** `https://192.0.2.1:6443` */
+  /** The API server's URL, such as `https://192.0.2.1:6443`. */
   readonly server: string
   readonly serviceRange: string
   readonly clusterDns: string
@@ -29,13 +29,13 @@ const nodes = { apiGroup: rbac, kind: 'Group', name: 'system:nodes' }
 const approvals = 'system:certificates.k8s.io:certificatesigningrequests'
 const proxyFolder = '/var/lib/kube-proxy'
 
-/** That of its kind, in its namespace. */
+/** Returns the API path of the collection for the object's kind and namespace. */
 export function collectionOf({ apiVersion, kind, metadata }: KubeadmObject): string {
   const within = metadata.namespace === undefined ? '' : `/namespaces/${metadata.namespace}`
   return `${apiVersion === 'v1' ? '/api' : '/apis'}/${apiVersion}${within}/${kind.toLowerCase()}s`
 }
 
-/** Who may read what, and whose certificates are approved. */
+/** The RBAC objects that let joining nodes read their configuration and have their certificates approved. */
 export const joinRights = (): readonly KubeadmObject[] => [
   { ...rbacObject('ClusterRole', { name: 'kubeadm:get-nodes' }), rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get'] }] },
   clusterBinding('kubeadm:get-nodes', 'kubeadm:get-nodes', joiners),
@@ -89,7 +89,7 @@ staticPodPath: /etc/kubernetes/manifests
 `
   })
 
-/** As in kind, it leaves the size of the kernel's table of connections alone. */
+/** As in kind, `maxPerCore: 0` keeps kube-proxy from resizing the kernel's conntrack table. */
 export const kubeProxyConfig = ({ server }: JoinFacts): KubeadmObject =>
   configMap('kube-proxy', {
     'config.conf': `apiVersion: kubeproxy.config.k8s.io/v1alpha1
@@ -121,7 +121,7 @@ users:
 
 export const kubeProxyImage = ({ imageRepository, release }: JoinFacts): string => `${imageRepository}/kube-proxy:${release}`
 
-/** The add-on without its ConfigMap. kabuki's own nodes have a kube-proxy that is an actor. */
+/** Returns the kube-proxy add-on, except for its ConfigMap. It skips kabuki's own nodes, whose kube-proxy is an actor. */
 export function kubeProxyAddOn(facts: JoinFacts): readonly KubeadmObject[] {
   const name = 'kube-proxy'
   const labels = { 'k8s-app': name }
@@ -196,7 +196,7 @@ const clusterBinding = (name: string, role: string, subject: object): KubeadmObj
   subjects: [subject]
 })
 
-/** A Role and its binding, both called `name`, by which `subjects` read one ConfigMap. */
+/** Returns a Role and a RoleBinding, both called `name`, that let `subjects` read one ConfigMap. */
 const reading = (namespace: string, map: string, name: string, subjects: readonly object[]): readonly KubeadmObject[] => [
   {
     ...rbacObject('Role', { name, namespace }),

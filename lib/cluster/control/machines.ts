@@ -1,4 +1,4 @@
-// Starts and stops machines so that they match the plan after nodes are added or removed. It writes no API objects.
+// Starts and stops machines so that they match the topology after nodes are added or removed. It writes no API objects.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
@@ -21,7 +21,10 @@ const endMsMax = 5_000
 const readyMsMax = 30_000
 const ofCluster = clusterSupervisor as Ref<SupervisorProtocol>
 
-/** Resolves when the nodes that go have ended, and those that come are ready. A node whose arguments change does both. */
+/**
+ * Resolves when the removed nodes have stopped and the added nodes are ready. A node whose arguments changed is removed
+ * and added again.
+ */
 export async function changeMachines(cluster: ChangeableCluster, nodes: NodeChanges): Promise<void> {
   const before = new Map(cluster.plan.machines.map(machine => [machine.name, machine]))
   const plan = cluster.replan(nodes)
@@ -33,24 +36,30 @@ export async function changeMachines(cluster: ChangeableCluster, nodes: NodeChan
     await endMachine(cluster, name, 'its node was removed')
     await cluster.runtime.kernel?.services.removeNode(name)
   }
-  cluster.plan = plan // Not earlier: to end the faults on a machine, it must be known.
+  cluster.plan = plan // Switch the topology only now, because healing the faults on a removed machine needs the old one.
   const changed = differing(after, before)
   for (const machine of changed) if (!isNode(machine)) await revise(cluster, before.get(machine.name) as MachinePlan, machine)
   for (const machine of changed.filter(isNode)) await begin(cluster, machine)
 }
 
-/** Tells the components of all machines their arguments of now, and restarts no node. Supervisors keep them for those that do not run. */
+/**
+ * Sends updated arguments to the components of all machines, without restarting any node. Supervisors store the
+ * arguments for components that are not running.
+ */
 export async function reviseMachines(cluster: ChangeableCluster): Promise<void> {
   const before = new Map(cluster.plan.machines.flatMap(({ children }) => children.map(({ address, args }) => [address, args])))
   cluster.plan = cluster.replan(cluster.nodeChanges)
   for (const { name, children } of cluster.plan.machines) {
-    // A kubelet comes after its runtime, which has to know an image when it is asked to start it.
+    // Update a kubelet after its container runtime, which must know an image by the time the kubelet asks to start it.
     for (const child of [...children].reverse().filter(({ address, args }) => !isDeepStrictEqual(args, before.get(address))))
       await cluster.runtime.call(`root/${name}` as Ref<SupervisorProtocol>, tellMs, 'revise', child)
   }
 }
 
-/** The components that know of nodes learn of them. One that starts on demand, the page, shows what it finds. */
+/**
+ * Updates the components whose arguments depend on the set of nodes. On-demand components are skipped, because the
+ * dashboard discovers the nodes itself.
+ */
 async function revise({ runtime }: ChangeableCluster, before: MachinePlan, after: MachinePlan): Promise<void> {
   const supervisor = `root/${after.name}` as Ref<SupervisorProtocol>
   for (const { address } of before.children)
@@ -71,11 +80,14 @@ async function begin(cluster: ChangeableCluster, machine: MachinePlan): Promise<
       throw new Error(`${machine.name} was added, but is not ready after ${readyMsMax / 1000} s: run \`kabuki status\` to see why`)
     await sleep(lookMs)
   }
-  // Not earlier: its supervisor would not be there to hear it.
+  // Apply the active pod faults only now that the node's supervisor is running to receive them.
   if (cluster.faultsIfAny !== undefined) imposePods(cluster, cluster.faultsIfAny.injector.conditions.pods)
 }
 
-/** Its actors are killed: one that is paused or has no power would never stop by itself. */
+/**
+ * Kills the machine's actors instead of stopping them, because an actor that is paused or has lost power would never
+ * stop by itself.
+ */
 export async function endMachine(cluster: ChangeableCluster, machine: string, reason: string): Promise<void> {
   const { runtime } = cluster
   await runtime.call(ofCluster, tellMs, 'drop', { address: `root/${machine}` })
@@ -90,7 +102,10 @@ export async function endMachine(cluster: ChangeableCluster, machine: string, re
   wipeDisk(runtime.dataDir, machine)
 }
 
-/** Its supervisor is gone, so this starts nothing. A later node of that name begins whole. */
+/**
+ * Heals the faults on a removed machine, so that a later node with the same name starts healthy. This restarts nothing,
+ * because the machine's supervisor is gone.
+ */
 async function endFaults({ faultsIfAny: driver }: ChangeableCluster, machine: string): Promise<void> {
   if (driver?.injector.inForce.some(({ targets }) => targets.some(target => machineOf(target) === machine)) !== true) return
   await Promise.allSettled(['resume', 'heal'].map(action => driver.inject({ action, targets: [machine] })))

@@ -21,7 +21,7 @@ import { changeMachines } from './machines.js'
 export { changeMachines }
 
 export interface NodeOptions {
-  /** `worker-N`. Default: the highest number plus one. */
+  /** A name of the form `worker-N`. Default: the highest existing number plus one. */
   readonly name?: string
   readonly labels?: AddedNode['labels']
   readonly taints?: AddedNode['taints']
@@ -43,7 +43,7 @@ export interface Listed {
   }[]
 }
 
-/** Each has threads of its own, which take some 40 MB. */
+/** The number is limited because each added node has its own threads, which take about 40 MB. */
 const addedNodesMax = 32
 /** A node has a /24 for itself and its pods. */
 const podsMax = 250
@@ -60,7 +60,7 @@ export async function addNode(cluster: ChangeableCluster, options: NodeOptions):
   const { name } = node
   const own = Object.entries(node.labels).filter(([key]) => key === zoneLabel || !/(^|\.)(kubernetes|k8s)\.io\//.test(key))
   await changeMachines(cluster, withNode(nodeChanges, { ...node, labels: Object.fromEntries(own) }))
-  // A kubelet may not give its node most labels of Kubernetes, such as a role (NodeRestriction).
+  // NodeRestriction forbids a kubelet to set most Kubernetes labels, such as a role, on its own Node. So we add those through the API.
   if (own.length < Object.keys(node.labels).length) {
     const labelled = await askApi(cluster, 'PATCH', `${nodesPath}/${name}`, { metadata: { labels: node.labels } })
     answered(labelled, `${name} was added, but lacks labels, which \`kubectl label\` can add`)
@@ -86,7 +86,7 @@ const runningNodes = ({ shape, nodeChanges, member }: ChangeableCluster): string
 export const noSuchNode = (name: string): Error =>
   new Error(`this cluster runs no node ${JSON.stringify(name)}: \`kabuki status\` lists its machines`)
 
-/** A Node that is left from an earlier start keeps its name: a kubelet would take it over as it is. */
+/** A generated name avoids Node objects left over from an earlier start, because the new kubelet would adopt such a Node unchanged. */
 async function nameFor(cluster: ChangeableCluster, asked: string | undefined): Promise<string> {
   const { shape, member } = cluster
   const max = nodesMax[shape.runtime]
@@ -101,7 +101,7 @@ async function nameFor(cluster: ChangeableCluster, asked: string | undefined): P
   return name
 }
 
-/** The API judges labels, taints and amounts in a dry run, and writes the amounts as it will store them. */
+/** Lets the API validate the labels, taints and capacity in a dry run, which also returns the quantities in canonical form. */
 async function checked(
   cluster: ChangeableCluster,
   name: string,
@@ -129,7 +129,10 @@ async function checked(
   return { name, labels: metadata.labels, taints, capacity: amounts }
 }
 
-/** The pod garbage collector would do the same a minute later, and does it for a pod that fails here. Answers how many were deleted. */
+/**
+ * Deletes a removed node's pods, and returns how many were deleted. The pod garbage collector would do the same a
+ * minute later, and handles any pod that we fail to delete.
+ */
 export async function deletePods(cluster: ClusterActors, node: string): Promise<number> {
   const listed = await askApi<Listed>(cluster, 'GET', `/api/v1/pods?fieldSelector=spec.nodeName%3D${node}`)
   const lastTransitionTime = secondsText(cluster.runtime.clock.nowMs())
@@ -140,7 +143,7 @@ export async function deletePods(cluster: ClusterActors, node: string): Promise<
     if (status?.phase !== 'Succeeded' && status?.phase !== 'Failed')
       await askApi(cluster, 'PATCH', `${path}/status`, { metadata: { uid }, status: failed })
     const answer = await askApi(cluster, 'DELETE', path, { gracePeriodSeconds: 0, preconditions: { uid } })
-    return [200, 404, 409].includes(answer.status) // Its controller may have been faster.
+    return [200, 404, 409].includes(answer.status) // The pod's controller may already have deleted or replaced it.
   })
   return (await Promise.all(deleted)).filter(Boolean).length
 }

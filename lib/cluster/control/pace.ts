@@ -22,7 +22,10 @@ export interface Pace {
 const strideMsMin = 250
 /** Steps grow by this factor even if a program keeps sending requests, which limits their number. */
 const growth = 1.05
-/** A work queue sets its timer again and again, for nearly the same moment. */
+/**
+ * Timers that are due within this time of each other count as the same timer, because a work queue keeps resetting its
+ * timer for nearly the same moment.
+ */
 const sameTimerMs = 50
 
 export const lastingTimers = (before: readonly number[], now: readonly number[]): number[] =>

@@ -17,17 +17,20 @@ const startTimeoutMs = 20_000
 const startRetryMs = 20
 const tellTimeoutMs = 2_000
 
-/** The same for as long as the cluster has its data: a page that is open comes back when the cluster does. */
+/** The token stays the same for the life of the data directory, so an open dashboard reconnects after the cluster restarts. */
 export const pageToken = ({ admin }: Pki): string =>
   createHmac('sha256', admin.keyPem).update('page').digest('base64url').slice(0, tokenLength)
 
 export interface Opened {
   readonly page: string
-  /** Leads there once, within a minute: for the command line of a browser, which others may read. */
+  /**
+   * A single-use URL that leads to the dashboard and expires after a minute. It is meant for a browser's command line,
+   * which other users can read.
+   */
   readonly ticket: string
 }
 
-/** Once it is served. */
+/** Starts the dashboard if needed, and resolves once it is serving. */
 export async function openPage({ runtime, pageUrl }: ClusterInfo): Promise<Opened> {
   if (pageUrl === undefined) throw new Error('this cluster has no dashboard: `kabuki up` serves one')
   for (const untilMs = performance.now() + startTimeoutMs; performance.now() < untilMs; await sleep(startRetryMs)) {
@@ -49,16 +52,16 @@ export interface LoggedAction {
 
 const actionsMax = 100
 
-/** What was done to a cluster on purpose, by whomever, so that everybody who looks sees it, also if they come later. */
+/** A log of the recent faults and heals from all clients, so that a dashboard that connects later still sees them. */
 export class ActionLog {
   readonly #actions: LoggedAction[] = []
   #isAsked = false
-  /** Is called after each. */
+  /** Called after each action is added. */
   onAdded: ((logged: LoggedAction) => void) | undefined
 
   add({ runtime }: ClusterInfo, record: FaultRecord, isHarm: boolean): void {
     const { fault, sentence: text, targets, sinceMs } = record
-    // The wall clock counts whole milliseconds, and a cause must not come after its effect.
+    // We subtract an extra millisecond, because the wall clock is only that precise and a fault must not appear after its effects.
     const atUs = Math.max(0, Math.round((runtime.archive?.nowUs() ?? 0) - (Date.now() - sinceMs + 1) * 1000))
     const logged: LoggedAction = { record, action: { what: 'deed', atUs, deed: fault.action, text, targets, isHarm } }
     if (this.#actions.push(logged) > actionsMax) this.#actions.shift()
@@ -70,7 +73,7 @@ export class ActionLog {
     return this.#actions.findLast(({ record }) => record.id === id)
   }
 
-  /** Whoever asks is told of the next ones when they happen. */
+  /** Returns the logged actions. After the first call, new actions are also pushed to the dashboard. */
   all(): readonly ActionRecord[] {
     this.#isAsked = true
     return this.#actions.map(({ action }) => action)

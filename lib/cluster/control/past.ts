@@ -9,18 +9,18 @@ import type { Remembered } from './reset.js'
 import { storesOf } from './store-members.js'
 
 export interface PastParams {
-  /** Absent: from what `reset` goes back to, with what there was then. */
+  /** The revision to read after. If it is absent, the reply holds the objects of the state that `reset` restores. */
   readonly after?: number
 }
 
 export interface PastReply {
   readonly revision: number
-  /** There is more, after `revision`. */
+  /** Whether there are more changes after `revision`. */
   readonly more: boolean
   readonly changes: readonly PastChange[]
 }
 
-/** Without an object: it is deleted. */
+/** A change without an `object` is a deletion. */
 export interface PastChange {
   readonly key: string
   readonly revision: number
@@ -40,9 +40,9 @@ interface Changes extends Omit<PastReply, 'changes'> {
 const askMs = 5_000
 const idleMs = 2_000
 const window = 1_024
-const bytesMax = 16 << 20 // Per response.
+const bytesMax = 16 << 20 // The size limit for one response.
 const root = '/registry/'
-/** Not only objects, so that every revision shows itself. */
+/** We watch all keys, not only API objects, so that every revision produces an event. */
 const everyKey = { key: '\0', end: '\0' }
 const decoder = new TextDecoder()
 
@@ -61,7 +61,10 @@ export async function pastOf(cluster: ClusterInfo, remembered: Remembered | unde
   throw new Error(`the store's history cannot be read: ${failure}`)
 }
 
-/** Up to what was acknowledged before this was asked, or as much as fits; or why not. */
+/**
+ * Returns the changes up to the last write that was acknowledged before this call, or as many as fit. Returns an error
+ * message on failure.
+ */
 function* changesAfter(store: StoreRef, after: number): Flow<Changes | string> {
   const newest = yield* ask(store, askMs, 'revision')
   if (!newest.ok) return newest.error.detail
@@ -102,7 +105,7 @@ function changeOf({ type, kv: { key, modRevision: revision, value } }: StoreEven
 const encryptedHead = 'k8s:enc:'
 const isEncrypted = ({ value }: Change): boolean => decoder.decode(value?.subarray(0, encryptedHead.length)) === encryptedHead
 
-/** As text. What is encrypted in the store an apiserver decrypts. */
+/** Converts the values to text. Encrypted values are first sent to an API server to be decrypted. */
 async function revealed({ runtime, member }: ClusterInfo, { changes, ...reply }: Changes): Promise<PastReply> {
   const encrypted = changes.filter(isEncrypted)
   const values = new Map(changes.map(change => [change, change.value]))

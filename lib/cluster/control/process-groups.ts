@@ -9,12 +9,12 @@ interface Stat {
 }
 
 export class ProcessGroups {
-  /** The group of each process of the machine, read once. */
+  /** Caches the process group of each process on the machine. */
   #groups = new Map<string, number | undefined>()
-  /** By leader: the thread that was runnable at the last look, and most likely still is. */
+  /** For each group leader, the thread that was runnable at the last check. It most likely still is, so we try it first. */
   readonly #likeliest = new Map<number, string>()
 
-  /** `leader`: the pid of the process that leads the group. */
+  /** `leader` is the pid of the group's leader. */
   isRunnable(leader: number): boolean {
     const last = this.#likeliest.get(leader)
     if (last !== undefined && isRunnable(last)) return true
@@ -40,10 +40,13 @@ export class ProcessGroups {
   }
 }
 
-/** R: it runs, or waits for a processor. D: it waits for a disk. */
+/** State R means running or waiting for a CPU, and state D means waiting for disk I/O. */
 export const isRunnable = (thread: string): boolean => /^[RD]$/.test(statOf(thread)?.state ?? '')
 
-/** Undefined: it has ended. See proc_pid_stat(5): the name before these fields may itself hold spaces and brackets. */
+/**
+ * Returns undefined if the process has exited. The command name before these fields may contain spaces and parentheses
+ * (see proc_pid_stat(5)).
+ */
 function statOf(folder: string): Stat | undefined {
   try {
     const text = readFileSync(`${folder}/stat`, 'latin1')

@@ -1,7 +1,7 @@
-// Restores the store to a remembered state between tests. The state is kept as unparsed bytes.
+// Restores the store to a saved baseline between tests. The baseline is kept as unparsed bytes.
 //
-// Watchers see ordinary updates and deletions. Writes that were already in flight are undone too. Events and the Leases of components are
-// left alone.
+// Watchers see ordinary updates and deletions. Writes that were already in flight are undone too. Events and the Leases
+// of components are left alone.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Ref } from '../../runtime/actor/index.js'
@@ -24,12 +24,12 @@ export interface ResettableCluster extends ChangeableCluster {
 
 export interface Remembered {
   readonly revision: number
-  /** What comes after this revision is of the present test. */
+  /** The changes after this revision belong to the current test. */
   since: number
   readonly values: ReadonlyMap<string, Uint8Array>
-  /** The store has forgotten what came before this revision. */
+  /** The store's history has been compacted up to this revision. */
   compacted: number
-  /** By key, the revision at which it was last put back. */
+  /** The revision at which each key was last restored. */
   readonly restored: Map<string, number>
   readonly nodes: NodeChanges
   /** How far the cluster's clock was ahead of `performance.now()`. */
@@ -46,24 +46,27 @@ export interface ResetOptions {
 const askMs = 10_000
 const retryMs = 50
 const passing = ['no leader', 'leader lost', 'unreachable', 'down']
-const opsPerTxn = 100 // The store takes 128.
+const opsPerTxn = 100 // The store accepts at most 128 operations per transaction.
 const root = '/registry/'
-const rootEnd = '/registry0' // The next after all that begin with it.
+const rootEnd = '/registry0' // The first key after all keys with the prefix `/registry/`.
 const ofNow = /^\/registry\/(leases|events)\//
-/** What others are made from goes first, so that nobody makes them again. */
+/** Controllers create these objects. They are deleted after their owners, so that they are not recreated. */
 const madeByOthers = /^\/registry\/(pods|replicasets|jobs|controllerrevisions|endpointslices|services\/endpoints)\//
 
 const completeTimeoutMs = 30_000
-/** A program that still runs writes anew each time. */
+/** The number of passes is limited, because a program that is still running would write again after each. */
 const passesMax = 3
 const compactEveryRevisions = 1_000
 const stillTimeoutMs = 1_000
-/** Longer waits are retries, which will find the cluster as it is after the reset. */
+/** We only wait for timers up to this long. Longer ones are retries, which will see the state after the reset. */
 const momentMs = 4
-/** Two readings of a clock that nobody has moved differ by less. */
+/** A clock offset below this is measurement noise, not skipped time. */
 const clockSlackMs = 50
 
-/** What an apiserver makes itself a moment after it serves, such as the default roles, belongs to the state to go back to. */
+/**
+ * Waits for the objects that an API server creates shortly after it starts serving, such as the default roles. They
+ * belong in the baseline.
+ */
 async function completed({ plan, runtime }: ResettableCluster): Promise<void> {
   const servers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver').map(one => one.address))
   const isComplete = (): boolean => servers.some(address => runtime.facts.of(address)?.complete === true)
@@ -127,16 +130,19 @@ async function healAll(cluster: ResettableCluster): Promise<void> {
   await cluster.ready()
 }
 
-/** Nobody reads what came before the test that ends now. Without this a thousand tests would fill the store's history and its log. */
+/**
+ * Compacts the history from before the test that just ended, which is no longer read. Otherwise a thousand tests would
+ * fill the store's history and log.
+ */
 async function compact(cluster: ResettableCluster, then: Remembered): Promise<void> {
   if (then.since - then.compacted < compactEveryRevisions) return
   then.compacted = then.since
-  // It refuses if it has compacted further by itself.
+  // The store rejects this if it has already compacted further.
   await inStore(cluster, 'compact', { revision: then.since }).catch(() => undefined)
   await Promise.all(storesOf(cluster).map(store => cluster.runtime.call(store as Ref<StoreMemberProtocol>, askMs, 'freshSnapshot')))
 }
 
-/** False: all was as it should be. */
+/** Returns false if the store already matched the baseline. */
 async function takeBack(cluster: ResettableCluster, then: Remembered): Promise<boolean> {
   const { kvs, revision } = await inStore<StoreRangeAnswer>(cluster, 'range', { key: root, end: rootEnd, keysOnly: true })
   const ops = changesBack(then, kvs)
@@ -149,7 +155,7 @@ async function takeBack(cluster: ResettableCluster, then: Remembered): Promise<b
   return ops.length > 0
 }
 
-/** Resolves when all components have heard of the changes, and what they did about them is stored. */
+/** Resolves when all components have received the changes and their resulting writes are stored. */
 async function stillness({ runtime }: ResettableCluster): Promise<void> {
   for (const untilMs = performance.now() + stillTimeoutMs; performance.now() < untilMs; await sleep(momentMs)) {
     const { isMoving, waits } = await survey(runtime.where)
@@ -171,7 +177,7 @@ function changesBack({ revision, values, restored }: Remembered, now: readonly P
   return [...back, ...added.filter(op => !isLater(op as { key: string })), ...added.filter(op => isLater(op as { key: string }))]
 }
 
-/** Each of these may be asked twice. So it asks the members in turn while one is down, or they elect a leader. */
+/** Tries the store members in turn while one is down or an election is in progress. All of these requests are safe to repeat. */
 async function inStore<T>(cluster: ResettableCluster, type: 'range' | 'txn' | 'compact', body: object): Promise<T> {
   const stores = storesOf(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own: it cannot be reset')

@@ -10,8 +10,8 @@ const askMs = 2_000
 
 export interface Route {
   readonly proxies: readonly Explanation[]
-  readonly silent: readonly string[] // Nodes whose kube-proxy did not answer.
-  /** Real pods follow rules in the kernel, which work without kube-proxy. */
+  readonly silent: readonly string[] // The nodes whose kube-proxy did not reply.
+  /** Set if the pods are real containers. Their traffic follows rules in the kernel, which keep working while kube-proxy is down. */
   readonly hasKernelRules?: true
 }
 

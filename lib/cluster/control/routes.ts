@@ -15,17 +15,20 @@ import type { ClusterInfo } from '../cluster-info.js'
 
 export interface Routes {
   readonly machines: readonly { readonly name: string; readonly address: string; readonly commands: readonly string[] }[]
-  /** How many there are, if `machines` lists only the first. */
+  /** The total number of machines, if `machines` is truncated. */
   readonly machineCount?: number
-  /** For people: all of it, with a comment for each machine. With one machine asked for, only its commands. */
+  /**
+   * The text to print: all commands, with a comment for each machine. If one machine was requested, it has only that
+   * machine's commands.
+   */
   readonly lines: readonly string[]
 }
 
-/** Each has a line for every other, so more are only listed one at a time. */
+/** Each machine needs a route to every other, so the output grows quadratically. Further machines must be requested one at a time. */
 const machinesShownMax = 32
 const newNode = { address: '' }
 
-/** `machine`: a name or an address. Throws an Error that says what to do. */
+/** `machine` is a name or an address. Throws if no such machine has joined. */
 export async function routesOf(cluster: ClusterInfo, { machine }: { readonly machine?: string | undefined } = {}): Promise<Routes> {
   const { network, all } = await machinesOf(cluster)
   const asked = all.filter(({ name, address }) => machine === undefined || machine === name || machine === address)
@@ -51,7 +54,7 @@ export async function routesOf(cluster: ClusterInfo, { machine }: { readonly mac
   return { machines, ...(hidden > 0 && { machineCount: asked.length }), lines }
 }
 
-/** What can be set before a node has joined: on this machine, and on that node. */
+/** Returns the route commands that can be run before a node joins, for this machine (`here`) and for that node (`there`). */
 export async function joiningRoutes(
   cluster: ClusterInfo
 ): Promise<{ readonly here: readonly string[]; readonly there: readonly string[] }> {
@@ -67,7 +70,7 @@ async function machinesOf(cluster: ClusterInfo) {
   return { network, all: routedMachines(network, body.items ?? []) }
 }
 
-/** Undefined: it has no advertised address. */
+/** Returns undefined if the cluster has no advertised address. */
 export function networkOf(cluster: ClusterInfo, members: ClusterStatus['members']): NetworkStatus | undefined {
   const address = cluster.shape.advertiseAddress
   if (address === undefined) return undefined
@@ -87,7 +90,10 @@ export function networkOf(cluster: ClusterInfo, members: ClusterStatus['members'
   }
 }
 
-/** `eth0  0001F40A  020012C6  0003  0  0  0  00FFFFFF …`: the destination and the mask, with their bytes reversed. */
+/**
+ * Parses rows such as `eth0 0001F40A 020012C6 0003 0 0 0 00FFFFFF …`. The destination and the mask are hexadecimal,
+ * with their bytes reversed.
+ */
 function routesHere(): readonly string[] | undefined {
   const rows = systemText('/proc/net/route')?.trim().split('\n').slice(1)
   return rows?.flatMap(row => {
@@ -108,6 +114,6 @@ function systemText(file: string): string | undefined {
   try {
     return fs.readFileSync(file, 'latin1')
   } catch {
-    return undefined // Not Linux.
+    return undefined // These files exist only on Linux.
   }
 }

@@ -1,14 +1,15 @@
 // Waits until a cluster is idle, and skips the delays that pods are waiting for.
 //
-// Messages in flight, open requests and runnable threads are certain signs of work, and are always waited for. An actor's short timer is
-// probably a retry, and is waited for while objects still change. The timers of external programs are invisible, so only a quiet period
-// covers them. A delay is skipped only when everything is quiet, so that all components have seen the state before it.
+// Messages in flight, open requests and runnable threads are certain signs of work, and are always waited for. An
+// actor's short timer is probably a retry, and is waited for while objects still change. The timers of external
+// programs are invisible, so only a quiet period covers them. A delay is skipped only when everything is quiet, so that
+// all components have seen the state before it.
 //
-// The API servers notify it of each request. So it does not look at the threads while requests keep coming, and a request ends a quiet
-// period at once. Only a running program and an actor's timer, which tell nobody, are polled.
+// The API servers report each request. So we do not poll the threads while requests keep coming, and a request ends a
+// quiet period at once. Only running programs and actors' timers, which produce no notification, are polled.
 //
-// Real containers do not follow the cluster's clock, and advancing it would use up their probes and grace periods. With them, delays are
-// not skipped.
+// Real containers do not follow the cluster's clock, and advancing it would use up their probes and grace periods. With
+// them, delays are not skipped.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
@@ -21,10 +22,10 @@ import { ProcessGroups } from './process-groups.js'
 
 export interface SettleParams {
   readonly quietMs: number
-  /** After so long it answers `busy`, unless a quiet has begun. */
+  /** After this long the call returns `busy`, unless a quiet period has already started. */
   readonly forMs: number
   readonly skipWaits: boolean
-  /** Each leads a process group. */
+  /** The programs to wait for. Each pid is the leader of a process group. */
   readonly programs: readonly { readonly user: string; readonly pid: number }[]
 }
 
@@ -38,27 +39,30 @@ interface Look {
 }
 
 const lookMs = 10
-/** While others are at work it looks less and less often, so as to leave them the processor. */
+/** While the cluster is busy, polling backs off to this interval, so that it takes little CPU away from the work. */
 const lookMsMax = 80
-/** Requests that are closer together belong to one burst. */
+/** Requests that are less than this far apart belong to one burst. */
 const pauseMs = 10
 /** The longest polling interval while the cluster is idle. */
 const silenceMsMax = 250
-/** The quiet before a delay is skipped. If it was too short, somebody has missed a state, as happens in a real cluster. */
+/**
+ * The quiet period before a delay is skipped. If it is too short, a component misses an intermediate state, as can
+ * happen in a real cluster.
+ */
 const stageMs = 40
-/** A quiet that has begun in time may end this much after its own length. */
+/** A quiet period that started before the deadline gets this much extra time to complete. */
 const overtimeMs = 1_000
-/** Who retries or polls for so long while nothing changes waits for something that does not come. */
+/** A component that retries or polls for this long while nothing changes is assumed to be stuck, and stops counting as busy. */
 const retriesMs = 2_000
-/** A longer delay is meant to be seen. */
+/** A longer delay is assumed to be something that the test wants to observe, and is not skipped. */
 const delayMsMax = 300_000
 /** Delays that end within this time of the first are skipped with it. */
 const togetherMs = 500
-/** In a row that changed nothing, such as looks for a volume that nobody attaches. */
+/** The limit on consecutive skips that change nothing, as when a kubelet polls for a volume that is never attached. */
 const vainSkipsMax = 10
 const askMs = 2_000
 const administrator = 'kubernetes-admin'
-/** These are written all the time, or only tell of other work. */
+/** Requests for these resources are not activity. Leases are written all the time, and Events only report other work. */
 const background = ['leases', 'events']
 
 export interface SettlingCluster extends ClusterInfo {
@@ -76,7 +80,7 @@ export function settle(cluster: SettlingCluster, params: SettleParams): Promise<
   return settler.settle(params)
 }
 
-/** It outlives a call, so that many short calls come to the same as a long one. */
+/** The state persists between calls, so that many short calls behave like one long call. */
 class Settler {
   readonly #cluster: SettlingCluster
   readonly #groups = new ProcessGroups()
@@ -86,7 +90,7 @@ class Settler {
   #active = { atMs: 0, who: '' }
   #retriesSinceMs: number | undefined
   #vainSkips = 0
-  /** When a look last found nobody at work, or a call began. */
+  /** The last time that a check found the cluster idle, or that a call started. */
   #calmAtMs = 0
 
   constructor(cluster: SettlingCluster) {
@@ -96,7 +100,7 @@ class Settler {
 
   async settle({ quietMs, forMs, skipWaits, programs }: SettleParams): Promise<SettleReply> {
     const untilMs = performance.now() + forMs
-    let sinceMs: number | undefined // When the quiet began.
+    let sinceMs: number | undefined // The start of the current quiet period.
     let neededMs = quietMs
     this.#calmAtMs = performance.now()
     for (;;) {
@@ -115,7 +119,7 @@ class Settler {
       this.#calmAtMs = performance.now()
       sinceMs ??= this.#calmAtMs
       neededMs = delay === undefined ? quietMs : Math.min(quietMs, stageMs)
-      // A timer may fire a little early, which would cost another look.
+      // Add a millisecond, because a timer that fires slightly early would cost another check.
       const leftMs = Math.max(0, Math.ceil(sinceMs + neededMs - performance.now())) + 1
       if (isBroken || quietForMs < neededMs) await this.#quietFor(Math.min(silenceMsMax, leftMs), untilMs)
       else if (delay !== undefined) await this.#skip(delay)
@@ -128,7 +132,7 @@ class Settler {
 
   #heard({ user, verb, resource, changed }: RecordedRequest): void {
     if (background.includes(resource)) return
-    // A test may look on, by `client.until`.
+    // The test's own reads, such as those of `client.until`, are not activity.
     if (user === administrator && ['get', 'list', 'watch'].includes(verb)) return
     this.#work(`${user} asks to ${verb} ${resource}`)
     this.#heardAtMs = performance.now()
@@ -138,7 +142,7 @@ class Settler {
     this.#vainSkips = 0
   }
 
-  /** Sleeps for that long. If a request comes first, it returns when the requests pause, or at `untilMs`. */
+  /** Sleeps for `ms`. If a request arrives first, it returns when the burst of requests ends, or at `untilMs`. */
   async #quietFor(ms: number, untilMs: number): Promise<void> {
     await new Promise<void>(resolve => {
       const wake = (): void => {
@@ -153,13 +157,16 @@ class Settler {
     while (leftMs() >= 1) await sleep(leftMs())
   }
 
-  /** The quiet begins anew. */
+  /** Records activity, which restarts the quiet period. */
   #work(who: string): Look {
     this.#active = { atMs: performance.now(), who }
     return { busy: [who] }
   }
 
-  /** Only the look that may be the last needs to be exact. What is open matters only at the end of a quiet: if it ends before, that is heard. */
+  /**
+   * Checks what is still busy. Only a check that may be the last one needs to be exact. Open requests are only checked
+   * at the end of a quiet period, because any that finish earlier are reported to us.
+   */
   async #look(programs: SettleParams['programs'], isExact: boolean, isAtEnd: boolean): Promise<Look> {
     const { runtime, history } = this.#cluster
     const running = programs.find(({ pid }) => this.#groups.isRunnable(pid))
@@ -193,7 +200,7 @@ class Settler {
     return isInVain ? [] : [...addresses].map(address => `${address} is busy`)
   }
 
-  /** A look wakes every thread, and counting their turns none: so it waits for a moment without any. */
+  /** Waits for a moment in which no actor takes a turn. Reading the turn counters is cheap, whereas a full check wakes every thread. */
   async #lull(): Promise<void> {
     const { where } = this.#cluster.runtime
     const untilMs = performance.now() + silenceMsMax
@@ -232,5 +239,5 @@ class Settler {
   }
 }
 
-/** A store member's timer `wake` brings Raft's heartbeats, which never end. */
+/** A store member's `wake` timer sends Raft heartbeats forever, so it does not count as work. */
 const isWork = ({ name }: BriefWait): boolean => name !== 'wake'

@@ -55,13 +55,13 @@ export async function statusOf(cluster: StatusSource): Promise<ClusterStatus> {
   }
 }
 
-/** Those of the plan, and those that came since. */
+/** Returns the names of the machines in the topology, and of any that were added later. */
 function machinesOf({ machines }: StatusSource['plan'], actors: readonly ActorLine[]): string[] {
   const names = [...machines.map(({ name }) => name), ...actors.map(({ address }) => machineOf(address))]
   return [...new Set(names)].filter(name => name !== 'root')
 }
 
-/** A machine may share threads with others. */
+/** Derives each machine's state from both its threads and its actors, because machines may share threads. */
 function machineStatuses({ plan }: StatusSource, threads: readonly ThreadStatus[], actors: readonly ActorLine[]): MachineStatus[] {
   const own = new Map(machinesOf(plan, actors).map(name => [name, { threads: new Set<string>(), isUp: false }]))
   for (const { name, paused } of threads) {
@@ -86,7 +86,8 @@ function actorsOf({ runtime, plan, faultsIfAny }: StatusSource, threads: readonl
   const lines = new Map<string, ActorLine>()
   for (const thread of threads) {
     for (const actor of thread.actors) {
-      if (actor.address.includes(':') || runtime.where.isSilent(actor.address)) continue // Its ports are part of an actor.
+      // An address with a colon is a port of an actor, so it is not listed separately.
+      if (actor.address.includes(':') || runtime.where.isSilent(actor.address)) continue
       lines.set(actor.address, {
         ...(runtime.facts.of(actor.address) ?? actor.facts),
         address: actor.address,
@@ -117,7 +118,7 @@ function actorsOf({ runtime, plan, faultsIfAny }: StatusSource, threads: readonl
   return [...lines.values()].sort((a, b) => (a.address < b.address ? -1 : 1))
 }
 
-/** Nobody misses a member that was removed from the store, or what ran beside it. */
+/** Marks the `store` and `etcd` actors of removed store members, so that they are not reported as missing. */
 async function withRemoved({ runtime }: StatusSource, actors: readonly ActorLine[]): Promise<readonly ActorLine[]> {
   const isMissed = ({ actor, state }: ActorLine): boolean => (actor === 'store' || actor === 'etcd') && state !== 'running'
   if (!actors.some(isMissed)) return actors

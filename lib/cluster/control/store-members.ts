@@ -10,13 +10,16 @@ export interface MembersParams {
   readonly isLearner?: boolean
 }
 
-/** Those to come by name, or how many: learners that there are, then new ones. Absent: as many as there are voters to go. */
+/**
+ * `add` lists the new members, or gives their number. With a number, existing learners are used first, and then new
+ * members. The default is the number of voters in `remove`.
+ */
 export interface ReplaceParams {
   readonly add?: readonly string[] | number
   readonly remove: readonly string[]
 }
 
-/** One step of a replacement, or why it was not taken. */
+/** The requested replacement (`wish`), and the result of its latest step or the reason why that step failed. */
 export interface Replaced {
   readonly wish: Replacement
   readonly outcome: StoreReplacement | Failure
@@ -38,7 +41,10 @@ export async function changeMembers(cluster: ClusterActors, params: MembersParam
   return members
 }
 
-/** A member that is removed while it is down cannot say so itself, and the dashboard would go on missing it. */
+/**
+ * Records removed members as retired. A member that is removed while it is down cannot report that itself, so the
+ * dashboard would keep showing it as missing.
+ */
 function retireRemoved({ runtime }: ClusterActors, { removed }: StoreMembers): void {
   runtime.archive?.retired(address => removed.includes(address), 'it was removed from the store')
 }
@@ -65,7 +71,7 @@ async function askMembers(cluster: ClusterActors, { action, address, isLearner =
   }
 }
 
-/** Asked again and again: it says what it waits for. */
+/** Advances a replacement by one step. The caller calls this repeatedly, and each result says what the replacement is waiting for. */
 export async function replaceMembers(cluster: ClusterActors, { add, remove }: ReplaceParams): Promise<Replaced> {
   const stores = storesOf(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own')
@@ -90,7 +96,10 @@ function leaderOf({ runtime }: ClusterActors, stores: readonly string[]): Member
   return leader as string as MemberRef
 }
 
-/** A moment without a leader, as after the removal of one, is waited out; what is sent again has had no effect. */
+/**
+ * Sends a request to the leader, and retries while there is none, for example after the leader was removed. A request
+ * is retried only if it definitely had no effect.
+ */
 async function askLeader<V>(cluster: ClusterActors, ask: (to: MemberRef, leftMs: number) => Promise<Outcome<V>>): Promise<V> {
   const deadlineMs = performance.now() + timeoutMs
   for (;;) {
@@ -103,13 +112,13 @@ async function askLeader<V>(cluster: ClusterActors, ask: (to: MemberRef, leftMs:
   }
 }
 
-/** Those that run, whether of the plan or added since. */
+/** Returns the addresses of the running store members, including any that were added after the cluster started. */
 export const storesOf = ({ runtime }: ClusterActors): string[] => storeAddresses.filter(address => runtime.threadOf(address) !== undefined)
 
-/** Made once: a cluster that starts looks at them at each step. */
+/** This list is built once, because a starting cluster scans it at every step. */
 const storeAddresses = Array.from({ length: machinesMax }, (_, at) => `control-${at}/store`)
 
-/** An address is used once: that of a member that is gone is refused. */
+/** Returns all addresses that were ever used. The store rejects a new member that has the address of a removed one. */
 const usedIn = (cluster: ClusterActors, { members, removed }: StoreMembers): string[] => [
   ...storesOf(cluster),
   ...members.map(({ address }) => address),

@@ -16,12 +16,12 @@ export interface SnapshotPartParams {
   readonly offset: number
 }
 export interface SnapshotPartReply {
-  readonly index: number // At offset 0 that of the newest.
+  readonly index: number // The snapshot's log index. A request for offset 0 gets the newest snapshot.
   readonly fileBytes: number
   readonly base64: string
 }
 
-const freshTimeoutMs = 60_000 // The whole state is written first.
+const freshTimeoutMs = 60_000 // The member writes its whole state to disk before it replies.
 const partTimeoutMs = 15_000
 
 /** Asks the members in turn. The snapshot contains every write that was acknowledged before this call. */

@@ -1,4 +1,5 @@
-// Applies API fault rules on threads. Their hit counter runs in the main thread while any rule is active.
+// Applies API fault rules to a cluster that runs on threads. While any rule is active, an actor in the main thread
+// counts the matching requests.
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { apiserversOf, type Hits, RuleCounter, ruleCounterAddress } from '../../faults/index.js'
@@ -20,7 +21,7 @@ export class ApiRules {
     return this.#counter.counts
   }
 
-  /** One change after the other: the counter must not be stopped under a rule that has just begun. */
+  /** Replaces the active rules. Changes run one at a time, so that the counter is never stopped just after a new rule has started. */
   enforce(rules: readonly ApiRule[]): Promise<void> {
     const enforce = (): Promise<void> => this.#enforce(rules)
     this.#latest = this.#latest.then(enforce, enforce)

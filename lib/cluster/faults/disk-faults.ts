@@ -1,11 +1,11 @@
-// Makes the disks of store members slow, full or failing on threads, and corrupts their logs.
+// Injects disk faults into store members that run on threads. It makes a disk slow, full or failing, or corrupts the log.
 
 import type { Conditions } from '../../faults/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { corruptDisk, type Runtime, setDisks } from '../../runtime/threads/index.js'
 import type { StoreMemberProtocol } from '../../store/member/index.js'
 
-/** A member that is paused is to find the message when it goes on. The wait ends with the member at the latest. */
+/** This timeout is long so that a paused member still gets the message when it resumes. The call also ends if the member exits. */
 const noticeTimeoutMs = 86_400_000
 
 export async function imposeDisks(runtime: Runtime, disks: Conditions['disks']): Promise<void> {

@@ -1,5 +1,5 @@
-// Runs the fault injector against a cluster on threads. It is loaded on first use, and lives in the main thread, so it works whatever is
-// broken.
+// Runs the fault injector against a cluster on threads. It is loaded on first use. It runs in the main thread, so it
+// keeps working no matter which components are broken.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
@@ -29,7 +29,7 @@ const delayingActions = ['slow', 'duplicate', 'reorder']
 export class FaultDriver {
   readonly injector: Injector
   readonly host: ClusterHost
-  readonly #latest = new Map<string, Promise<unknown>>() // By action.
+  readonly #latest = new Map<string, Promise<unknown>>() // The most recent injection of each exclusive action.
   readonly #kernel: ClusterInfo['runtime']['kernel']
 
   constructor(cluster: ClusterInfo & { readonly actions: ActionLog }) {
@@ -42,7 +42,7 @@ export class FaultDriver {
     })
   }
 
-  /** Rejects with a FaultError if it is refused. */
+  /** Injects a fault. Rejects with a `FaultError` if the fault is invalid or not allowed. */
   async inject(value: unknown): Promise<Injected> {
     const fault = readFault(value)
     const inject = async (): Promise<Injected> => {
@@ -50,7 +50,7 @@ export class FaultDriver {
       return onceLed(() => this.injector.inject(fault))
     }
     if (kindOf(fault).isExclusive !== true) return inject()
-    // Two at a time would both be judged by a cluster that neither has broken yet.
+    // Exclusive faults run one at a time. Otherwise two of them could both pass their checks before either had taken effect.
     const turn = (this.#latest.get(fault.action) ?? Promise.resolve()).then(inject, inject)
     this.#latest.set(fault.action, turn)
     return turn
@@ -66,7 +66,7 @@ export class FaultDriver {
     })
   }
 
-  /** Refuses a fault as `inject` would, and does nothing. */
+  /** Resolves the targets of a fault without injecting it. Rejects in the same cases as `inject`. */
   async aim(value: unknown): Promise<Aimed> {
     await this.#checkKernel(readFault(value))
     return onceLed(() => this.injector.aim(value))

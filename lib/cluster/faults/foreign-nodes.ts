@@ -25,13 +25,19 @@ export class ForeignNodes {
     return this.#nodes.has(name)
   }
 
-  /** `machine`: any of this process. A Node that is left of one of its own is not among them. */
+  /**
+   * Lists the external nodes, without stale Nodes that belonged to this process. `machine` is the name of any machine
+   * in this process.
+   */
   all(machine: string): NonNullable<Topology['foreign']> {
     const names = [...this.#nodes.keys()].filter(name => !isOwnNodeName(name) || memberOf(name) !== memberOf(machine))
     return names.map(name => ({ name, isOfKabuki: isOwnNodeName(name) }))
   }
 
-  /** Those at an end of these ways, `from>to`, which are all that have a fault from now on. */
+  /**
+   * Remembers and returns the external nodes at either end of the given links. Pass every link that has a fault, in the
+   * form `from>to`.
+   */
   hitBy(ways: readonly string[]): readonly Node[] {
     const ends = new Set(this.#nodes.size === 0 ? [] : ways.flatMap(way => way.split('>')))
     this.#hit = [...this.#nodes.values()].filter(({ metadata: { name } }) => ends.has(name) && !isOwnNodeName(name))

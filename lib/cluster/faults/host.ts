@@ -51,7 +51,10 @@ export class ClusterHost extends ThreadsHost {
     return this.#survey.topology(wanted)
   }
 
-  /** A fault that hits clients over HTTPS does not reach the API servers of other kabuki processes. */
+  /**
+   * Warns if a fault affects HTTPS clients in a cluster with several members, because it does not apply to the API
+   * servers of other kabuki processes.
+   */
   async warnings(fault: FaultBase): Promise<readonly string[]> {
     const { plan, membership } = this.#cluster
     const isForeign = (name: string): boolean => this.#survey.foreign.has(name) && !plan.machines.some(machine => machine.name === name)
@@ -63,7 +66,7 @@ export class ClusterHost extends ThreadsHost {
   protected override async refuse(act: Act): Promise<void> {
     if (act.act === 'terminate' && this.#planOf(act.machine)?.zone === undefined)
       throw new Error(`no cloud runs ${act.machine}: start the cluster with --zones`)
-    // A controller that has not started is started to be hit, so it need not run yet.
+    // The target need not be running yet, because a controller that has not started is started just before the fault.
     if (act.act === 'kill' || act.act === 'pause') await super.refuse(act, this.#survey.canWake(act.target))
   }
 
@@ -116,7 +119,7 @@ export class ClusterHost extends ThreadsHost {
     return this.#rules.hits
   }
 
-  /** The instance ends with its disk, and the cloud no longer knows it. */
+  /** Terminates a cloud instance. Its disk is wiped, and the cloud provider stops listing it. */
   async #terminate(machine: string, forMs: number | undefined): Promise<string> {
     await this.parts.kill({ act: 'kill', target: machine, power: false, stayDown: true })
     if (!this.isGone(machine)) return `killed ${machine}; it was resumed before its instance was terminated`
@@ -150,7 +153,7 @@ function castOf(cluster: ClusterActors): Cast {
       return components
     },
     supervisorOf: machine => `root/${machine}`,
-    // It fails only as the cluster stops, or where no fault of a link can be imposed either.
+    // Errors are ignored. This only fails while the cluster is stopping, or on a host where link faults cannot be applied either.
     silenced: silent => cluster.runtime.kernel?.set({ silent }).catch(() => undefined)
   }
 }

@@ -9,13 +9,16 @@ import type { PlannedArgs } from '../../topology/index.js'
 import type { ClusterActors } from '../cluster-info.js'
 import type { Node } from './foreign-nodes.js'
 
-/** `links`: by `from>to`. `foreign`: the nodes among their ends that run elsewhere. */
+/**
+ * Applies the link conditions, which are keyed by `from>to`. `foreign` lists the nodes on those links that run outside
+ * this process.
+ */
 export async function setLinks(
   cluster: ClusterActors,
   links: Readonly<Record<string, LinkCondition>>,
   foreign: readonly Node[]
 ): Promise<void> {
-  // Each thread receives the two in this order.
+  // Each thread receives the addresses first, and then the faults.
   await Promise.all([placeMachines(cluster, foreign), cluster.runtime.setFaults(networkFaultsOf(links))])
 }
 
@@ -24,11 +27,11 @@ export async function placeMachines({ runtime, plan }: ClusterActors, foreign: r
   const apiservers = plan.machines.flatMap(({ children }) => children).filter(({ actor }) => actor === 'apiserver')
   const servers = apiservers.flatMap(({ address, args }) => {
     const { listen, advertised } = args as PlannedArgs['apiserver']
-    // The only one may listen on all addresses.
+    // If there is only one API server, it may listen on all addresses.
     const hosts = apiservers.length === 1 ? [listen.address, loopback, advertised] : [listen.address]
     return hosts.map(host => [joinHostPort(host, listen.port), machineOf(address)])
   })
-  // A kubelet may be on this machine, where only its port tells it apart.
+  // An external kubelet may run on this host, where only its port identifies it.
   const kubelets = foreign.flatMap(node =>
     addressesOf(node).map(address => [joinHostPort(address, node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0), node.metadata.name])
   )
@@ -41,7 +44,7 @@ export async function placeMachines({ runtime, plan }: ClusterActors, foreign: r
   await Promise.all([placeServers(runtime, Object.fromEntries([...kubelets, ...servers])), placeForeign(runtime, machines)])
 }
 
-/** A node counts as stopped if a fault holds its kubelet, its kube-proxy and its container runtime. */
+/** Returns the nodes whose kubelet, kube-proxy and container runtime are all down or paused because of a fault. */
 export function stoppedNodes({ plan }: ClusterActors, { parts }: Conditions): Record<string, 'down' | 'paused'> {
   return Object.fromEntries(
     plan.machines.flatMap(({ name }) => {

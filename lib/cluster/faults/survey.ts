@@ -29,7 +29,7 @@ export class Survey {
   readonly #states: Pick<Parts, 'stateOf'>
   readonly #targets: Targets
   readonly #isGone: (machine: string) => boolean
-  readonly #asked = new Set<string>() // The managers that have named their controllers.
+  readonly #asked = new Set<string>() // The controller managers that have already listed their controllers.
 
   constructor(cluster: ClusterInfo, parts: Parts, isGone: (machine: string) => boolean) {
     this.#cluster = cluster
@@ -46,7 +46,7 @@ export class Survey {
     ])
     const parts = await this.#withRemoved(this.#parts())
     const kubelets = new Set(parts.filter(({ role }) => role === 'kubelet').map(({ address }) => machineOf(address)))
-    // The plan knows the zones also while the API is down.
+    // Start with the configured zones, which are available even while the API is down.
     const zones = new Map(this.#cluster.plan.machines.map(({ name, zone }) => [name, zone]))
     for (const { metadata } of typeof nodes === 'string' ? [] : (nodes as Node[]))
       zones.set(metadata.name, metadata.labels?.[zoneLabel] ?? zones.get(metadata.name))
@@ -70,7 +70,10 @@ export class Survey {
     return foreign.length === 0 ? own : { ...own, foreign }
   }
 
-  /** Whether nothing has needed it yet, and it is the DNS server or a controller whose manager can start it. */
+  /**
+   * Returns true for the DNS server if it has not started yet, and for a controller that has not started yet and that
+   * its manager can start.
+   */
   canWake(address: string): boolean {
     const { runtime } = this.#cluster
     if (address === dnsActor) return this.#states.stateOf(address) === 'not started'
@@ -84,19 +87,19 @@ export class Survey {
     )
   }
 
-  /** Starts such an actor. */
+  /** Starts an actor for which `canWake` is true, and waits until it runs. */
   async wake(address: string): Promise<void> {
     if (!this.canWake(address)) return
     const { runtime } = this.#cluster
     const parent = address === dnsActor ? rootSupervisor : `${machineOf(address)}/${managerActor}`
     await runtime.call(parent as Ref<Pick<SupervisorProtocol, 'need'>>, askMs, 'need', { address })
-    // A new thread has its place before its actor runs, and a trace would miss a pause that came in between.
+    // A new thread is registered before its actor runs. Wait for the actor, because a trace would miss a pause between the two.
     const hasStarted = (): boolean => (address === dnsActor ? runtime.facts : runtime.where).of(address) !== undefined
     for (const untilMs = performance.now() + startMs; !hasStarted() && performance.now() < untilMs; ) await sleep(lookMs)
-    await runtime.where.of(address)?.report() // A controller's new thread responds once it has loaded.
+    await runtime.where.of(address)?.report() // A controller's new thread replies only after it has loaded.
   }
 
-  /** Their names are asked for: to load their code would cost this thread megabytes. */
+  /** Asks each controller manager for the names of its controllers. Importing their code would cost this thread megabytes of memory. */
   async #learnControllers(): Promise<void> {
     const { runtime, plan, shape } = this.#cluster
     const managers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === managerActor))
@@ -133,7 +136,10 @@ export class Survey {
     return parts.map(part => (isMissed(part) && !placed.value.includes(part.address) ? { ...part, standing: 'removed' } : part))
   }
 
-  /** One that is paused or cut off may still think that it leads. */
+  /**
+   * Finds the leader. A paused or partitioned replica may still claim to lead, so this prefers the highest term, and
+   * then a running replica.
+   */
   #leaderOf(parts: readonly Part[]): string | undefined {
     const { facts } = this.#cluster.runtime
     const claims = parts.flatMap(({ address }) => {
@@ -145,7 +151,7 @@ export class Survey {
     return claims.sort((a, b) => b.rank - a.rank)[0]?.address
   }
 
-  /** From a watch cache, which needs no quorum; or why not. */
+  /** Lists a resource from a watch cache, which needs no quorum. Returns an error message if no API server responds. */
   async #list(resource: string): Promise<unknown[] | string> {
     const { runtime, plan } = this.#cluster
     const servers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))

@@ -10,7 +10,7 @@ export function setTraffic({ runtime, plan }: ClusterActors, rules: readonly Tra
   const dns = plan.machines.flatMap(({ children }) => children).find(({ actor }) => actor === 'dns')?.args as PlannedArgs['dns'] | undefined
   const matches = podMatcher(rules)
   const pods = new Map<string, readonly string[]>()
-  /** Returns whether the selections of that address have changed. */
+  /** Recomputes which selectors match the pod at this address, and returns true if they changed. */
   const update = (address: string): boolean => {
     const pod = runtime.pods.get(address)
     const [before, now] = [pods.get(address) ?? [], pod === undefined ? [] : matches(pod)]

@@ -13,14 +13,17 @@ import { type Candidate, clockWasMoved, type Member, type Settings, servicesSett
 export interface Start {
   readonly shape: ClusterShape
   readonly options: ClusterOptions
-  /** Undefined: the data directory is new. */
+  /** This is undefined if the data directory is new. */
   readonly facts: ClusterFacts | undefined
   readonly keys: MemberKeys | undefined
   readonly authority: string
   readonly port: number
 }
 
-/** Earlier releases did not note that the clock was moved. Less than this may come of a correction of the machine's clock. */
+/**
+ * Earlier releases did not record that the clock was moved, so this is inferred from the clock offset. A smaller offset
+ * may come from a correction of the machine's clock.
+ */
 const movedMsMin = 60_000
 
 export function candidateOf(start: Start): Candidate {
@@ -59,7 +62,7 @@ function aloneBecause({ shape, options, facts, keys }: Start): string | undefine
 
 export function settingsOf({ shape, options, keys }: Pick<Start, 'shape' | 'options' | 'keys'>): Settings {
   const { tokens } = options.credentials ?? {}
-  const { authentication } = shape.settings // One that is read again as it runs cannot be compared.
+  const { authentication } = shape.settings // A configuration file that is reloaded at run time cannot be compared between members.
   const signingKeyPem = tokens?.signingKeyPem ?? keys?.signingKeyPem
   const listed = (names: Iterable<string>): string => [...names].sort().join(',')
   const { leaderElection } = (shape.schedulerConfiguration ?? {}) as { readonly leaderElection?: { readonly resourceName?: string } | null }
@@ -88,5 +91,5 @@ function keyDigests(encryption: ApiserverSettings['encryption']): Member['encryp
     name,
     providers.map(({ prefix, secret = '' }) => prefix && digestOf(prefix + secret))
   ])
-  return Object.fromEntries(entries.reverse()) // The first entry of a resource counts.
+  return Object.fromEntries(entries.reverse()) // If a resource has several entries, the first one wins.
 }

@@ -18,7 +18,10 @@ import {
   troubleAtStart
 } from '../../store/etcd-storage/index.js'
 
-/** For each member, where another could be asked instead; else as etcd's own limit for a request. */
+/**
+ * The request timeout for each etcd member. It is short if another member can be tried, and otherwise equals etcd's own
+ * request timeout.
+ */
 const timeoutsMs = { several: 2_000, sole: 7_000 }
 const retryMs = 200
 const answerBytesMax = 4 * 2 ** 20
@@ -38,7 +41,10 @@ export class EtcdClient {
     this.prefix = new KeyPrefix(prefix)
   }
 
-  /** Waits for a member that may be used, as long as a storage would. Throws an Error that says what to do. */
+  /**
+   * Waits until an etcd member is usable, with the same timeouts as the API server's storage. Throws an error with
+   * advice for the user.
+   */
   async open(signal: AbortSignal, tell?: (step: string) => void): Promise<void> {
     signal.addEventListener('abort', () => this.#isOpen || this.close())
     for (let startedMs = performance.now(), tries = 0; ; await sleep(retryMs, undefined, { signal })) {
@@ -57,7 +63,7 @@ export class EtcdClient {
     }
   }
 
-  /** Asks each member once, so a request must bear being done twice. Throws an Error if none could. */
+  /** Tries each etcd member once, so the request must be safe to repeat. Throws if no member can serve it. */
   async call<T>(method: string, request: object, timeoutMs?: number): Promise<T> {
     for (let tries = 1, at = this.#at; ; tries++, at = (at + 1) % this.#channels.length) {
       const [endpoint, channel] = this.#channels[at] as [string, Channel]
@@ -65,7 +71,7 @@ export class EtcdClient {
       if (answer.ok) this.#at = at
       if (answer.ok) return answer.value
       const isPassing = isOfMember(answer.error)
-      if (isPassing) channel.disconnect() // Over a link that was cut, TCP would wait ever longer before it tries again.
+      if (isPassing) channel.disconnect() // Drop the connection, because after a partition TCP would back off for longer and longer.
       if (!isPassing || tries >= this.#channels.length)
         throw Object.assign(new Error(`etcd at ${endpoint}: ${answer.error.detail}`), { isPassing })
     }
@@ -75,7 +81,7 @@ export class EtcdClient {
     for (const [, channel] of this.#channels) channel.disconnect({ now: true })
   }
 
-  /** The checks are a flow that waits for nothing but its calls: here each call yields its promise. */
+  /** Runs the storage's startup checks outside an actor. Their flow only waits for etcd calls, so here each call yields a promise. */
   async #troubleOf(endpoint: string, channel: Channel): Promise<Trouble | undefined> {
     const unary = (method: string, request: object) => this.#unary(channel, method, request)
     function* call(method: string, request: object): Generator<Promise<unknown>, unknown> {

@@ -12,11 +12,11 @@ import { recordFormat } from './record.js'
 export interface MemberKeys extends SharedKeys {
   readonly format: number
   readonly cluster: string
-  /** For a member that names no --encryption-provider-config. */
+  /** The encryption configuration for a member that is started without --encryption-provider-config. */
   readonly encryption?: ApiserverSettings['encryption']
 }
 
-/** Throws an Error that says what to do. */
+/** Reads and validates a keys file. Throws an error with advice for the user. */
 export function readKeys(file: string): MemberKeys {
   let keys: MemberKeys
   let validFromMs: number

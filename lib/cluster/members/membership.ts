@@ -18,16 +18,16 @@ import { type Admitted, admit, type ClusterRecord, clockWasMoved, othersOf, reco
 import { leaseSeconds, type Reading, Register } from './register.js'
 
 const beatMs = 2_000
-/** Nobody waits longer for a member of etcd to list the members, or to stop. */
+/** The timeout for each etcd endpoint when listing the members or stopping. */
 const hurryMs = 500
 /** Attempts per change. Each conflict means that another member has succeeded. */
 const triesMax = 32
 const retryMs = 250
 
 export class Membership {
-  /** 0 until it has entered. */
+  /** This process's member number. It is 0 until the process has joined. */
   number = 0
-  /** With the encryption that came with the keys. */
+  /** The cluster configuration, including any encryption settings from the keys file. */
   readonly shape: ClusterShape
   readonly #etcd: EtcdClient
   readonly #register: Register
@@ -54,7 +54,10 @@ export class Membership {
     this.#register = new Register(this.#etcd, keptInOf(shape))
   }
 
-  /** Only reads, here and in etcd. Throws an Error that says what to do, if this kabuki would not get in. */
+  /**
+   * Checks that this process may join, without writing to disk or etcd. If it may not, this throws an error with advice
+   * for the user.
+   */
   static async apply(etcd: EtcdStorageArgs, shape: ClusterShape, options: ClusterOptions, signal: AbortSignal): Promise<Membership> {
     const membership = new Membership(etcd, shape, options)
     signal.addEventListener('abort', () => membership.#ending.abort())
@@ -73,19 +76,24 @@ export class Membership {
   }
 
   /**
-   * For its identities in Leases. It stays while machine and data directory do, which one process at a time can have: so a start after a crash
-   * does not wait for its own Leases. Undefined: the cluster has one member.
+   * An ID for this member's holder identities in Leases, or undefined if the cluster has one member.
+   *
+   * It depends only on the machine and the data directory, which only one process can use at a time. A process that
+   * restarts after a crash therefore does not wait for its own Leases to expire.
    */
   get startId(): string | undefined {
     const { machine, directory } = ownPresence(this.#dataDir)
     return this.keys && digestOf(`${machine} ${directory}`).slice(0, 8)
   }
 
-  /** Takes a number, and answers the facts of the directory with that in them. Throws an Error that says what to do. */
+  /**
+   * Claims a member number, and returns the data directory's metadata with the cluster ID added. Throws an error with
+   * advice for the user.
+   */
   async enter(dataDir: string, facts: ClusterFacts, port: number, credentials: Credentials): Promise<ClusterFacts> {
     this.#dataDir = dataDir
     this.#start = { ...this.#start, facts, port, authority: keyDigest(credentials.pki?.caPem ?? credentials.rootCaPem) }
-    // First: after a crash it must be known by the id that the record has.
+    // Write the ID to disk first, so that after a crash the directory still matches its entry in the cluster record.
     writeFacts(dataDir, facts)
     if (this.keys !== undefined) keepKeys(dataDir, this.keys)
     const presence = ownPresence(dataDir)
@@ -98,13 +106,13 @@ export class Membership {
     return this.#note({ memberOf: record.id, ...((this.#start.options.timeScale ?? 1) !== 1 && { isClockMoved: true }) })
   }
 
-  /** Renews its presence until it leaves. Resolves with the reason if it is a member no more. */
+  /** Renews this member's presence until `leave` is called. If the process loses its membership, this resolves with the reason. */
   async stay(): Promise<string | undefined> {
     const { signal } = this.#ending
     while (!signal.aborted) {
       const lost = await sleep(beatMs, undefined, { signal, ref: false })
         .then(() => this.#beat())
-        .catch(() => undefined) // The storage says what is wrong with etcd.
+        .catch(() => undefined) // The API server's storage already reports problems with etcd.
       if (lost !== undefined && !signal.aborted) return lost
     }
     return undefined
@@ -112,11 +120,12 @@ export class Membership {
 
   async leave(): Promise<void> {
     this.#ending.abort()
-    if (this.#lease !== 0) await this.#register.revoke(this.#lease, hurryMs).catch(() => undefined) // Then it runs out.
+    // If this fails, the lease expires by itself.
+    if (this.#lease !== 0) await this.#register.revoke(this.#lease, hurryMs).catch(() => undefined)
     this.#etcd.close()
   }
 
-  /** While etcd does not answer: as they were last seen. */
+  /** Lists the members. If etcd does not respond, this returns the last known list. */
   async list(): Promise<readonly MemberLine[]> {
     const fresh = await this.#read(hurryMs).catch(() => undefined)
     const { record, running } = fresh ?? (this.#last as Reading)
@@ -130,7 +139,7 @@ export class Membership {
     }))
   }
 
-  /** What another kabuki needs to join. From now on nobody gets in without it. */
+  /** Returns the keys that another kabuki process needs to join. After this call, no process can join without them. */
   async handOver(): Promise<MemberKeys> {
     const { credentials, cluster } = this.#entered as { credentials: Credentials; cluster: string }
     const { pki, signingKeyPem } = credentials
@@ -144,11 +153,14 @@ export class Membership {
       return record.isShared ? undefined : { ...record, isShared: true, settings: settingsOf(this.#start) }
     })
     const { encryption } = this.shape.settings
-    // A file that is read again may have other keys by now.
+    // Omit an encryption file that is reloaded at run time, because its keys may have changed.
     return { ...keys, encryption: encryption?.file === undefined ? encryption : undefined }
   }
 
-  /** `clean` deletes what the member leaves behind. Meanwhile it cannot start, and nobody gets its number. */
+  /**
+   * Removes a member. `clean` deletes the objects that it leaves behind. While that runs, the member cannot start and
+   * its number is not reused.
+   */
   async remove(number: number, clean: () => Promise<void>): Promise<void> {
     if (number === this.number) throw new Error(`this is member ${number}: stop it, and remove it through another member`)
     await this.#change(async ({ record, leases }) => {
@@ -165,14 +177,14 @@ export class Membership {
     }))
   }
 
-  /** Throws an Error if the cluster has other members. `why` says what cannot be done then. */
+  /** Throws if the cluster has other members. `why` explains what is not possible in that case. */
   async refuseUnlessAlone(why: string): Promise<void> {
     if (this.keys !== undefined) this.#checkAlone(await this.#read(), why)
   }
 
-  /** To be called before the clock is moved: nobody joins from then on. Throws an Error if somebody has. */
+  /** Must be called before the clock is moved. It prevents new members from joining, and throws if there already are other members. */
   async moveClock(): Promise<void> {
-    // Nobody joins a cluster whose keys were never handed over, so its clock moves while etcd is down, too.
+    // No process can join a cluster whose keys were never exported, so its clock can be moved even while etcd is down.
     if (this.keys !== undefined && this.#start.facts?.isClockMoved !== true)
       await this.#change(reading => {
         this.#checkAlone(reading, "each uses its machine's clock, which kabuki does not advance or scale")
@@ -197,7 +209,7 @@ export class Membership {
     return this.#last
   }
 
-  /** Throws an Error that says what to do. */
+  /** Reads the cluster record and checks that this process may join. Throws an error with advice for the user. */
   async #admitted(): Promise<Admitted & { readonly reading: Reading }> {
     const reading = await this.#register.read(ownPresence(this.#dataDir))
     const admitted = await this.#judged(reading, this.#start.options.onProgress)
@@ -205,7 +217,10 @@ export class Membership {
     return { ...admitted, reading }
   }
 
-  /** Where a presence stands in the way, it may be of a process that has just died: that is waited for. */
+  /**
+   * Decides whether this process may join. If only a running member prevents it, that member may have just died, so
+   * this waits to see whether its lease expires.
+   */
   async #judged({ record, leases }: Reading, tell?: (step: string) => void): Promise<Admitted | string> {
     const candidate = candidateOf(this.#start)
     const running = new Set([...leases].flatMap(([number, lease]) => (lease === this.#lease ? [] : [number])))
@@ -225,13 +240,13 @@ export class Membership {
     return this.#register.write(reading, record, { number, presence, lease: this.#lease })
   }
 
-  /** Answers why it is a member no more, if so. */
+  /** Renews the lease. Returns the reason if this process has lost its membership. */
   async #beat(): Promise<string | undefined> {
     const { presence, cluster } = this.#entered as { presence: Presence; cluster: string }
     await this.#register.renew(this.#lease)
     const reading = await this.#read()
     const { record, leases } = reading
-    // An etcd that was replaced is refused by the storage, with advice.
+    // If etcd was replaced, the storage layer rejects it and tells the user what to do.
     if (record?.id !== cluster || leases.get(this.number) === this.#lease) return undefined
     const admitted = await this.#judged(reading)
     if (typeof admitted === 'string') return admitted
@@ -240,7 +255,7 @@ export class Membership {
     return undefined
   }
 
-  /** `change` answers undefined to leave the record as it is. */
+  /** Updates the cluster record. `change` returns undefined to leave it unchanged. */
   async #change(
     change: (reading: Reading & { readonly record: ClusterRecord }) => ClusterRecord | undefined | Promise<ClusterRecord>
   ): Promise<void> {
@@ -256,7 +271,10 @@ export class Membership {
     })
   }
 
-  /** `attempt` answers undefined after a conflict. An election in etcd is waited for. */
+  /**
+   * Retries `attempt` after a conflict, which it signals by returning undefined, and after a transient error such as an
+   * etcd election.
+   */
   async #retried<V>(attempt: () => Promise<V | undefined>): Promise<V> {
     const untilMs = performance.now() + leaseSeconds * 1000
     for (let tries = 0; tries < triesMax; tries++) {

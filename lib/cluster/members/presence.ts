@@ -5,12 +5,12 @@ import * as fs from 'node:fs'
 import { hostname } from 'node:os'
 
 export interface Presence {
-  /** The host, and this run of its kernel. */
+  /** The host name and the kernel's boot ID. */
   readonly machine: string
-  /** The namespace in which `pid` counts. */
+  /** The PID namespace that `pid` belongs to. */
   readonly pids: string
   readonly pid: number
-  /** Device and inode of the data directory: a copy has others. */
+  /** The device, inode and creation time of the data directory, which distinguish it from a copy. */
   readonly directory: string
 }
 
@@ -27,13 +27,16 @@ export function ownPresence(dataDir: string | undefined): Presence {
   }
 }
 
-/** False: it may run. One process at a time has a data directory, and `own` has it. */
+/**
+ * Returns true if the other process has definitely exited. Only one process can use a data directory at a time, so a
+ * process with the same directory as `own` has exited.
+ */
 export function hasEnded(other: Presence, own: Presence): boolean {
   if (other.machine !== own.machine) return false
   if (other.directory === own.directory && own.directory !== '') return true
   if (other.pids !== own.pids || !(other.pid > 0)) return false
   try {
-    process.kill(other.pid, 0) // Sends nothing.
+    process.kill(other.pid, 0) // Signal 0 only checks that the process exists.
     return false
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'ESRCH'
@@ -44,6 +47,6 @@ function known(read: () => string): string {
   try {
     return read()
   } catch {
-    return '' // Not Linux, or a temporary directory that is not known yet.
+    return '' // This is not Linux, or the temporary data directory does not exist yet.
   }
 }

@@ -13,21 +13,21 @@ export const recordFormat = 1
 export interface ClusterRecord {
   readonly format: number
   readonly id: string
-  /** The digest of its authority's public key. */
+  /** The digest of the public key of the cluster's CA. */
   readonly authority: string
-  /** Its keys were handed over. */
+  /** True once the cluster's keys have been exported. */
   readonly isShared: boolean
   readonly settings: Settings
-  /** Why its only member cannot have others beside it. */
+  /** The reason why the cluster cannot have a second member, if there is one. */
   readonly aloneBecause?: string | undefined
   readonly members: readonly Member[]
 }
 
-/** By the words for them in a refusal. */
+/** The settings that all members must agree on. Each key is the setting's name as it appears in error messages. */
 export interface Settings {
-  /** Objects and tokens depend on them: they cannot change while the cluster has several members. */
+  /** Settings that cannot change while the cluster has several members, because objects and tokens depend on them. */
   readonly fixed: Readonly<Record<string, string>>
-  /** A member may change them while no other runs. */
+  /** Settings that a member may change while no other member is running. */
   readonly agreed: Readonly<Record<string, string>>
 }
 
@@ -36,31 +36,34 @@ export interface Member {
   /** The ID of its data directory. */
   readonly id: string
   readonly host: string
-  /** Absent: it serves only its own machine. */
+  /** The advertised address. It is absent if the member serves only its own machine. */
   readonly address?: string | undefined
   readonly port: number
   readonly kubernetesMinor: number
-  /** It will not come back: once it has ended, the next one gets its number and its nodes. */
+  /** An ephemeral member never restarts. After it exits, the next new member takes over its number and its nodes. */
   readonly isEphemeral: boolean
-  /** Its nodes are being deleted. */
+  /** Set while the member is being removed and its nodes are being deleted. */
   readonly isRemoved?: true
-  /** By resource, the digests of its keys: it writes with the first, and '' is no encryption. Absent: it reads its file again as it runs. */
+  /**
+   * The digests of the encryption keys for each resource. The member writes with the first key, and '' means no
+   * encryption. This is absent if the member reloads its encryption file at run time.
+   */
   readonly encryption?: Readonly<Record<string, readonly string[]>> | undefined
 }
 
 export interface Candidate extends Pick<ClusterRecord, 'settings' | 'aloneBecause'> {
   readonly member: Omit<Member, 'number'>
-  /** '': it has none yet. */
+  /** The digest of the candidate's CA, or '' if it has no CA yet. */
   readonly authority: string
-  /** The cluster whose keys it has, from a hand-over. */
+  /** The ID of the cluster whose exported keys the candidate has. */
   readonly keysOf: string | undefined
-  /** The cluster that its data directory has been a member of. */
+  /** The ID of the cluster that the candidate's data directory has joined before. */
   readonly memberOf: string | undefined
 }
 
 export interface Found {
   readonly record: ClusterRecord | undefined
-  /** The numbers of the members that run. */
+  /** The member numbers of the running members. */
   readonly running: ReadonlySet<number>
 }
 
@@ -75,7 +78,7 @@ export const servicesSetting = '--service-cluster-ip-range'
 const elsewhere = 'correct --etcd-servers and --etcd-prefix, or choose another --data-dir'
 const howToJoin = 'run `kabuki member keys FILE` on a member, and start with --member-keys FILE and a new data directory'
 
-/** The record with the candidate in it. A text says why not, and what to do. */
+/** Returns the record with the candidate added, or a message that explains why it cannot join and what to do. */
 export function admit({ record, running }: Found, candidate: Candidate): Admitted | string {
   const { keysOf, memberOf, authority } = candidate
   if (record === undefined)
@@ -102,7 +105,10 @@ export function admit({ record, running }: Found, candidate: Candidate): Admitte
   return alone(record.id, candidate)
 }
 
-/** The data is of the newest version that a member has served. Members that run together serve the same. */
+/**
+ * Returns an error message if the candidate's Kubernetes version is incompatible. All running members must serve the
+ * same version, and the stored data has the newest version that any member has served.
+ */
 function versionMisfit({ id, members }: ClusterRecord, running: Found['running'], { member }: Candidate): string | undefined {
   const wanted = `1.${member.kubernetesMinor}`
   const other = members.find(one => running.has(one.number) && one.kubernetesMinor !== member.kubernetesMinor)
@@ -135,7 +141,7 @@ function join(record: ClusterRecord, running: Found['running'], candidate: Candi
   return { record: { ...record, settings: candidate.settings, aloneBecause: candidate.aloneBecause, members }, number }
 }
 
-/** Those that run, or may come back. */
+/** Returns the other members that are running, may restart, or are still being removed. */
 export const othersOf = ({ record, running }: Found, id: string): readonly Member[] =>
   (record?.members ?? []).filter(one => one.id !== id && (running.has(one.number) || !one.isEphemeral || one.isRemoved === true))
 

@@ -12,14 +12,14 @@ import { type ClusterRecord, type Found, recordOf } from './record.js'
 export interface Reading extends Found {
   /** The record's revision, or 0 if there is no record. */
   readonly revision: number
-  /** By number, of the members that run. */
+  /** The lease ID of each running member, by member number. */
   readonly leases: ReadonlyMap<number, number>
 }
 
-/** A presence outlives its process by at most this. */
+/** The longest time for which a presence key outlives its process. */
 export const leaseSeconds = 10
 const lookMs = 250
-/** A lease that neither runs out nor is seen renewed within this counts as held. */
+/** A lease that neither expires nor is seen to be renewed within this time counts as held. */
 const watchMsMax = 3_000 * leaseSeconds
 const leaseMethod = (name: string): string => `/etcdserverpb.Lease/Lease${name}`
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()]
@@ -35,7 +35,10 @@ export class Register {
     this.#keptIn = keptIn
   }
 
-  /** `own`: a presence that is known to have ended from there is left out. Throws an Error that says what to do. */
+  /**
+   * Reads the record and the running members. If `own` is given, local processes that are known to have exited are left
+   * out. Throws an error with advice for the user.
+   */
   async read(own?: Presence, timeoutMs?: number): Promise<Reading> {
     const range = { key: `${this.#folder}/`, rangeEnd: `${this.#folder}0` }
     const { kvs } = await this.#etcd.call<EtcdRangeResponse>(etcdMethods.range, range, timeoutMs)
@@ -50,7 +53,7 @@ export class Register {
     return { record, revision: kept?.modRevision ?? 0, leases, running: new Set(leases.keys()) }
   }
 
-  /** False: the record has changed since that reading. */
+  /** Writes the record. Returns false if it has changed since it was read. */
   async write(
     { revision }: Reading,
     record: ClusterRecord,
@@ -59,20 +62,21 @@ export class Register {
     const put = (key: string, value: object, lease = 0) => ({ requestPut: { key, value: encoder.encode(JSON.stringify(value)), lease } })
     const key = `${this.#folder}/cluster`
     const success = [put(key, record), ...(present ? [put(this.#presenceKey(present.number), present.presence, present.lease)] : [])]
-    const compare = [{ key, target: 2, result: 0, modRevision: revision }] // MOD, EQUAL
+    const compare = [{ key, target: 2, result: 0, modRevision: revision }] // Target 2 is MOD, and result 0 is EQUAL.
     return (await this.#etcd.call<EtcdTxnResponse>(etcdMethods.txn, { compare, success })).succeeded
   }
 
-  /** Its id is of our choice, since those of etcd's are too large for a number. */
+  /** Grants a lease. We choose the ID, because the IDs that etcd generates are too large for a JavaScript number. */
   async grant(): Promise<number> {
     const lease = 1 + Math.floor(Math.random() * 2 ** 52)
     await this.#etcd.call(leaseMethod('Grant'), { TTL: leaseSeconds, ID: lease }).catch((error: Error) => {
-      if (!error.message.endsWith('lease already exists')) throw error // Else an attempt without an answer had made it.
+      // If the lease exists, an earlier attempt created it and its response was lost.
+      if (!error.message.endsWith('lease already exists')) throw error
     })
     return lease
   }
 
-  /** False: it has run out. */
+  /** Returns false if the lease has expired. */
   async renew(lease: number): Promise<boolean> {
     return (await this.#etcd.call<{ TTL: number }>(leaseMethod('KeepAlive'), { ID: lease })).TTL > 0
   }
@@ -81,7 +85,7 @@ export class Register {
     await this.#etcd.call(leaseMethod('Revoke'), { ID: lease }, timeoutMs)
   }
 
-  /** Watches it until it is renewed (true) or has run out. */
+  /** Polls a lease until it is renewed (true) or expires (false). */
   async isHeld(lease: number, signal?: AbortSignal): Promise<boolean> {
     let least = Number.POSITIVE_INFINITY
     for (const untilMs = performance.now() + watchMsMax; performance.now() < untilMs; await sleep(lookMs, undefined, { signal })) {

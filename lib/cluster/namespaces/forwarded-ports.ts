@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { SocketSource } from '../../io/namespace/node/index.js'
 import { joinSockets, loopback, resetSocket } from '../../io/network/index.js'
 
-const connectionsMax = 4096 // Per port.
+const connectionsMax = 4096 // This limit applies to each port.
 const pollMs = 50
 /** Reading the table takes milliseconds. So it is read when the number of sockets changes, and otherwise this often. */
 const rereadMs = 1000
@@ -36,7 +36,7 @@ export async function forwardPorts(sockets: SocketSource, address: string, ports
     }
   }
   for (;;) {
-    await follow().catch(() => undefined) // EMFILE: the next round tries again.
+    await follow().catch(() => undefined) // After an error such as EMFILE, the next poll tries again.
     await sleep(pollMs, undefined, { ref: false })
   }
 }

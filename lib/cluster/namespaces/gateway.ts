@@ -11,7 +11,10 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import * as fs from 'node:fs'
 import { findTool, withSystemPath } from '../../io/namespace/node/index.js'
 
-/** slirp4netns's own range: 2 is the way out, and 3 the host's name server. Its last addresses are those of the veth pair. */
+/**
+ * The default subnet of slirp4netns, where .2 is the gateway and .3 is the host's name server. The veth pair uses
+ * addresses at the end of the range.
+ */
 const outside = '10.0.2'
 const [gatewayEnd, clusterEnd] = [`${outside}.249`, `${outside}.250`]
 const mtu = 65_520
@@ -19,7 +22,10 @@ const tun = '/dev/net/tun'
 const addressesEveryMs = 5_000
 const saidCharactersMax = 1024
 
-/** It ends as `ip`, which takes further routes from its input and holds the namespace. */
+/**
+ * The script that sets up the gateway namespace. It finally execs `ip`, which reads more routes from stdin and keeps
+ * the namespace alive.
+ */
 const gatewayScript = (cluster: number): string => `set -e
 echo 1 >/proc/sys/net/ipv4/ip_forward
 nft 'table ip gateway { chain out { type nat hook postrouting priority 100; oifname "out0" masquerade; }; }'
@@ -40,7 +46,7 @@ END
 echo ready
 exec ip -force -batch -`
 
-/** Commands of the shell that run until its input ends. */
+/** The shell command for each supported tool. Each command runs until its stdin closes. */
 const wayOut: Readonly<Record<string, (gateway: number) => string>> = {
   slirp4netns: gateway =>
     `exec slirp4netns --configure --mtu=${mtu} --disable-host-loopback --exit-fd=0 --ready-fd=3 ${gateway} out0 3>&1 >&2`,
@@ -53,7 +59,7 @@ until grep -q '^out0.00000000' /proc/${gateway}/net/route; do kill -0 $pasta 2>&
 echo ready; wait $pasta`
 }
 
-/** `cluster`: the pid of the inner process. Rejects with what to install or do. */
+/** Starts the gateway. `cluster` is the PID of the inner process. Rejects with an error that says what to install or do. */
 export async function openGateway(cluster: number): Promise<void> {
   const [, command] = Object.entries(wayOut).find(([tool]) => findTool(tool) !== undefined) ?? []
   if (command === undefined) throw new Error('install slirp4netns or pasta')
@@ -78,8 +84,8 @@ export async function openGateway(cluster: number): Promise<void> {
 }
 
 /**
- * Commands of the shell for the cluster's mount namespace. Modules and programs look names up as the host does, and a name server on the host's
- * loopback, such as systemd's, is not there for them.
+ * Returns shell commands that replace /etc/resolv.conf in the cluster's mount namespace. Modules and programs use the
+ * host's resolver configuration, but cannot reach a name server on the host's loopback, such as systemd's.
  */
 export function resolverScript(): string {
   const file = '/etc/resolv.conf'
@@ -90,7 +96,10 @@ export function resolverScript(): string {
 
 const prohibition = (verb: 'add' | 'del', address: string): string => `route ${verb} prohibit ${address}\n`
 
-/** Resolves at its first output. Rejects with what it said if that ends before. */
+/**
+ * Spawns a program and resolves when it first writes to stdout. If stdout closes before that, this rejects with the
+ * program's stderr.
+ */
 function started(program: string, args: readonly string[]): Promise<ChildProcess> {
   const child = spawn(program, args, { env: withSystemPath(process.env), detached: true })
   let said = ''
@@ -108,7 +117,10 @@ function started(program: string, args: readonly string[]): Promise<ChildProcess
   })
 }
 
-/** From the kernel's table of local routes: Node lists no address of an interface without a carrier, such as an idle `docker0`. */
+/**
+ * Reads the host's addresses from the kernel's table of local routes. Node omits interfaces without a carrier, such as
+ * an idle `docker0`.
+ */
 function hostAddresses(): readonly string[] {
   const trie = fs.readFileSync('/proc/net/fib_trie', 'latin1')
   const local = [...trie.matchAll(/-- ([\d.]+)\n(?: +\/.*\n)*? +\/(\d+) host LOCAL/g)].map(([, address, bits]) => `${address}/${bits}`)

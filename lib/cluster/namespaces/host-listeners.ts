@@ -11,17 +11,17 @@ import type { SocketAddress } from '../../io/sockets/index.js'
 
 interface Opened {
   readonly place: SocketAddress
-  /** May be called again. */
+  /** Closes the listener. It is safe to call this more than once. */
   close(): void
 }
 
-const connectionsMax = 8192 // Per port.
+const connectionsMax = 8192 // This limit applies to each port.
 const stalledMs = 30_000
 const lingerMs = 100
 const backlog = 1024
-const sessionsMax = 4096 // For all ports together.
-const sessionIdleMs = 30_000 // As nf_conntrack_udp_timeout.
-const waitingMax = 16 // Datagrams of a session that has no socket yet.
+const sessionsMax = 4096 // The limit on UDP sessions across all ports.
+const sessionIdleMs = 30_000 // This matches the kernel's nf_conntrack_udp_timeout.
+const waitingMax = 16 // How many datagrams a session queues until its socket is ready.
 
 export class HostListeners {
   readonly #sockets: SocketSource
@@ -32,10 +32,10 @@ export class HostListeners {
     this.#sockets = sockets
   }
 
-  /** Rejects with what the system said of the last place. */
+  /** Listens on the first of the requested addresses that is available. Rejects with the system error for the last address. */
   async open({ transport, places, target, isAdvertised = false }: HostListenRequest): Promise<Opened> {
     const key = target && `${transport} ${target.address} ${target.port}`
-    // Only one listens at a target. So who had it before is gone, even if that news is still on its way.
+    // A target has only one listener. Any previous listener must therefore be gone, even if we have not been notified yet.
     if (key !== undefined) this.#byTarget.get(key)?.close()
     let failure: unknown = new Error('the relay listens on loopback addresses only')
     for (const place of places.filter(({ address }) => net.isIPv4(address) && (isAdvertised || address.startsWith('127.')))) {
@@ -73,7 +73,7 @@ export class HostListeners {
     })
     server.maxConnections = connectionsMax
     await once(server.listen({ host: address, port, exclusive: true, backlog }), 'listening')
-    server.on('error', () => undefined) // EMFILE on accept: the client waits in the backlog.
+    server.on('error', () => undefined) // If accept fails with EMFILE, the client waits in the backlog.
     return { place: { address, port: (server.address() as net.AddressInfo).port }, close: () => server.close() }
   }
 
@@ -108,14 +108,17 @@ export class HostListeners {
   }
 }
 
-/** The API limits remote clients by closing their connections. One that ignores this, or stops reading, must not keep its place here. */
+/**
+ * The API server limits remote clients by closing their connections. A client that ignores the close, or stops reading,
+ * must not keep a connection slot here.
+ */
 function dropWhenUseless(client: net.Socket): void {
   if (client.remoteAddress === undefined) client.destroy()
   client.on('finish', () => setTimeout(() => client.destroy(), lingerMs))
   client.setTimeout(stalledMs).on('timeout', () => client.writableLength > 0 && resetSocket(client))
 }
 
-/** The datagrams of one client, which has a socket of its own in the cluster's namespace. */
+/** Forwards the datagrams of one client through a dedicated socket in the cluster's namespace. */
 class Session {
   readonly #answer: (bytes: Buffer) => void
   readonly #ended: () => void

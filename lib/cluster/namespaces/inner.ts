@@ -10,7 +10,7 @@ import * as net from 'node:net'
 import { type AddressTable, useRelay } from '../../io/network/index.js'
 import type { Listener } from '../../io/sockets/index.js'
 
-/** The outer process asks for a socket that leads to a listener of the cluster. */
+/** A request from the outer process for a socket that is connected to a listener in the cluster. */
 export interface SocketWanted extends Listener {
   readonly id: number
   /** Asks for a TCP server on that address instead. */
@@ -20,15 +20,15 @@ export interface SocketWanted extends Listener {
 }
 
 export type InnerMessage =
-  /** With the server at which the relay is to answer. */
+  /** This message carries the handle of the server on which the relay accepts requests. */
   | { readonly type: 'relay'; readonly token: string }
-  /** With the socket, unless nobody listens there. */
+  /** This message carries the socket's handle, unless nothing listens at the requested address. */
   | { readonly type: 'socket'; readonly id: number }
   | { readonly type: 'ready'; readonly kubeconfig: string }
 
-/** To be awaited before a thread starts or a port is claimed. */
+/** Connects to the outer process. Await this before starting a thread or claiming a port. */
 export async function joinOuter(): Promise<void> {
-  // What killed the outer process was meant for the cluster. The janitor cleans up.
+  // If the outer process is killed, the cluster must die with it. The janitor process cleans up afterwards.
   const die = (): void => void process.kill(process.pid, 'SIGKILL')
   if (!process.connected) die()
   process.on('disconnect', die)
@@ -49,14 +49,14 @@ export const tellReady = (kubeconfig: string): Promise<void> => send({ type: 're
 
 let guests: AddressTable | undefined
 
-/** From now on, a remote client's connection comes from the loopback address that this table lends to that client. */
+/** After this call, a remote client's connections come from the loopback address that this table assigns to that client. */
 export function lendAddresses(addresses: AddressTable): void {
   guests = addresses
 }
 
 function handOutStream({ id, address, port, client }: SocketWanted): void {
   const localAddress = client && guests?.lend(client)
-  // Paused: what a server says first must stay in the kernel.
+  // The socket is paused so that any data that the server sends first stays in the kernel until the outer process reads it.
   const socket = new net.Socket().pause()
   socket.on('error', () => void send({ type: 'socket', id }))
   socket.connect(

@@ -11,14 +11,17 @@ import { restoreDirectories, yieldDirectories } from './owners.js'
 export interface JanitorOptions {
   readonly dataDir: string
   readonly isTemporary: boolean
-  /** Other folders that go with the cluster. */
+  /** Other folders to delete when the cluster exits. */
   readonly folders: readonly string[]
   /** The file that Node runs to call `yieldDirectories`. */
   readonly program: string
 }
 
 export interface Janitor {
-  /** Once nothing runs any more, and while the directory is still held. */
+  /**
+   * Makes the data directory removable by the user. Call this after everything has stopped, and while the directory is
+   * still locked.
+   */
   tidy(): void
   dismiss(): Promise<void>
 }
@@ -32,10 +35,10 @@ for try in 1 2 3 4 5 6 7 8 9 10; do rm -rf -- "$@" 2>/dev/null && break; sleep 1
 [ ! -d "$kept" ] || exec "$node" "$program" "$kept"`
 
 export async function startJanitor({ dataDir, isTemporary, folders, program }: JanitorOptions): Promise<Janitor> {
-  const hasOwners = !isTemporary && idMapping().kind !== 'root' // Root removes anything.
+  const hasOwners = !isTemporary && idMapping().kind !== 'root' // Root can remove files regardless of their owner.
   const lock = ['--no-fork', '--timeout', String(lockSeconds), path.join(dataDir, 'janitor.lock')]
   const args = [process.execPath, program, hasOwners ? dataDir : '', ...folders, ...(isTemporary ? [dataDir] : [])]
-  // Who waits for the end of the cluster's standard error waits for the janitor too.
+  // The janitor inherits stderr, so a parent process that waits for the cluster's stderr to close also waits for the janitor.
   const child = spawn('flock', [...lock, '/bin/sh', '-c', script, 'janitor', ...args], {
     stdio: ['pipe', 'pipe', 'inherit'],
     detached: true
@@ -63,7 +66,7 @@ export async function startJanitor({ dataDir, isTemporary, folders, program }: J
       try {
         if (hasOwners) yieldDirectories(dataDir)
       } catch {
-        // The directory was removed, or its disk is full. Nothing has changed then.
+        // The directory was removed, or its disk is full. In both cases no owner was changed.
       }
     },
     dismiss

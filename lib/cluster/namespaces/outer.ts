@@ -12,27 +12,30 @@ import { serveRelay } from './relay.js'
 import { checkRequirements } from './requirements.js'
 
 export interface Inner {
-  /** Resolves to the path of the kubeconfig, if the inner process says that it is ready. */
+  /** Resolves to the path of the kubeconfig when the inner process reports that it is ready. */
   readonly ready: Promise<string>
-  /** Resolves to its exit code, or to the signal that ended it. */
+  /** Resolves to the exit code of the inner process, or to the signal that killed it. */
   readonly ended: Promise<number | NodeJS.Signals>
-  /** Asks it to stop, unless a signal has. */
+  /** Sends SIGTERM to the inner process, unless a signal was already forwarded to it. */
   stop(): void
 }
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-/** `args`: the file that Node is to run, and its arguments. `warn` is told what the cluster has to do without. Throws an Error that says what to do. */
+/**
+ * Starts the inner process. `args` holds the file for Node to run, and its arguments. `warn` is called for each feature
+ * that is unavailable on this host. Throws an error with advice for the user.
+ */
 export async function startInner(args: readonly string[], warn: (text: string) => void): Promise<Inner> {
   const [, prefix] = await Promise.all([checkRequirements(), delegationPrefix()])
   const { child, whySingle } = await unshare([process.execPath, ...launchOptions(), ...args], {
-    // As a slave it keeps no disk busy that the host has unmounted.
+    // With slave propagation, the namespace does not keep a disk busy after the host has unmounted it.
     flags: ['--mount', '--propagation=slave', '--net'],
     prefix,
     prepare: `ip link set lo up; ${resolverScript()}`,
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
     env: { ...launchEnv(process.env), [innerMark]: String(process.pid) },
-    detached: true // Ctrl-C comes to it once, from here, and to its children not at all.
+    detached: true // Because it is detached, the inner process receives Ctrl-C only once, from this process, and its children never do.
   })
   let isAsked = false
   const pass = (signal: NodeJS.Signals): void => {

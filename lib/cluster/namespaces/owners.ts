@@ -9,7 +9,10 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { depthMax, Handle, unless } from '../../containers/directories/index.js'
 
-/** A directory that has to change, or leads to some. */
+/**
+ * A directory whose owner or mode must change, or an ancestor of one. `was` holds the original owner and mode, and
+ * `below` holds the subdirectories.
+ */
 interface Note {
   readonly name: string
   readonly was?: { readonly uid: number; readonly mode: number }
@@ -21,10 +24,13 @@ type Access = NonNullable<Note['was']>
 const notesFile = 'owners.jsonl'
 const ownerMay = 0o700
 const modeMask = 0o7777
-/** It is gone, or its owner is nobody of this namespace. */
+/** These errors mean that the directory is gone, or that its owner is not mapped in this namespace. */
 const passedOver = ['ENOENT', 'EACCES', 'EPERM', 'EINVAL', 'EROFS']
 
-/** Whether it found any. They are noted before they change. */
+/**
+ * Makes the user the owner of every directory that they could not empty, after saving the original owners and modes.
+ * Returns true if there were any.
+ */
 export function yieldDirectories(dataDir: string): boolean {
   const top = Handle.trusted(dataDir)
   try {
@@ -38,7 +44,10 @@ export function yieldDirectories(dataDir: string): boolean {
   }
 }
 
-/** `uids`: how many this namespace has. Throws an Error that says what to do if an owner is not among them, and keeps the notes. */
+/**
+ * Restores the saved owners and modes. `uids` is the number of UIDs in this namespace. If a saved owner is outside that
+ * range, this keeps the saved file and throws an error with advice.
+ */
 export function restoreDirectories(dataDir: string, uids: number): void {
   const file = path.join(dataDir, notesFile)
   if (!fs.existsSync(file)) return
@@ -57,7 +66,7 @@ export function restoreDirectories(dataDir: string, uids: number): void {
   fs.rmSync(file)
 }
 
-/** A line that was cut short has changed nothing. */
+/** A truncated line is ignored, because directories are changed only after their line is fully written. */
 function notesIn(line: string): readonly Note[] {
   try {
     return JSON.parse(line)

@@ -9,7 +9,7 @@ import { joinSockets, type RelayReply, type RelayRequest, readLine } from '../..
 import { forwardPorts } from './forwarded-ports.js'
 import { HostListeners } from './host-listeners.js'
 
-/** Dials and listeners together. */
+/** The limit on outgoing connections and listeners combined. */
 const requestsMax = 32_768
 const requestTimeoutMs = 60_000
 const dialTimeoutMs = 60_000
@@ -76,7 +76,8 @@ const dial = (socket: net.Socket, { host, port }: { readonly host: string; reado
   new Promise((resolve, reject) => {
     const other = net.connect({ host, port, noDelay: true, allowHalfOpen: true, timeout: dialTimeoutMs })
     const giveUp = (): void => void other.destroy(Object.assign(new Error(`connect ETIMEDOUT ${host}:${port}`), { code: 'ETIMEDOUT' }))
-    socket.on('end', giveUp).on('close', giveUp).read(0) // It says nothing before the reply, so its end means that it is gone.
+    // The client sends nothing before the reply, so the end of its stream means that it has gone away.
+    socket.on('end', giveUp).on('close', giveUp).read(0)
     other.on('error', reject).on('timeout', giveUp)
     other.on('connect', () => {
       other.setTimeout(0).off('error', reject)

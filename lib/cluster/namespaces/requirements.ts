@@ -22,7 +22,10 @@ const managers = [
   { tool: 'apk', install: 'apk add', names: {} }
 ] as const
 
-/** Throws an Error that says what to do. Whether user namespaces are allowed shows when one is made; it is tried here only to say that too. */
+/**
+ * Throws an error with advice if a required program is missing. Only in that case does it also test user namespaces, so
+ * that both problems are reported together. Otherwise, creating the namespace reveals whether that is allowed.
+ */
 export async function checkRequirements(): Promise<void> {
   const has = (tool: string): boolean => findTool(tool) !== undefined
   const text = missingToolsText(process.platform, has)
@@ -34,7 +37,7 @@ export async function checkRequirements(): Promise<void> {
   throw new Error(text)
 }
 
-/** Undefined: nothing is missing. */
+/** Returns a message that explains what to install, or undefined if nothing is missing. */
 export function missingToolsText(platform: string, has: (tool: string) => boolean): string | undefined {
   if (platform !== 'linux')
     return '--runtime runc needs Linux: run kabuki in a Linux virtual machine, or leave the flag out and run your own program as a pod with `kabuki image add`'

@@ -8,7 +8,10 @@ import { machineOf } from '../../runtime/actor/index.js'
 
 const states = { running: 'Running', paused: 'Paused', down: 'Down', held: 'HeldDown', 'given up': 'Down' } as const
 
-/** `process` tells this start of the cluster from others. What has never been needed is left out. */
+/**
+ * Converts actor statuses to API objects, omitting on-demand actors that have never started. `process` distinguishes
+ * this start of the cluster from earlier ones.
+ */
 export const actorObjects = (lines: readonly ActorLine[], process: string): OwnObject[] =>
   lines
     .filter(({ onDemand, removed, actor }) => onDemand !== true && removed !== true && actor !== 'client')

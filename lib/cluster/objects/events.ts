@@ -5,11 +5,11 @@ import { ownGroup, ownVersion } from '../../kubernetes/names/index.js'
 import { askApi, secondsText } from '../api.js'
 import type { ClusterActors } from '../cluster-info.js'
 
-/** Beyond so many the oldest is dropped. */
+/** When the queue is longer than this, the oldest Event is dropped. */
 const waitingMax = 256
 const retryMs = 500
 const messageLengthMax = 1_000
-const baseLengthMax = 200 // For the prefix of an Event's name.
+const baseLengthMax = 200
 
 export class FaultEvents {
   readonly #cluster: ClusterActors
@@ -40,7 +40,7 @@ export class FaultEvents {
     if (!this.#isSending) void this.#send()
   }
 
-  /** An event that is sent twice has the same name, and is refused the second time. */
+  /** Sends the queued Events. Retries are safe, because the API rejects a second Event with the same name. */
   async #send(): Promise<void> {
     this.#isSending = true
     for (let event = this.#waiting[0]; event !== undefined && !this.#cluster.isStopping; event = this.#waiting[0]) {

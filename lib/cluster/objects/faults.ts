@@ -26,16 +26,16 @@ interface Entry {
   readonly spec: NonNullable<OwnObject['spec']>
   readonly fault: Fault
   readonly isObject: boolean
-  /** Undefined: it has not begun. */
+  /** This is undefined until the fault starts. */
   record?: FaultRecord
   failure?: string
 }
 
-/** So many objects are kept after their faults have ended; the oldest go first. */
+/** The number of ended faults to keep. The oldest are removed first. */
 const endedMax = 256
 const nameLengthMax = 253
-const targetsMax = 100 // In a status.
-/** An apiserver that a fault is about to hit has this long to answer. */
+const targetsMax = 100 // The maximum number of targets that a status lists.
+/** The time that an API server gets to respond before a fault that targets it starts. */
 const answerMs = 250
 
 export class FaultObjects {
@@ -60,7 +60,7 @@ export class FaultObjects {
     return this.#entries.has(name)
   }
 
-  /** Throws a FaultError, whose path begins at the spec. */
+  /** Creates the object and injects its fault. Throws a `FaultError` whose path is relative to the spec. */
   async create({ metadata, spec = {} }: OwnObject, isDryRun: boolean, through: string): Promise<OwnObject> {
     const { name = '', generateName } = metadata
     const fault = faultOf(name, spec)
@@ -80,7 +80,7 @@ export class FaultObjects {
     return objectOf(entry, undefined)
   }
 
-  /** Only labels and annotations change. */
+  /** Updates labels and annotations. The spec is immutable. */
   update({ metadata, spec = {} }: OwnObject, isDryRun: boolean): OwnObject['metadata'] {
     const entry = this.#entries.get(metadata.name ?? '') as Entry
     if (!isDeepStrictEqual(faultOf(entry.metadata.name, spec), { ...entry.fault, id: entry.metadata.name }))
@@ -91,7 +91,7 @@ export class FaultObjects {
     return updated
   }
 
-  /** Heals it, if it is in force. */
+  /** Deletes the object, and heals its fault if that is still active. */
   async delete(name: string): Promise<void> {
     const entry = this.#entries.get(name)
     if (entry?.record === undefined && entry?.failure === undefined) throw new FaultError('it is about to begin: try again in a moment')
@@ -100,7 +100,10 @@ export class FaultObjects {
     if (this.#entries.get(name) === entry) this.#entries.delete(name)
   }
 
-  /** A fault that hits the apiserver `through` would take the answer with it, so it is only judged now, and begins a moment later. */
+  /**
+   * Injects a fault. If it affects the API server that handles this request (`through`), the response would be lost.
+   * Such a fault is validated immediately, but starts after a short delay.
+   */
   async inject(fault: Fault, isDryRun: boolean, through: string): Promise<void> {
     const { hit } = await this.#driver.aim(fault)
     if (isDryRun) return
@@ -140,7 +143,7 @@ export class FaultObjects {
   }
 }
 
-/** An id that a program chose may be no name of an object. */
+/** Converts a fault ID to a valid object name. An ID that a program chose may not be one. */
 function nameOf(id: string): string {
   if (id.length <= nameLengthMax && id.split('.').every(part => /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(part))) return id
   const words =

@@ -10,7 +10,7 @@ export class Journal {
   #changes: OwnChange[] = []
   #revision: number
 
-  /** `revision`: higher than any of an earlier process, whose watches must not go on. */
+  /** `revision` must be higher than any revision of an earlier process, so that old watches expire. */
   constructor(revision: number) {
     this.#revision = revision
   }
@@ -19,7 +19,7 @@ export class Journal {
     return this.#revision
   }
 
-  /** By their names. */
+  /** All objects, sorted by name. */
   get objects(): OwnObject[] {
     return [...this.#objects.keys()].sort().map(name => this.get(name) as OwnObject)
   }
@@ -28,7 +28,7 @@ export class Journal {
     return this.#objects.get(name)?.object
   }
 
-  /** These are all that there are now. One with another uid is another object. */
+  /** Replaces the full set of objects, and records the differences. A changed UID counts as a deletion and a creation. */
   see(objects: readonly OwnObject[]): void {
     const uids = new Map(objects.map(({ metadata }) => [metadata.name, metadata.uid]))
     for (const [name, { object }] of this.#objects) {
@@ -48,7 +48,7 @@ export class Journal {
     this.#changes = this.#changes.slice(-changesMax)
   }
 
-  /** Undefined: they are forgotten, or that revision is none of this journal. */
+  /** Returns the changes after a revision, or undefined if they were discarded or the revision is unknown. */
   since(revision: number): readonly OwnChange[] | undefined {
     const count = this.#revision - revision
     return count < 0 || count > this.#changes.length ? undefined : this.#changes.slice(this.#changes.length - count)

@@ -12,14 +12,17 @@ import { Journal } from './journal.js'
 
 type Write = Extract<OwnRequest, { readonly object: OwnObject }>
 
-/** Watches share a look that is younger than this, and than five times what it took. */
+/** Watches reuse the last poll for this long, or for five times the poll's duration if that is longer. */
 const sharedMs = 200
-/** So long a deleted actor is not shown while its next life has not begun. */
+/** How long a deleted actor stays hidden if it has not restarted yet. */
 const hiddenMs = 10_000
 
 export class Objects {
   readonly #faults: FaultObjects
-  /** Until when, by uid. If kubectl saw the deleted life once more, it could miss its end and wait for ever. */
+  /**
+   * The time until which each deleted actor is hidden, by UID. If kubectl saw the deleted incarnation again, it could
+   * miss the deletion and wait forever.
+   */
   readonly #hidden = new Map<string | undefined, number>()
   readonly #views: Readonly<Record<OwnPlural, View>>
 
@@ -81,7 +84,7 @@ function refusalOf({ verb }: Write, error: unknown): OwnRefusal {
   return verb === 'delete' ? { reason: 'Conflict', message } : { reason: 'Invalid', message, path: ['spec', ...path] }
 }
 
-/** The objects of one kind. Looks take turns, so that an older one never overwrites a newer. */
+/** The objects of one kind. Polls run one at a time, so that an older result never overwrites a newer one. */
 class View {
   readonly journal = new Journal(Date.now() * 100) // A resource version has at most 15 digits.
   readonly #read: () => Promise<readonly OwnObject[]>

@@ -6,27 +6,30 @@ import { createSecureContext } from 'node:tls'
 import { ensurePki, type Pki } from './pki.js'
 
 export interface BroughtCredentials {
-  /** What the API shows instead of a certificate of the cluster's: --tls-cert-file and --tls-private-key-file. */
+  /**
+   * The API's serving certificate, from --tls-cert-file and --tls-private-key-file. It replaces the one that the
+   * cluster would issue.
+   */
   readonly server?: { readonly certPem: string; readonly keyPem: string }
-  /** Whose certificates say who a client is, besides the cluster's own: --client-ca-file. */
+  /** The CAs from --client-ca-file. They authenticate clients in addition to the cluster's own CA. */
   readonly clientCaPem?: string
   /** From --service-account-signing-key-file and --service-account-issuer. The first issuer signs tokens; all are accepted. */
   readonly tokens?: { readonly signingKeyPem: string; readonly issuers: readonly string[] }
-  /** Without one there is no kubeconfig either, and no page. Default: true. */
+  /** Whether the cluster needs an administrator. Without one there is no kubeconfig and no dashboard. Defaults to true. */
   readonly hasAdministrator?: boolean
 }
 
-/** What all members of a cluster have alike. */
+/** The keys that all members of a cluster share. */
 export interface SharedKeys extends Pick<Pki, 'authority' | 'frontProxyAuthority'> {
   readonly signingKeyPem: string
 }
 
-/** Where a member keeps them. */
+/** Returns the path of the file in which a member stores the shared keys. */
 export const sharedKeysFile = (dataDir: string): string => path.join(dataDir, 'pki', 'member-keys.json')
 
 export interface Credentials {
   readonly tls: { readonly certPem: string; readonly keyPem: string; readonly clientCaPem: string }
-  /** By which clients know the API. */
+  /** The CA bundle that clients use to verify the API server. */
   readonly rootCaPem: string
   readonly signingKeyPem: string
   readonly issuers: readonly string[] | undefined
@@ -46,7 +49,7 @@ export async function credentialsOf(
   const pki = await ensurePki({ directory: path.join(dataDir, 'pki'), hosts, nowMs: Date.now(), shared })
   return {
     tls: { ...(server ?? pki.server), clientCaPem: joined(pki.caPem, clientCaPem) },
-    // Go's clients trust a certificate that they are told to, whoever signed it.
+    // Go clients trust any certificate in their CA bundle, regardless of who signed it.
     rootCaPem: joined(pki.caPem, server?.certPem),
     signingKeyPem: tokens?.signingKeyPem ?? shared?.signingKeyPem ?? pki.server.keyPem,
     issuers: tokens?.issuers,

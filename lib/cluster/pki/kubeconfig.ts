@@ -11,7 +11,7 @@ import { certifyClient, replace } from './pki.js'
 export interface Identity {
   readonly cluster: string
   readonly user: string
-  readonly server: string // https://127.0.0.1:6443
+  readonly server: string // For example, https://127.0.0.1:6443.
   readonly caPem: string
   readonly client: Issued
   readonly namespace?: string
@@ -19,7 +19,10 @@ export interface Identity {
 
 export const kubeconfigFile = 'kubeconfig'
 
-/** The administrator's; and for each component that its user is to run, what that needs, called as kubeadm calls it. */
+/**
+ * Writes the administrator's kubeconfig, and the files for each control plane component that the user runs separately.
+ * The file names match kubeadm's.
+ */
 export function writeKubeconfigs(dataDir: string, server: string, credentials: Credentials, shape: ClusterShape): void {
   const { pki, rootCaPem: caPem, signingKeyPem } = credentials
   if (pki === undefined) return
@@ -33,10 +36,10 @@ export function writeKubeconfigs(dataDir: string, server: string, credentials: C
   if (shape.controllerManagers === 0) replace(join(dataDir, 'pki', 'sa.key'), signingKeyPem)
 }
 
-/** `EC PRIVATE KEY`: fabric8's Java client takes every `PRIVATE KEY` for one of RSA. */
+/** Converts a key to the `EC PRIVATE KEY` format, because fabric8's Java client assumes that every `PRIVATE KEY` is an RSA key. */
 const ownForm = (keyPem: string): string => createPrivateKey(keyPem).export({ type: 'sec1', format: 'pem' }).toString()
 
-/** JSON, which is YAML too. It holds a private key: nobody but its owner may read it. */
+/** Writes the kubeconfig as JSON, which is valid YAML. Only its owner can read the file, because it contains a private key. */
 export function writeKubeconfig(path: string, { cluster, user, server, caPem, client, namespace }: Identity): void {
   const base64 = (text: string): string => Buffer.from(text).toString('base64')
   const context = `${user}@${cluster}`

@@ -11,31 +11,37 @@ import { type Issued, makeAuthority, makeLeaf, type Subject } from '../../io/cry
 
 export interface PkiOptions {
   readonly directory: string
-  /** Further names and addresses the apiserver is reached by: the first address of the service range, other machines'. */
+  /**
+   * Additional names and addresses of the API server, such as the first address of the service range and the addresses
+   * that other machines use.
+   */
   readonly hosts?: readonly string[]
   readonly nowMs: number
-  /** Those that several kabukis share: they are never made anew. */
+  /** The CAs that several kabuki processes share. They are never regenerated. */
   readonly shared?: Pick<Pki, 'authority' | 'frontProxyAuthority'> | undefined
 }
 
 export interface Pki {
   readonly caPem: string
-  /** Signs whatever the cluster certifies. */
+  /** The cluster's CA, which signs the certificates that the cluster issues. */
   readonly authority: Issued
   readonly server: Issued
-  /** `kubernetes-admin` of `system:masters`. */
+  /** The client certificate of the user `kubernetes-admin` in the group `system:masters`. */
   readonly admin: Issued
-  /** What every kubelet serves with; whom it belongs to nobody checks, as upstream. */
+  /** The serving certificate of all kubelets. As in upstream, clients do not check whose certificate it is. */
   readonly kubelet: Issued
-  /** What apiservers show to kubelets. */
+  /** The client certificate that API servers present to kubelets. */
   readonly kubeletClient: Issued
-  /** What apiservers show to servers of other API groups. Its authority signs nothing else: whoever has such a certificate may say who asks. */
+  /**
+   * The client certificate that API servers present to aggregated API servers. Its CA signs nothing else, because the
+   * holder of such a certificate can act as any user.
+   */
   readonly frontProxy: Issued & { readonly caPem: string }
   readonly frontProxyAuthority: Issued
 }
 
 const dayMs = 86_400_000
-const authorityDays = 3650 // As kubeadm: ten years, and one for what it signs.
+const authorityDays = 3650 // As in kubeadm, a CA is valid for ten years and a leaf certificate for one.
 const leafDays = 365
 /** Certificates that would expire this soon are renewed. */
 const renewBeforeMs = 30 * dayMs
@@ -80,11 +86,11 @@ export function ensurePki({ directory, hosts = [], nowMs, shared }: PkiOptions):
   return { caPem: authority.certPem, authority, server, admin, kubelet, kubeletClient, frontProxy, frontProxyAuthority: proxyAuthority }
 }
 
-/** For a server of its user's on this machine. */
+/** Issues a serving certificate for a server that the user runs on this machine. */
 export const certifyServer = ({ authority }: Pki, nowMs: number): Issued =>
   makeLeaf(authority, { commonName: 'localhost', organizations: [], hosts: localNames }, period(nowMs, leafDays))
 
-/** Whom a client certificate names. */
+/** The user and groups in a client certificate. */
 export interface ClientName {
   readonly user: string
   readonly groups: readonly string[]
@@ -93,13 +99,13 @@ export interface ClientName {
 export const certifyClient = ({ authority }: Pki, { user, groups }: ClientName, nowMs: number): Issued =>
   makeLeaf(authority, { commonName: user, organizations: groups, hosts: [] }, period(nowMs, leafDays))
 
-/** A bearer token for the same client. The API server checks it in `program-tokens.ts`. */
+/** Returns a bearer token for a user and its groups. The API server checks it in `program-tokens.ts`. */
 export function programToken(signingKeyPem: string, { user, groups }: ClientName): string {
   const text = `kabuki-program.${Buffer.from(JSON.stringify({ user, groups })).toString('base64url')}`
   return `${text}.${sign('sha256', Buffer.from(text), { key: signingKeyPem, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`
 }
 
-// A clock that is a little behind ours must find them valid, too.
+// Certificates are backdated by five minutes, so that they are valid on machines whose clock is slightly behind.
 const period = (nowMs: number, days: number): { readonly notBefore: Date; readonly notAfter: Date } => ({
   notBefore: new Date(nowMs - 5 * 60_000),
   notAfter: new Date(nowMs + days * dayMs)
@@ -130,7 +136,7 @@ function read(directory: string, name: string): Issued | undefined {
   }
 }
 
-/** The key first: a crash between the two leaves a pair that does not match and is made again. */
+/** Writes the key, and then the certificate. A crash in between leaves a mismatched pair, which the next start regenerates. */
 function write(directory: string, name: string, issued: Issued): Issued {
   replace(join(directory, `${name}.key`), issued.keyPem)
   replace(join(directory, `${name}.crt`), issued.certPem)

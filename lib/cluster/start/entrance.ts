@@ -13,11 +13,11 @@ const patienceMs = 10_000
 const tellMs = 10_000
 
 export class Entrance {
-  /** The nodes that wait to be started: all, if they are too many to start at once. */
+  /** The nodes that this class starts. This is every node if there are too many to start at once, and otherwise none. */
   readonly late: ReadonlySet<string>
   readonly #runtime: Runtime
   readonly #waiting: string[]
-  readonly #entering = new Set<string>() // Started, and not ready yet.
+  readonly #entering = new Set<string>() // The nodes that have started but are not ready yet.
   #timer: NodeJS.Timeout | undefined
   #stopListening: () => void = () => undefined
 

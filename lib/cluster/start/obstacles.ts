@@ -1,7 +1,7 @@
-// Decides, purely, why a cluster cannot start, using the failing component's own message.
+// Determines why a cluster cannot start, using the failing component's own message. It does no I/O.
 //
-// A component either reports a `fatal` problem, or crashes repeatedly, and then its last error counts. A failing store member or scheduler
-// is not an obstacle while the others can run without it.
+// A component either reports a `fatal` problem or crashes repeatedly, in which case its last error is used. A failing
+// store member or scheduler does not fail the start as long as the others can run without it.
 
 import type { Facts } from '../../runtime/actor/index.js'
 import { firstLines } from '../../runtime/std/index.js'
@@ -10,12 +10,18 @@ import type { ChildSpec } from '../../topology/index.js'
 export type FactsOf = (address: string) => Facts | undefined
 
 export interface Obstacle {
-  /** A component refuses, and says what to do; one keeps dying; the members of the store cannot form a majority; or time is up. */
+  /**
+   * The cause of the failure:
+   * - 'refused': a component reported a fatal problem, with advice.
+   * - 'dying': a component keeps crashing.
+   * - 'store': the store members cannot form a majority.
+   * - 'late': the start timed out.
+   */
   readonly kind: 'refused' | 'dying' | 'store' | 'late'
   readonly text: string
 }
 
-/** After so many deaths without getting ready, another start is not expected to help. */
+/** After a component has crashed this many times without becoming ready, another restart is not expected to help. */
 const deathsMax = 3
 const problemsMax = 10
 const eachIsNeeded = new Set(['apiserver', 'etcd', 'etcd-storage', 'kubelet'])
@@ -27,10 +33,10 @@ export class Obstacles {
   readonly #members: Set<string>
   readonly #deaths = new Map<string, { readonly count: number; readonly reason: string }>()
   readonly #warnings = new Map<string, string>()
-  /** Why the cluster will not get ready. Once set, it stays. */
+  /** The reason why the cluster will not become ready. Once set, it never changes. */
   fatal: Obstacle | undefined
 
-  /** `members`: those of the store that are not in the plan. */
+  /** `members` lists any store members that are not in the initial topology. */
   constructor(children: readonly ChildSpec[], members: readonly string[], factsOf: FactsOf) {
     this.#factsOf = factsOf
     this.#actors = new Map(children.map(({ address, actor }) => [address, actor]))
@@ -59,12 +65,12 @@ export class Obstacles {
       this.fatal ??= { kind: 'dying', text: `${address} cannot start: ${reason}` }
   }
 
-  /** What was wrong with components that the cluster may be able to do without. */
+  /** The problems of components that the cluster may be able to run without. */
   get warnings(): string[] {
     return [...this.#warnings].map(([address, text]) => `${address}: ${text}`)
   }
 
-  /** All that components say against themselves, and what they last died of. It looks at each of them. */
+  /** The problem that each component reports, or else the reason for its last crash. This scans all components. */
   get problems(): string[] {
     const problems = [...new Set([...this.#actors.keys(), ...this.#members])].flatMap(address => {
       const problem = this.#factsOf(address)?.problem ?? this.#deaths.get(address)?.reason
@@ -83,7 +89,10 @@ export class Obstacles {
     return facts?.role === 'rejoining' ? String(facts.problem) : this.#failure(address)
   }
 
-  /** A member without a leader shows who votes. It may be behind, so every member is heard first, and all must agree. */
+  /**
+   * Checks whether the store can still form a majority. A member without a leader publishes its list of voters. That
+   * list may be stale, so the start fails only after every member has reported and all agree.
+   */
   #judgeStore(): void {
     const members = [...this.#members]
     const out = members.filter(member => this.#trouble(member) !== undefined)

@@ -18,11 +18,11 @@ export class Readiness {
   readonly #stores: () => readonly string[]
   readonly #control: readonly ChildSpec[]
   readonly #kubelets: readonly string[]
-  readonly #late: Set<string> // Kubelets that are not ready yet.
+  readonly #late: Set<string>
   readonly #told = new Set<string>()
   readonly #loadedBytes = new Map<string, number>()
 
-  /** `stores`: those of now; the plan has the founders only. */
+  /** `stores` returns the current store members. The topology only has the initial ones. */
   constructor({ machines }: Pick<ClusterPlan, 'machines'>, factsOf: FactsOf, stores: () => readonly string[]) {
     const children = machines.flatMap(machine => machine.children)
     this.#factsOf = factsOf
@@ -32,7 +32,7 @@ export class Readiness {
     this.#late = new Set(this.#kubelets.filter(address => !this.#isReady(address)))
   }
 
-  /** What is there for the first time, in the order it usually comes. */
+  /** Returns the milestones that were reached since the last call, in the order in which they usually occur. */
   news(): readonly string[] {
     const there = [...this.#needs().flatMap(({ name, isMet }) => (isMet ? [name] : [])), ...this.#nodes()]
     const news = there.filter(name => !this.#told.has(name))
@@ -40,7 +40,10 @@ export class Readiness {
     return news
   }
 
-  /** That actor shows something new. Returns whether that is progress: it has loaded more of the store, or it is a node that is ready now. */
+  /**
+   * Handles a change in an actor's facts. Returns true if the change is progress, which means that more of the store
+   * was loaded or a node became ready.
+   */
   changed(address: string): boolean {
     if (!address.endsWith('/kubelet')) return this.#hasLoadedMore(address)
     if (this.#isReady(address)) return this.#late.delete(address)
@@ -49,7 +52,7 @@ export class Readiness {
   }
 
   get isWhole(): boolean {
-    // One that died since has shown nothing.
+    // Check every kubelet again, because one that crashed after becoming ready has not published a change.
     return this.#late.size === 0 && this.#needs().every(({ isMet }) => isMet) && this.#kubelets.every(address => this.#isReady(address))
   }
 
@@ -75,7 +78,7 @@ export class Readiness {
     return tenths === 0 ? [] : [`${Math.ceil((tenths * length) / namedMax)} of ${length} nodes are ready`]
   }
 
-  /** But for the nodes. */
+  /** Returns all readiness requirements except those of the nodes. */
   #needs(): readonly Need[] {
     const [children, factsOf] = [this.#control, this.#factsOf]
     const has = (actor: string): boolean => children.some(child => child.actor === actor)

@@ -8,16 +8,16 @@ import { Readiness } from './readiness.js'
 interface Waiting {
   readonly board: Runtime['facts']
   readonly machines: readonly MachinePlan[]
-  /** The members of the store that have saved something, and those that run now. */
+  /** The store members that have data on disk. In contrast, `stores` returns the members that are running. */
   readonly knownMembers: readonly string[]
   readonly stores: () => readonly string[]
   readonly onProgress: (step: string) => void
-  /** How long it waits without any progress. */
+  /** How long to wait without any progress. */
   readonly timeoutMs: number
   readonly signal: AbortSignal
 }
 
-/** Resolves with nothing once the cluster is ready, or the signal is aborted. */
+/** Resolves with the failure if the start fails, and with undefined once the cluster is ready or the signal is aborted. */
 export function untilReady(waiting: Waiting): Promise<Obstacle | undefined> {
   const { board, machines, knownMembers, stores, onProgress, timeoutMs, signal } = waiting
   const startedMs = performance.now()

@@ -1,20 +1,23 @@
-// Handle: a file, directory or link that is held by a descriptor, so that it stays the same one whatever becomes of its name.
+// Refers to a file, directory or symlink by a file descriptor, so that the reference stays valid if the name is moved
+// or replaced.
 //
-// Node has no openat(2), but `/proc/self/fd/N/name` does the same: the kernel looks up one name in the directory that is held.
-// Guarantee: the kernel follows no link of a container here, even if the container swaps names meanwhile.
+// Node has no openat(2), but `/proc/self/fd/N/name` has the same effect, because the kernel looks up one name in the
+// open directory. This guarantees that the kernel never follows a container's symlink, even if the container swaps
+// names concurrently.
 
 import * as fs from 'node:fs'
 
-const O_PATH = 0o10000000 // Holds a file without opening it: a FIFO does not wait, and a link is held itself.
-const linksMax = 40 // As Linux's MAXSYMLINKS.
-export const depthMax = 1024 // Each level takes a descriptor.
+/** This flag refers to a file without opening it for I/O. It does not block on a FIFO, and can refer to a symlink itself. */
+const O_PATH = 0o10000000
+const linksMax = 40 // This matches MAXSYMLINKS in Linux.
+export const depthMax = 1024 // Depth is limited because each directory level uses a file descriptor.
 const leadsOut = 'a link leads out of the volume'
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? ''
 
 export class Handle {
   readonly stats: fs.Stats
-  /** Leads to this very file until it is closed. It must not be used if that is a link. */
+  /** A path that refers to this exact file until the handle is closed. Do not use it if the file is a symlink. */
   readonly path: string
   readonly #descriptor: number
 
@@ -24,12 +27,12 @@ export class Handle {
     this.path = `/proc/self/fd/${this.#descriptor}`
   }
 
-  /** Links are followed: no container may be able to change any part of `path`. */
+  /** Opens a path and follows symlinks. No container may be able to change any component of `path`. */
   static trusted(path: string): Handle {
     return new Handle(path, 0)
   }
 
-  /** What has that path, whose last part is not followed. Undefined: nothing has. */
+  /** Opens a path without following a symlink in its last component. Returns undefined if it does not exist. */
   static at(path: fs.PathLike): Handle | undefined {
     try {
       return new Handle(path, fs.constants.O_NOFOLLOW)
@@ -39,7 +42,10 @@ export class Handle {
     }
   }
 
-  /** The path of an entry of this directory, for calls that do not follow its last part. Names need not be UTF-8. */
+  /**
+   * Returns the path of an entry in this directory. Use it only with calls that do not follow a final symlink. Names
+   * need not be UTF-8.
+   */
   pathOf(name: string | Buffer): Buffer {
     return Buffer.concat([Buffer.from(`${this.path}/`), Buffer.from(name)])
   }
@@ -50,16 +56,16 @@ export class Handle {
 }
 
 export interface Resolved {
-  readonly handle: Handle // The caller closes it.
-  readonly names: readonly string[] // From the top, without links.
+  readonly handle: Handle // The caller must close this handle.
+  readonly names: readonly string[] // The path components below the top directory, with symlinks resolved.
 }
 
 export interface ResolveOptions {
-  /** The top is `/` for absolute links and for `..`. Otherwise these lead out. */
+  /** If true, the top directory acts as `/` for absolute symlinks and `..`. Otherwise leaving it is an error. */
   readonly isRoot?: boolean
-  /** The names of the directory that the result, and all that is made, must be in. */
+  /** The path components of a directory that must contain the result and everything that is created. */
   readonly within?: readonly string[]
-  /** Makes what is missing. Without it the result is then undefined. */
+  /** Creates a missing path component. Without this option, a missing component makes the result undefined. */
   readonly make?: (at: Buffer, isLast: boolean) => void
 }
 
@@ -111,7 +117,7 @@ export function resolve(top: string, path: string, { isRoot = false, within = []
 
 const partsOf = (path: string): string[] => path.split('/').filter(part => part !== '' && part !== '.')
 
-/** False: it failed with one of these codes. */
+/** Runs an action. Returns false if it fails with one of the given error codes, and rethrows other errors. */
 export function unless(codes: readonly string[], act: () => void): boolean {
   try {
     act()

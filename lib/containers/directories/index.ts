@@ -1,4 +1,4 @@
-// directories: directories that real containers write to, and the way to work in them while those containers run. Linux only.
+// Provides the directories that real containers write to, and safe access to them while those containers run. This works only on Linux.
 
 export { switchDataLink } from './data-link.js'
 export { depthMax, Handle, type Resolved, type ResolveOptions, resolve, unless } from './handle.js'

@@ -1,7 +1,8 @@
-// LastingDirectory: a claim, or a node's hostPaths, in a cluster with real containers: a directory whose files have their true owners.
+// Stores a persistent volume, or a node's hostPath volumes, in a cluster with real containers. The files on disk have
+// their real owners.
 //
-// It needs no index, so the thread of real containers and that of stand-ins can both open it. It is filled under another name, and
-// takes another name before it is removed: after a crash it is there whole or not at all.
+// It needs no index file, so the threads of real containers and of stand-ins can both open it. The directory is filled
+// under a temporary name and is renamed before removal, so after a crash it is either complete or absent.
 
 import { createHash, randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -24,7 +25,10 @@ export const volumeFolders = (dataDir: string, machine: string): VolumeFolders =
 
 const labelLengthMax = 120
 
-/** Where a volume is on disk (docs/reference/volumes.md). The mark says that it was there, also when all of the machine's disk is gone. */
+/**
+ * Returns the paths of a volume on disk (docs/reference/volumes.md). The marker file records that the volume existed,
+ * even if the machine's whole disk is lost.
+ */
 export function volumePaths({ volumes, marks }: VolumeFolders, name: string): { directory: string; index: string; mark: string } {
   const hash = createHash('sha256').update(name).digest('hex')
   const label = path.basename(name).replace(/[^\w.-]/g, '_')
@@ -48,7 +52,7 @@ export class LastingDirectory {
     this.#mark = mark
   }
 
-  /** Makes it with these files, unless it is there. */
+  /** Opens the volume. If it does not exist, it is created with the given files. */
   async open(first: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<OpenedVolume> {
     if (fs.existsSync(this.#index))
       throw new Error(`this volume was created without --runtime runc. Move ${this.#index} away to use its files, which root will own`)
@@ -63,7 +67,7 @@ export class LastingDirectory {
 
   async #make({ files, modes = {}, rootMode = 0o777 }: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<void> {
     const aside = `${this.path}.new-${randomUUID()}`
-    // The folder above keeps other users of the host from what containers write, such as setuid programs.
+    // The parent folder's mode stops other users of the host from reaching files that containers write, such as setuid programs.
     fs.mkdirSync(aside, { recursive: true, mode: 0o700 })
     try {
       for (const [name, content] of Object.entries(files)) {
@@ -76,11 +80,12 @@ export class LastingDirectory {
         fs.chmodSync(path.join(aside, name), getOwn(modes, name) ?? (name.endsWith('/') ? 0o755 : 0o644))
       }
       fs.chmodSync(aside, rootMode)
-      if (!fs.existsSync(this.path)) unless(['ENOTEMPTY', 'EEXIST'], () => fs.renameSync(aside, this.path)) // Another thread was first.
+      // The ignored errors mean that another thread created the volume first.
+      if (!fs.existsSync(this.path)) unless(['ENOTEMPTY', 'EEXIST'], () => fs.renameSync(aside, this.path))
     } finally {
       fs.rmSync(aside, { recursive: true, force: true })
     }
-    // A container's fsync does not reach the names above its volume, and the folders of the machine may be new as well.
+    // Sync the parent folders, which may also be new. A container's fsync does not cover directory entries above its volume.
     for (const up of ['..', '../..', '../../..']) {
       const folder = await fs.promises.open(path.join(this.path, up))
       await folder.sync().finally(() => folder.close())

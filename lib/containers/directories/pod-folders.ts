@@ -1,4 +1,4 @@
-// Where a node keeps the logs and emptyDirs of its pods (docs/reference/volumes.md).
+// Defines where a node stores the logs and emptyDir volumes of its pods (docs/reference/volumes.md).
 
 import * as path from 'node:path'
 

@@ -1,4 +1,5 @@
-// Walks: measuring, giving away and removing all that is below a directory. None follows a link, whoever changes the tree meanwhile.
+// Recursively measures a directory, changes its group, or removes it. No operation follows a symlink, even if the tree
+// changes concurrently.
 
 import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -7,16 +8,17 @@ import { depthMax, Handle, unless } from './handle.js'
 
 const filesPerTurnMax = 256
 const blockBytes = 512
-const removalRoundsMax = 1024 // Each takes `depthMax` levels, or what a container has added since the last.
+/** Each round removes up to `depthMax` levels, and anything that a container has added since the previous round. */
+const removalRoundsMax = 1024
 
 interface Visitor {
-  /** Before what is in it. */
+  /** Called before a directory's entries are visited. */
   readonly enter?: (handle: Handle) => void
-  /** After what is in it. `isTooDeep`: it is a directory whose entries were not visited. */
+  /** Called after a directory's entries are visited. `isTooDeep` is true if they were skipped because of the depth limit. */
   readonly leave?: (at: fs.PathLike, handle: Handle, isTooDeep: boolean) => void
 }
 
-/** No container may be able to change any part of `top`. */
+/** Visits everything below `top`. No container may be able to change any component of that path. */
 function walk(top: string, { enter, leave }: Visitor): Promise<void> {
   let count = 0
   const visit = async (at: fs.PathLike, depth: number): Promise<void> => {
@@ -43,7 +45,7 @@ function namesIn(directory: Handle): readonly Buffer[] {
   return names
 }
 
-/** The bytes that it takes on its filesystem, as `du` counts them. */
+/** Returns the disk usage of a directory in bytes, as `du` counts it. */
 export async function measureDirectory(path: string): Promise<number> {
   let bytes = 0
   const counted = new Set<number>()
@@ -56,25 +58,28 @@ export async function measureDirectory(path: string): Promise<number> {
   return bytes
 }
 
-/** Gives a file its owner and mode. The mode comes last, since a change of owner takes the setuid and setgid bits away. */
+/** Sets a file's owner and mode. The mode is set last, because changing the owner clears the setuid and setgid bits. */
 export function setAccess({ path, stats }: Handle, { uid = -1, gid = -1, mode }: { uid?: number; gid?: number; mode: number }): void {
   if (stats.isSymbolicLink()) return
   if ((uid >= 0 && uid !== stats.uid) || (gid >= 0 && gid !== stats.gid)) fs.chownSync(path, uid, gid)
   fs.chmodSync(path, mode & 0o7777)
 }
 
-/** As upstream's SetVolumeOwnership. `path` is trusted. With `onlyIfRootDiffers` nothing is done if the top has been given already. */
+/**
+ * Applies an fsGroup like upstream's SetVolumeOwnership. `path` must be trusted. With `onlyIfRootDiffers`, nothing is
+ * done if the top directory already has the right group and mode.
+ */
 export async function giveToGroup(path: string, gid: number, { isReadOnly = false, onlyIfRootDiffers = false } = {}): Promise<void> {
   const give = (handle: Handle): void => {
     if (!isGiven(handle.stats)) setAccess(handle, { gid, mode: handle.stats.mode | maskOf(handle.stats) })
   }
   const maskOf = (stats: fs.Stats): number => (isReadOnly ? 0o440 : 0o660) | (stats.isDirectory() ? 0o2110 : 0)
   const isGiven = (stats: fs.Stats): boolean => stats.gid === gid && (stats.mode & maskOf(stats)) === maskOf(stats)
-  // The top comes last, so that it tells whether all was given.
+  // The top directory is changed last, so its group shows whether an earlier run completed.
   if (!onlyIfRootDiffers || !isGiven(fs.statSync(path))) await walk(`${path}/.`, { leave: (_, handle) => give(handle) })
 }
 
-/** With all that is in it. If it is a link, the link is removed. */
+/** Removes a directory recursively. If the path is a symlink, only the symlink is removed. */
 export async function removeDirectory(path: string): Promise<void> {
   const raced = ['ENOENT', 'ENOTEMPTY', 'ENOTDIR', 'EISDIR']
   for (let round = 0; round < removalRoundsMax; round++) {

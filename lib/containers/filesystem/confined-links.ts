@@ -1,7 +1,7 @@
-// ConfinedLinks: a program of the host follows links as the host does. So a directory that it is given gets no link from a container that could
-// lead out of it: none that is absolute or has `..`, since a link can be moved.
+// Stops containers from creating symlinks that could escape a directory that is shared with a host program, which would
+// follow them on the host. A symlink can be moved, so every target that is absolute or contains `..` is forbidden.
 //
-// A file beside the directory says so, to all threads and after a restart.
+// A marker file next to the directory records this restriction for all threads and across restarts.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -12,7 +12,10 @@ const mayLeadOut = (target: string): boolean => target.startsWith('/') || target
 
 export const isLinkRefused = (directory: string, target: string): boolean => mayLeadOut(target) && fs.existsSync(confinementOf(directory))
 
-/** Throws an Error if it has such a link already. Those that the program makes later are its own affair. */
+/**
+ * Restricts the symlinks in a directory, and throws if it already has one that could escape. Symlinks that the host
+ * program creates later are not checked.
+ */
 export function confineLinks(given: string): void {
   const directory = fs.realpathSync(given)
   if (fs.existsSync(confinementOf(directory))) return

@@ -1,4 +1,4 @@
-// ContainerRoot: the filesystem of a run: a root of its own, and volumes mounted into it. Each filesystem holds at most so many bytes.
+// Builds the filesystem of a container, which is a private root with volumes mounted into it. Each filesystem has a size limit.
 
 import type { ShellRun } from '../shell/index.js'
 import { addDevices } from './device-files.js'
@@ -13,13 +13,13 @@ const rootBytesMax = 32 << 20
 const lastWordsFileBytesMax = 1 << 20
 
 export interface RunFiles {
-  /** As the run sees them. */
+  /** The files as the container's user sees them. */
   readonly fs: FileView
-  /** The same, with root's rights: for who looks in from outside. */
+  /** The same files with root's permissions, for access from outside the container. */
   readonly asRoot: FileView
-  /** What is in no volume. */
+  /** The files that are not in any volume. */
   readonly own: FileTree
-  /** It is over: mounts of others stay. */
+  /** Releases the container's mounts after it exits. The mounts of other containers are not affected. */
   release(): void
 }
 
@@ -47,7 +47,7 @@ export function newRoot(run: RootParts, volumes: ShellVolumes, commands: Iterabl
     words.enter(words.root, 'words', words.newFile(rootUser, 0o666))
     mountedAt(Mount.of({ tree: words, type: 'ext4', source: '/dev/kabuki' }, { path: '/words' }), top, lastWordsPath)
   }
-  // Where something is mounted there is something, even in a root that cannot be written.
+  // The root becomes read-only last, because mount points must be created even in a read-only root.
   top.isReadOnly = readOnlyRoot
   base.given()
   const fs = new FileView(top.spot, { uid, gid, groups })
@@ -64,7 +64,7 @@ const everywhere = [
   ...['/opt', '/srv', '/mnt', '/media', '/var/lib', '/var/cache', '/var/spool']
 ]
 
-/** As proc(5) has them: each word ends with a zero. */
+/** The /proc files of PID 1. As in proc(5), each item ends with a NUL byte. */
 const processFiles = ({ argv, env, standsFor = argv }: RootParts): Readonly<Record<string, string>> => ({
   '/proc/1/cmdline': standsFor.map(word => `${word}\0`).join(''),
   '/proc/1/environ': Object.entries(env)
@@ -86,17 +86,18 @@ function fillRoot(tree: FileTree, files: NonNullable<ShellRun['files']>, command
   for (const at of everywhere) enterAt(tree, tree.root, at, tree.newDirectory(rootUser, 0o755))
   for (const [at, content] of Object.entries({ '/etc/passwd': passwd, '/etc/group': group, ...files })) {
     const bytes = typeof content === 'string' ? encoder.encode(content) : content
-    const file = tree.newFile(rootUser, bytes[0] === 35 && bytes[1] === 33 ? 0o755 : 0o644) // It begins with `#!`.
+    // A file that starts with `#!` is executable.
+    const file = tree.newFile(rootUser, bytes[0] === 35 && bytes[1] === 33 ? 0o755 : 0o644)
     tree.write(file, bytes, at)
     enterAt(tree, tree.root, at, file)
   }
   addDevices(tree, '/dev')
-  // An empty file stands for the program of its name.
+  // Each built-in command is represented by an empty file with its name.
   const bin = tree.root.entries.get('bin') as DirectoryNode
   for (const name of commands) tree.enter(bin, name, tree.newFile(rootUser, 0o755))
 }
 
-/** What is there, or a new directory. */
+/** Returns the inode at a path, or a new directory if there is none. */
 function directoryAt(tree: FileTree, at: string): Inode {
   let node: Inode | undefined = tree.root
   for (const part of at.split('/')) if (part !== '') node = node?.kind === 'directory' ? node.entries.get(part) : undefined

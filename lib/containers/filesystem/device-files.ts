@@ -1,4 +1,5 @@
-// DeviceFiles: what every /dev has: devices that never end, and names for the descriptors of whoever opens them (shell/node/system/open-files.ts).
+// Creates the standard files in /dev. These are devices such as /dev/zero, and aliases such as /dev/stdin for the
+// descriptors of the process that opens them (shell/node/system/open-files.ts).
 
 import { randomBytes } from 'node:crypto'
 import { type FileTree, root } from './file-tree.js'
@@ -7,7 +8,7 @@ import { enterAt } from './mount-points.js'
 const zerosMax = 32 << 20
 const randomBytesMax = 1 << 18
 
-/** What is read of devices that never end. */
+/** The data that a read of each device returns. Infinite devices return a bounded amount. */
 const sources: Readonly<Record<string, () => Uint8Array>> = {
   '/dev/null': () => new Uint8Array(0),
   '/dev/zero': () => new Uint8Array(zerosMax),
@@ -15,7 +16,7 @@ const sources: Readonly<Record<string, () => Uint8Array>> = {
   '/dev/urandom': () => randomBytes(randomBytesMax)
 }
 
-/** `dev`: the path of /dev in that tree. */
+/** Adds the device files to a tree. `dev` is the path of /dev in that tree. */
 export function addDevices(tree: FileTree, dev: string): void {
   const add = (path: string, more = {}): void =>
     enterAt(tree, tree.root, path.replace(/^\/dev/, dev), Object.assign(tree.newFile(root, 0o666), more))

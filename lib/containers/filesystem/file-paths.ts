@@ -1,4 +1,4 @@
-// FilePaths: where paths lead in filesystems that are mounted into each other, for a user with his rights.
+// Resolves paths across mounted filesystems, and checks a user's permissions along the way.
 
 import { type DirectoryNode, FileFault, type Inode, type Owner } from './file-tree.js'
 import { Mount, type Spot } from './mounts.js'
@@ -7,20 +7,20 @@ export interface FileUser extends Owner {
   readonly groups: readonly number[]
 }
 
-/** Where a path leads. Without a node: nothing is there, but the directory that it would be in. */
+/** The result of resolving a path. If `node` is undefined, the path does not exist but its parent directory does. */
 export interface Place {
   readonly mount: Mount
   readonly node: Inode | undefined
-  readonly parent: DirectoryNode | undefined // Undefined: something is mounted there.
+  readonly parent: DirectoryNode | undefined // This is undefined if the path is a mount point.
   readonly name: string
-  readonly path: string // Without links.
+  readonly path: string // The absolute path, with symlinks resolved.
   readonly inner: string // The path below the mount.
 }
 
-/** What a process sees at some paths whatever is there. */
+/** Paths that resolve to a fixed location for one process, regardless of what the filesystem has there. */
 export type Lent = ReadonlyMap<string, Spot>
 
-const linksMax = 40 // As Linux follows.
+const linksMax = 40 // Linux follows at most this many symlinks.
 export const [readBit, writeBit, searchBit] = [4, 2, 1] as const
 
 export class FilePaths {
@@ -28,7 +28,7 @@ export class FilePaths {
   protected readonly lent: Lent
   protected readonly user: FileUser
   protected readonly isAdministrator: boolean
-  /** The last that a call failed with: some of the shell's commands do not say it. */
+  /** The error of the most recent failed call. It is stored because some shell commands do not report it. */
   fault: FileFault | undefined
 
   constructor(root: Spot, user: FileUser, lent: Lent = new Map()) {
@@ -38,7 +38,7 @@ export class FilePaths {
     this.isAdministrator = user.uid === 0
   }
 
-  // Finding --------------------------------------------------------------------------------------------
+  // Path resolution
 
   protected fail(code: string, what: string): never {
     this.fault = new FileFault(code, what)
@@ -70,7 +70,7 @@ export class FilePaths {
         if (isLast) return place
         this.fail('ENOENT', what)
       }
-      // With a slash behind it a link is what it leads to.
+      // A symlink that is followed by a slash is always resolved.
       if (place.node.kind !== 'link' || (left.length === 0 && !follow)) continue
       if (++links > linksMax) this.fail('ELOOP', what)
       const { target } = place.node
@@ -103,7 +103,7 @@ export class FilePaths {
     return place as Place & { readonly node: Inode }
   }
 
-  /** Where a name can be given or taken. */
+  /** Returns the parent directory, after checking that the user may add or remove entries in it. */
   protected writable({ mount, parent }: Place, what: string): DirectoryNode {
     if (parent === undefined) this.fail('EBUSY', what)
     if (mount.isReadOnly) this.fail('EROFS', what)
@@ -111,7 +111,10 @@ export class FilePaths {
     return parent
   }
 
-  /** In a directory of others that is sticky, as /tmp, everybody removes his own. */
+  /**
+   * Returns the parent directory, after checking that the user may remove the entry. In another user's sticky
+   * directory, such as /tmp, users may only remove their own files.
+   */
   protected removable(place: Place & { readonly node: Inode }, what: string): DirectoryNode {
     const parent = this.writable(place, what)
     const { uid } = this.user
@@ -119,7 +122,7 @@ export class FilePaths {
     return parent
   }
 
-  /** Who makes something owns it; its group is the directory's if that is setgid. */
+  /** A new file belongs to the user who creates it. It inherits the directory's group if the directory is setgid. */
   protected ownerIn({ mode, gid }: DirectoryNode): Owner {
     return { uid: this.user.uid, gid: (mode & 0o2000) === 0 ? this.user.gid : gid }
   }

@@ -1,8 +1,9 @@
-// FileTree: a filesystem in memory, as a kernel has it: inodes with owners, modes and links, and directories that name them.
+// An in-memory filesystem with a size limit. As in a kernel, it consists of inodes with owners, modes and link counts,
+// and of directories that give them names.
 //
-// It holds at most so many bytes. It knows no paths, no users and no mounts: a FileView does.
+// Paths, users and mounts are handled by `FileView`.
 
-/** What system calls fail with; the shell's commands go by the code. */
+/** The error of a failed system call. Shell commands check its `code`. */
 export class FileFault extends Error {
   readonly code: string
 
@@ -41,29 +42,29 @@ export interface Access extends Owner {
   readonly mode: number
 }
 
-/** Only its tree changes it. */
+/** The fields that all inodes have. Only the tree that owns an inode may change it. */
 interface Node {
   readonly id: number
   mode: number // Permission bits, with setuid, setgid and sticky.
   uid: number
   gid: number
   mtimeMs: number
-  links: number // Names that lead to it.
+  links: number // The number of directory entries that refer to this inode.
 }
 
 export type Special = 'block device' | 'character device' | 'pipe' | 'socket'
 
 export interface FileNode extends Node {
   readonly kind: 'file'
-  bytes: Uint8Array // Its room; `size` of it is written.
+  bytes: Uint8Array // The allocated buffer. Only the first `size` bytes are in use.
   size: number
-  isSink?: true // What is written to it is gone, as with /dev/null.
-  /** What is read, if nothing is kept. */
+  isSink?: true // If set, writes are discarded, as with /dev/null.
+  /** Generates the content of a file that stores none. */
   source?: () => Uint8Array
-  special?: Special | undefined // Absent: a plain file.
+  special?: Special | undefined // This is absent for a regular file.
   /** The size of a block device. The unwritten rest reads as zeros and takes no space. */
   deviceBytes?: number | undefined
-  /** The file that a loop device is, and what it was called. */
+  /** The backing file of a loop device, and the path under which it was attached. */
   readonly behind?: { readonly file: FileNode; readonly tree: FileTree; readonly path: string }
 }
 
@@ -79,10 +80,10 @@ export interface LinkNode extends Node {
 
 export type Inode = FileNode | DirectoryNode | LinkNode
 
-/** What is copied at once, so that memory does not grow with a file. */
+/** Files are copied in chunks of this size, so that memory use does not depend on the file size. */
 export const pieceBytes = 1 << 20
 export const root: Owner = { uid: 0, gid: 0 }
-/** Empty files hold no bytes and take memory all the same. */
+/** The number of entries is limited because even empty files use memory. */
 const namesMax = 65_536
 const nothing = new Uint8Array(0)
 let idLast = 0
@@ -91,7 +92,7 @@ export class FileTree {
   root: DirectoryNode
   bytesMax: number
   readonly nowMs: () => number
-  /** The one name in it that can be mounted. Absent: all can. */
+  /** If set, only the entry with this name can be mounted. */
   only: string | undefined
   #bytes = 0
   #givenBytes = 0
@@ -108,12 +109,12 @@ export class FileTree {
     return this.#bytes
   }
 
-  /** How much it has grown since `given`. */
+  /** The number of bytes by which the tree has grown since `given` was called. */
   get writtenBytes(): number {
     return Math.max(0, this.#bytes - this.#givenBytes)
   }
 
-  /** What is in it now was there before anybody wrote. */
+  /** Marks the current content as the initial content, which `writtenBytes` does not count. */
   given(): void {
     this.#givenBytes = this.#bytes
   }
@@ -130,7 +131,10 @@ export class FileTree {
     return { kind: 'link', id: ++idLast, mode: 0o777, uid, gid, mtimeMs: this.nowMs(), links: 0, target }
   }
 
-  /** Puts a node there, in place of what had the name. Answers the node that has the name now, which callers go on with. */
+  /**
+   * Adds a directory entry, replacing any with the same name. Callers must continue with the returned node, which may
+   * differ from the one they passed.
+   */
   enter<N extends Inode>(directory: DirectoryNode, name: string, node: N): N {
     const old = directory.entries.get(name)
     if (old === node) return node
@@ -156,7 +160,7 @@ export class FileTree {
     this.setTime(directory)
   }
 
-  /** Replaces what a file holds. A device is written from its beginning, and what is behind stays. */
+  /** Replaces a file's content. A block device is overwritten from the start, and keeps the rest of its data. */
   write(file: FileNode, content: Uint8Array, what: string): void {
     if (file.deviceBytes === undefined) this.truncate(file, 0, what)
     this.writeAt(file, 0, content, what)
@@ -166,7 +170,7 @@ export class FileTree {
     if (content.length > 0) this.writeAt(file, file.deviceBytes ?? file.size, content, what)
   }
 
-  /** A gap between the file's end and `offset` holds zeros. */
+  /** Writes at an offset. Any gap between the end of the file and `offset` is filled with zeros. */
   writeAt(file: FileNode, offset: number, content: Uint8Array, what: string): void {
     if (file.isSink === true || content.length === 0) return
     if (offset + content.length > (file.deviceBytes ?? Number.POSITIVE_INFINITY)) throw new FileFault('ENOSPC', what)
@@ -175,7 +179,7 @@ export class FileTree {
     else behind.tree.writeAt(behind.file, offset, content, what)
   }
 
-  /** Fewer bytes only at the end. Behind what was written to it a device holds zeros. */
+  /** Reads a range, which is cut short only at the end of the file. The unwritten part of a block device reads as zeros. */
   readAt(file: FileNode, offset: number, length: number): Uint8Array {
     const { behind, deviceBytes } = file
     const written = behind === undefined ? this.take(file, offset, length) : behind.tree.readAt(behind.file, offset, length)
@@ -185,7 +189,7 @@ export class FileTree {
     return bytes
   }
 
-  /** Devices keep their size. */
+  /** Sets a file's size. This has no effect on devices. */
   truncate(file: FileNode, size: number, what: string): void {
     if (file.isSink !== true && file.deviceBytes === undefined) this.resize(file, size, what)
   }
@@ -198,10 +202,10 @@ export class FileTree {
     node.mtimeMs = mtimeMs
   }
 
-  /** Resolves when all that was written before is on disk. Memory has nothing to wait for. */
+  /** Resolves when all earlier writes are on disk. An in-memory tree resolves immediately. */
   async sync(): Promise<void> {}
 
-  // Where the bytes are ------------------------------------------------------------------------------------
+  // Content storage, which subclasses override
 
   protected take(file: FileNode, offset: number, length: number): Uint8Array {
     return contentOf(file).subarray(offset, offset + length)
@@ -236,11 +240,11 @@ export class FileTree {
   }
 }
 
-/** What is written of a file, whole. Not to be changed. */
+/** Returns the whole content of a file. The caller must not modify it. */
 export const contentOf = ({ bytes, size, source, behind }: FileNode): Uint8Array =>
   behind !== undefined ? contentOf(behind.file) : (source?.() ?? bytes.subarray(0, size))
 
-/** Everything below a directory, itself first, with its path below it. */
+/** Yields a node and then all its descendants, each with its path relative to that node. */
 export function* walk(node: Inode, path = ''): Generator<readonly [path: string, node: Inode]> {
   yield [path, node]
   if (node.kind === 'directory') for (const [name, child] of node.entries) yield* walk(child, `${path}/${name}`)

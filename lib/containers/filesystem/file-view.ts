@@ -1,6 +1,7 @@
-// FileView: filesystems as one process sees them: mounted into each other, read and written with the rights of its user.
+// The mounted filesystems as one process sees them. Reads and writes use the permissions of the process's user.
 //
-// The programs of just-bash take it for their filesystem too. Permissions are Linux's: root may do all but write to what is mounted read-only.
+// This class also implements the filesystem interface of just-bash. Permissions work as in Linux, so root may do
+// anything except write to a read-only mount.
 
 import { setImmediate } from 'node:timers/promises'
 import type { CpOptions, FileContent, FsStat, IFileSystem, MkdirOptions, RmOptions } from 'just-bash'
@@ -23,7 +24,7 @@ export interface FileStat extends FsStat {
   readonly gid: number
   readonly links: number
   readonly inode: number
-  readonly special?: Special // Absent: a plain file, a directory or a link.
+  readonly special?: Special // This is absent for a regular file, a directory or a symlink.
   readonly deviceBytes?: number | undefined
 }
 
@@ -34,7 +35,7 @@ export class FileView extends FilePaths implements IFileSystem {
 
   // Reading --------------------------------------------------------------------------------------------
 
-  /** Keeps what a tree failed with, as `fail` does. */
+  /** Runs a tree operation, and stores any error as the last error, as `fail` does. */
   #tried<T>(act: () => T): T {
     try {
       return act()
@@ -56,7 +57,7 @@ export class FileView extends FilePaths implements IFileSystem {
     return this.#tried(() => contentOf(this.#readable(path).file))
   }
 
-  /** A part of a file, however large the file is. It is shorter only at the file's end. */
+  /** Reads a range from a file of any size. The result is shorter than `length` only at the end of the file. */
   async readAt(path: string, offset: number, length: number): Promise<Uint8Array> {
     const { file, tree } = this.#readable(path)
     return new Uint8Array(this.#tried(() => tree.readAt(file, offset, length)))
@@ -67,19 +68,20 @@ export class FileView extends FilePaths implements IFileSystem {
   }
 
   async readFileBytes(path: string): Promise<never> {
-    return Buffer.from(this.#read(path)).toString('latin1') as never // A string of bytes, by just-bash's own type.
+    // just-bash expects its own string type here, with one character per byte.
+    return Buffer.from(this.#read(path)).toString('latin1') as never
   }
 
   async readFileBuffer(path: string): Promise<Uint8Array> {
     return new Uint8Array(this.#read(path))
   }
 
-  /** What is there, links followed; undefined: nothing. */
+  /** Returns the inode at a path, following symlinks, or undefined if there is none. */
   nodeAt(path: string): Inode | undefined {
     return this.spotOf(path)?.node
   }
 
-  /** Where something is, links followed; undefined: nothing is there. */
+  /** Returns the mount and inode at a path, following symlinks, or undefined if there is none. */
   spotOf(path: string): Spot | undefined {
     try {
       return this.existing(path, 'stat')
@@ -88,7 +90,7 @@ export class FileView extends FilePaths implements IFileSystem {
     }
   }
 
-  /** access(2): whether its user may read (4), write (2) or run (1) what is there. */
+  /** Returns true if the user may read (4), write (2) or execute (1) the path, like access(2). */
   allows(path: string, bits: number): boolean {
     const spot = this.spotOf(path)
     if (spot === undefined || (bits & writeBit && spot.mount.isReadOnly)) return false
@@ -164,7 +166,7 @@ export class FileView extends FilePaths implements IFileSystem {
     return paths.sort()
   }
 
-  /** The same files for a process whose root is there. What is missing there of commands and devices it has from here. */
+  /** Returns a view with a different root. It keeps this view's /bin, /dev and /proc, unless the new root has mounts at those paths. */
   rootedAt(root: Spot): FileView {
     const lent = new Map<string, Spot>()
     const there = new FileView(root, { uid: 0, gid: 0, groups: [] })
@@ -182,7 +184,7 @@ export class FileView extends FilePaths implements IFileSystem {
     return this.#tried(() => place.mount.tree.enter(parent, place.name, make(this.ownerIn(parent), parent)))
   }
 
-  /** The file at that path, made if nothing is there. */
+  /** Returns the file at a path, and creates it if it does not exist. */
   #opened(path: string): { readonly file: FileNode; readonly tree: FileTree; readonly what: string } {
     const what = `open '${path}'`
     const place = this.find(path, what)
@@ -203,19 +205,19 @@ export class FileView extends FilePaths implements IFileSystem {
     this.#tried(() => tree[method](file, typeof content === 'string' ? Buffer.from(content, encodingOf(options)) : content, what))
   }
 
-  /** Writes into a file, which is made if it is not there. The rest of it stays. */
+  /** Writes at an offset and leaves the rest of the file unchanged. The file is created if it does not exist. */
   async writeAt(path: string, offset: number, bytes: Uint8Array): Promise<void> {
     const { file, tree, what } = this.#opened(path)
     this.#tried(() => tree.writeAt(file, offset, bytes, what))
   }
 
-  /** Cuts a file, or fills it up with zeros. It is made if it is not there. */
+  /** Shortens a file, or extends it with zeros. The file is created if it does not exist. */
   async truncate(path: string, size: number): Promise<void> {
     const { file, tree, what } = this.#opened(path)
     this.#tried(() => tree.truncate(file, size, what))
   }
 
-  /** Resolves when all that was written is on disk: of the filesystem that holds that path, or of all that are mounted. */
+  /** Flushes the filesystem that contains `path` to disk. Without a path, it flushes all mounted filesystems. */
   async sync(path?: string): Promise<void> {
     const mounts = path === undefined ? this.root.mount.all().map(([, one]) => one) : [this.existing(path, `sync '${path}'`).mount]
     await Promise.all(mounts.map(({ tree }) => tree.sync()))
@@ -271,7 +273,7 @@ export class FileView extends FilePaths implements IFileSystem {
     for (const name of await this.readdir(from)) await this.cp(`${from}/${name}`, `${to}/${name}`, { recursive })
   }
 
-  /** Other processes go on between the pieces of a large file. */
+  /** Copies a file. A large file is copied in chunks, so that other processes can run in between. */
   async #copy(from: string, to: string): Promise<void> {
     const { file } = this.#readable(from)
     if (this.nodeAt(to)?.id === file.id) this.fail('EINVAL', `cp '${from}' onto itself`)
@@ -306,7 +308,7 @@ export class FileView extends FilePaths implements IFileSystem {
     this.#make(place, what, owner => place.mount.tree.newLink(owner, target))
   }
 
-  /** A file that is no plain one: what stands in /dev, or a socket. */
+  /** Creates a special file, such as a device or a socket. */
   async mknod(path: string, special: Special, deviceBytes?: number): Promise<void> {
     const what = `mknod '${path}'`
     const place = this.find(path, what, false)
@@ -325,7 +327,7 @@ export class FileView extends FilePaths implements IFileSystem {
     this.#make(target, what, () => source.node)
   }
 
-  // What is known of a file ------------------------------------------------------------------------------
+  // File metadata
 
   #owned(path: string, what: string, follow = true): { readonly node: Inode; readonly tree: FileTree } {
     const { node, mount } = this.existing(path, what, follow)
@@ -339,7 +341,7 @@ export class FileView extends FilePaths implements IFileSystem {
     this.#tried(() => tree.setAccess(node, { mode: mode & 0o7777 }))
   }
 
-  /** Files are given away by root alone; their group may be one of their owner's. */
+  /** Only root can change a file's owner. The owner can change its group to a group that they belong to. */
   async chown(path: string, { uid, gid }: Partial<Owner>, follow = true): Promise<void> {
     const what = `chown '${path}'`
     const { node, tree } = this.#owned(path, what, follow)
@@ -348,7 +350,7 @@ export class FileView extends FilePaths implements IFileSystem {
     this.#tried(() => tree.setAccess(node, { uid: uid ?? node.uid, gid: gid ?? node.gid }))
   }
 
-  /** Sets a file's time to now, which whoever may write it may do. */
+  /** Sets a file's modification time to now. Any user with write permission may do this. */
   async touch(path: string): Promise<void> {
     const what = `utime '${path}'`
     const { node, mount } = this.existing(path, what)

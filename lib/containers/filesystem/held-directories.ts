@@ -1,15 +1,18 @@
-// HeldDirectories: paths for directories that a real container may swap for a link at any moment.
+// Provides stable paths for directories that a real container could replace with a symlink at any moment.
 //
-// Guarantee: such a path leads to the directory that was there when it was asked for, until the code that runs now returns or awaits.
+// Such a path keeps referring to the same directory until the current synchronous code returns or awaits.
 
 import { Handle } from '../directories/index.js'
 import { FileFault } from './file-tree.js'
 
-const heldMax = 2048 // Descriptors, which all threads share.
+const heldMax = 2048 // Each pinned directory uses a file descriptor, and all threads share the descriptor limit.
 
 const held = new Map<object, Handle>()
 
-/** `place`: where the directory of `node` is, in a directory that is held or trusted. Undefined: something else is there, or nothing. */
+/**
+ * Returns a stable path for the directory of `node`, or undefined if there is no directory at `place`. The parent of
+ * `place` must be pinned or trusted.
+ */
 export function heldPath(node: object, place: string): string | undefined {
   const known = held.get(node)
   if (known !== undefined) return known.path

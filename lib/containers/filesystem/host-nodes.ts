@@ -1,39 +1,42 @@
-// HostNodes: files, directories and links of this machine as inodes of a tree. They look at the disk when asked, and hold no content.
+// Represents the host's files, directories and symlinks as the inodes of a tree. They read the disk on demand and cache
+// no content.
 //
-// Guarantee: the path of a node passes through no link. It is put together from plain names, each directory on it is checked when the
-// path is needed, and a file is opened without following a link. Links that are there are a container's to follow, in what it sees.
-// A process that swaps a directory between the check and its use is kept out only where real containers write (HeldDirectories).
+// The host path of an inode never passes through a symlink. It is built from plain names, each directory in it is
+// checked on use, and files are opened with O_NOFOLLOW. Symlinks are resolved only within the container's own view.
+//
+// A directory could be swapped between the check and its use. That is prevented only where real containers write
+// (`held-directories.ts`).
 
 import * as fs from 'node:fs'
 import { type Access, type DirectoryNode, FileFault, type FileNode, type Inode, type LinkNode, type Special } from './file-tree.js'
 import { heldPath } from './held-directories.js'
 
-/** What containers know of a file that the file itself need not say. */
+/** A file's attributes as containers see them. They may differ from those on the host's disk. */
 export interface Attributes extends Access {
   readonly special?: Special | undefined
   readonly deviceBytes?: number | undefined
 }
 
-/** All names of a file have the same. */
+/** The state that all hard links to a file share. */
 export interface SharedInode {
   readonly id: number
   attributes: Attributes
 }
 
-/** Says which inode a file is that was found on disk. `known`: the one that had its name when it was last seen. */
+/** Returns the inode for a file that was found on disk. `known` is the inode that last had the same name. */
 export type InodeFinder = (stats: fs.Stats, known: SharedInode | undefined) => SharedInode
 
 export type HostInode = HostFile | HostDirectory | HostLink
 
 const wholeBytesMax = 256 << 20 // The largest file that can be read in one piece.
 export const depthMax = 128
-let idLast = 2 ** 40 // Beyond those of trees in memory.
+let idLast = 2 ** 40 // These IDs start high so that they do not collide with those of in-memory trees.
 
 export const newInode = (attributes: Attributes): SharedInode => ({ id: ++idLast, attributes })
 
 export const isName = (name: string): boolean => name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name)
 
-/** Tells what went wrong in the shell's terms, without a path of the host. */
+/** Runs an action, and converts any error to a `FileFault` that does not reveal a host path. */
 export function attempt<T>(what: string, act: () => T): T {
   try {
     return act()
@@ -48,7 +51,7 @@ export function faultOf(error: unknown, what: string): FileFault {
   return new FileFault(code.startsWith('ERR_') ? 'EINVAL' : code, what)
 }
 
-/** Opens it, but not through a link, and does not wait if the host has put a pipe there. */
+/** Opens a file without following a symlink, and without blocking if the host has replaced it with a pipe. */
 export const openPlain = (at: string, flags: number): number => fs.openSync(at, flags | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK)
 
 export function opened<T>(at: string, flags: number, use: (descriptor: number) => T): T {
@@ -64,7 +67,7 @@ const lstat = (at: string): fs.Stats | undefined => attempt('stat', () => fs.lst
 
 abstract class HostNode {
   inode: SharedInode
-  /** Undefined: it is the top of its tree, or was removed. */
+  /** This is undefined for the root of a tree and for a removed node. */
   parent: HostDirectory | undefined
   name = ''
 
@@ -72,7 +75,7 @@ abstract class HostNode {
     this.inode = inode
   }
 
-  /** Where it is on this machine. Undefined: it is gone, or a directory above it is. */
+  /** The path on the host, or undefined if this node or one of its ancestors was removed. */
   get place(): string | undefined {
     const home = this.parent?.home
     return home === undefined ? undefined : `${home}/${this.name}`
@@ -84,7 +87,7 @@ abstract class HostNode {
     return place
   }
 
-  /** Its path in the tree, which is '' for the top. */
+  /** The path within the tree, which is '' for the root. */
   get inner(): string {
     return this.parent === undefined ? '' : `${this.parent.inner}/${this.name}`
   }
@@ -111,7 +114,7 @@ abstract class HostNode {
   }
 
   get mtimeMs(): number {
-    return Math.round(this.stats?.mtimeMs ?? 0) // Times are set in seconds, with a rounding error.
+    return Math.round(this.stats?.mtimeMs ?? 0) // Times are set in fractional seconds, which causes a rounding error.
   }
 
   get links(): number {
@@ -165,11 +168,11 @@ class HostLink extends HostNode implements LinkNode {
 export class HostDirectory extends HostNode implements DirectoryNode {
   readonly kind = 'directory'
   readonly entries: HostEntries
-  /** Real containers write there too. Its directories inherit that. */
+  /** True if real containers also write to this directory. Subdirectories inherit the value. */
   isContested = false
   readonly #base: string | undefined
 
-  /** `base`: where the top of a tree is. */
+  /** `base` is the host path, and is given only for the root of a tree. */
   constructor(inode: SharedInode, find: InodeFinder, base?: string) {
     super(inode)
     this.entries = new HostEntries(this, find)
@@ -180,7 +183,10 @@ export class HostDirectory extends HostNode implements DirectoryNode {
     return this.#base ?? super.place
   }
 
-  /** Its path, if a directory is still there. A whole tree that has gone is a failure, so that nobody takes it for empty. */
+  /**
+   * The host path, if it is still a directory. This throws if the tree's root is gone, so that a lost volume is not
+   * mistaken for an empty one.
+   */
   get home(): string | undefined {
     const { place } = this
     if (place !== undefined && this.isContested && this.#base === undefined) return attempt('stat', () => heldPath(this, place))
@@ -189,7 +195,7 @@ export class HostDirectory extends HostNode implements DirectoryNode {
     return undefined
   }
 
-  /** Where an entry of that name is, or would be. */
+  /** Returns the host path for an entry, whether or not it exists. */
   pathOf(name: string): string {
     const { home } = this
     if (home === undefined || !isName(name)) throw new FileFault(home === undefined ? 'ENOENT' : 'EINVAL', `open '${name}'`)
@@ -197,9 +203,12 @@ export class HostDirectory extends HostNode implements DirectoryNode {
   }
 }
 
-/** What is in a directory now. A name keeps its node while its kind stays, since mounts stand over nodes. */
+/**
+ * A live view of a host directory. A name keeps the same node as long as its file type stays the same, because mounts
+ * are attached to nodes.
+ */
 class HostEntries extends Map<string, Inode> {
-  /** Those that were there when they were last looked for. */
+  /** The entries that existed when they were last looked up. */
   readonly seen = new Map<string, HostInode>()
   readonly #of: HostDirectory
   readonly #find: InodeFinder
@@ -215,7 +224,10 @@ class HostEntries extends Map<string, Inode> {
     return home === undefined || !isName(name) ? undefined : this.found(name, lstat(`${home}/${name}`))
   }
 
-  /** The node of what is on disk under that name. Sockets, pipes and devices have none: who reads them may wait for ever. */
+  /**
+   * Updates and returns the node for a name, given its stats on disk. Sockets, pipes and devices are hidden, because
+   * reading them could block forever.
+   */
   found(name: string, stats: fs.Stats | undefined): HostInode | undefined {
     const kind = stats && kindOf(stats)
     const known = this.seen.get(name)
@@ -282,7 +294,7 @@ class HostEntries extends Map<string, Inode> {
 export const kindOf = (stats: fs.Stats): Inode['kind'] | undefined =>
   stats.isFile() ? 'file' : stats.isDirectory() ? 'directory' : stats.isSymbolicLink() ? 'link' : undefined
 
-/** What belongs to the user who runs this program is root's in containers. */
+/** Files of the user who runs kabuki appear in containers as owned by root. */
 export function attributesOf({ mode, uid, gid }: fs.Stats): Attributes {
   const isOwn = uid === process.getuid?.()
   return { mode: mode & 0o7777, uid: isOwn ? 0 : uid, gid: isOwn ? 0 : gid }

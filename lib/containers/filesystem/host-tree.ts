@@ -1,9 +1,11 @@
-// HostTree: a directory of this machine as containers see it. What one side writes the other sees.
+// Presents a host directory to containers. Each side sees the other's writes.
 //
-// Guarantees: nothing outside of that directory is read or written (see HostNodes). A change is made on the real files before its call
-// returns, so a failure of the disk reaches the writer, and the end of this process loses nothing. After `sync` it outlasts the power too.
-// Real files belong to the user who runs this program and never get a setuid bit. Where the owners and modes are kept that containers
-// see is up to each kind of tree.
+// Nothing outside the directory is read or written (see `host-nodes.ts`). Every change reaches the real files before
+// its call returns, so the writer sees disk errors and a process exit loses nothing. After `sync`, changes also survive
+// a power loss.
+//
+// The real files belong to the user who runs kabuki, and never get a setuid bit. Each subclass decides where to store
+// the owners and modes that containers see.
 
 import * as fs from 'node:fs'
 import { isLinkRefused } from './confined-links.js'
@@ -23,7 +25,7 @@ import {
   type SharedInode
 } from './host-nodes.js'
 
-/** A change of names or attributes, by paths in the tree. */
+/** A change to directory entries or attributes. Its paths are relative to the tree's root. */
 export type Change =
   | ({ readonly op: 'make' | 'set'; readonly path: string; readonly kind: Inode['kind'] } & Attributes)
   | { readonly op: 'link' | 'move'; readonly path: string; readonly from: string }
@@ -38,7 +40,7 @@ export abstract class HostTree extends FileTree {
   protected readonly unsynced = new Set<HostInode>()
   #syncing: Promise<unknown> = Promise.resolve()
 
-  /** Throws if that is no directory. */
+  /** Throws if `folder` is not a directory. */
   constructor(folder: string, bytesMax: number, nowMs: () => number, find: InodeFinder) {
     super(bytesMax, nowMs)
     const base = fs.realpathSync(folder)
@@ -47,18 +49,21 @@ export abstract class HostTree extends FileTree {
     this.root = new HostDirectory(find(stats, undefined), find, base)
   }
 
-  /** Has `act` make that change on disk, and keeps what has to be kept of it. */
+  /** Calls `act` to make the change on disk, and persists any metadata about it. */
   protected abstract record(change: Change, act: () => void): void
-  /** Keeps the node's inode, which is new or has other attributes. */
+  /** Stores the attributes of a node that is new or whose attributes have changed. */
   protected abstract keep(node: HostInode): void
 
   override get bytes(): number {
     return this.usedBytes
   }
 
-  // Names ----------------------------------------------------------------------------------------------
+  // Directory entries
 
-  /** A node from memory is made on disk, without what is below it. A file of this tree gets another name. Nothing is replaced. */
+  /**
+   * Creates an in-memory node on disk, without its children. If the node is already a file in this tree, this creates a
+   * hard link. It never replaces an existing entry.
+   */
   override enter<N extends Inode>(directory: DirectoryNode, name: string, node: N): N {
     const parent = directory as HostDirectory
     const at = parent.pathOf(name)
@@ -88,7 +93,7 @@ export abstract class HostTree extends FileTree {
     const at = target.pathOf(newName)
     const path = `${target.inner}/${newName}`
     const what = `rename '${name}'`
-    // The host could neither read nor remove what is moved too deep.
+    // Reject a move that makes any path too deep or too long, because the host could then neither read nor remove it.
     if (node.kind === 'directory' && (at.length > node.path.length || depthOf(path) > depthOf(node.inner))) {
       for (const [below] of walk(node)) {
         if (depthOf(path + below) > depthMax || isTooLong(at + below)) throw new FileFault('ENAMETOOLONG', what)
@@ -111,12 +116,12 @@ export abstract class HostTree extends FileTree {
     this.setTime(parent)
   }
 
-  /** `act` takes that name from what has it. */
+  /** Calls `act`, which removes or overwrites the named entry, and updates the bookkeeping for the old file. */
   #replace(parent: HostDirectory, name: string, act: () => void): void {
     const old = parent.entries.get(name)
     const stats = old?.stats
     if (old === undefined || stats === undefined) return act()
-    // Its other names keep what was written through this one, and nobody would know that they are to be synced.
+    // Sync the file first. Its data survives under its other hard links, which are not marked as unsynced.
     if (stats.isFile() && stats.nlink > 1 && this.unsynced.has(old)) attempt(`rm '${name}'`, () => opened(old.path, O_RDONLY, fs.fsyncSync))
     act()
     if (stats.isFile() && stats.nlink === 1) this.#count(-stats.size)
@@ -125,7 +130,7 @@ export abstract class HostTree extends FileTree {
     this.removed(stats)
   }
 
-  /** A name of that file is gone. */
+  /** Called after one directory entry of a file has been removed. */
   protected abstract removed(stats: fs.Stats): void
 
   // Attributes -----------------------------------------------------------------------------------------
@@ -142,14 +147,14 @@ export abstract class HostTree extends FileTree {
     })
   }
 
-  /** Files go by the cluster's clock, as the commands do that compare their times. */
+  /** File times follow the cluster's clock, like the commands that compare them. */
   override setTime(node: Inode, mtimeMs = this.nowMs()): void {
     const own = node as HostInode
     if (own.kind !== 'link') this.unsynced.add(own)
     try {
       fs.lutimesSync(own.path, new Date(mtimeMs), new Date(mtimeMs))
     } catch (error) {
-      // A driver may lend files of another user, which then go by the host's clock.
+      // A volume driver may provide files that belong to another user. Their times follow the host's clock.
       if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw faultOf(error, `utime '${own.name}'`)
     }
   }
@@ -170,7 +175,7 @@ export abstract class HostTree extends FileTree {
     this.#write(file as HostFile, size, what, descriptor => fs.ftruncateSync(descriptor, size))
   }
 
-  /** `act` makes the file at most `size` long. What it wrote before it failed counts. */
+  /** Calls `act`, which may grow the file to at most `size` bytes. A partial write still counts towards the used space. */
   #write(file: HostFile, size: number, what: string, act: (descriptor: number) => void): void {
     const write = (descriptor: number): void => {
       const before = fs.fstatSync(descriptor).size
@@ -186,12 +191,12 @@ export abstract class HostTree extends FileTree {
     this.setTime(file)
   }
 
-  /** The host may have written what containers remove. */
+  /** The count is clamped at zero, because containers may remove files that the host wrote and that were never counted. */
   #count(bytes: number): void {
     this.usedBytes = Math.max(0, this.usedBytes + bytes)
   }
 
-  /** A call waits for those before it, which may have taken its files. The thread goes on meanwhile. */
+  /** Flushes without blocking the thread. Each call waits for earlier calls, because they may be flushing the same files. */
   override sync(): Promise<void> {
     const synced = this.#syncing.then(() => this.flush()).catch(error => Promise.reject(faultOf(error, 'sync')))
     this.#syncing = synced.catch(() => undefined)
@@ -215,7 +220,7 @@ export abstract class HostTree extends FileTree {
   }
 }
 
-/** Syncs a file or a directory, which is opened before this returns. */
+/** Calls fsync on a file or directory. The path is opened synchronously, before the promise is returned. */
 export async function syncPath(at: string): Promise<void> {
   const descriptor = openPlain(at, O_RDONLY)
   try {
@@ -228,7 +233,7 @@ export async function syncPath(at: string): Promise<void> {
 const depthOf = (path: string): number => path.split('/').length - 1
 
 function isTooLong(at: string): boolean {
-  // The system's limit is on the whole path, so one of slashes asks for it without looking at any file.
+  // The system limits the length of the whole path, so a path of only slashes tests that limit without touching any file.
   try {
     fs.lstatSync('/'.repeat(Buffer.byteLength(at)))
     return false
@@ -244,7 +249,7 @@ function attributesIn(node: Inode): Attributes {
     : { mode, uid, gid }
 }
 
-/** A device, a pipe or a socket is a plain file on disk. */
+/** Devices, pipes and sockets are stored as regular files. */
 function make(node: Inode, at: string): void {
   if (node.kind === 'directory') fs.mkdirSync(at)
   else if (node.kind === 'link') fs.symlinkSync(node.target, at)

@@ -1,4 +1,4 @@
-// filesystem: the files that a stand-in container sees: its own, its mounts, its volumes on the disk of the host.
+// Implements the filesystem that a stand-in container sees, including its root, its mounts and its volumes on the host's disk.
 
 export { podsFolderOf, volumeFolders } from '../directories/index.js'
 export { newRoot, type RunFiles } from './container-root.js'

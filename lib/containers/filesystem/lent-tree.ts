@@ -1,7 +1,8 @@
-// LentTree: a directory of this machine that somebody else looks after, such as a driver that has published a volume there.
+// Presents a host directory that another program manages, such as a volume that a driver has published.
 //
-// Owners and modes that containers give are known to all containers of the thread, and are not written to the files: that would take root.
-// A cluster with real containers is root of its namespace. There claims and hostPaths are SharedTrees, whose files have their true owners.
+// Owners and modes that containers set are stored in memory for all containers of the thread, because writing them to
+// disk requires root. A cluster with real containers is root in its user namespace, so its claims and hostPath volumes
+// use `SharedTree`, which stores the real owners on disk.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -10,10 +11,10 @@ import { FileFault } from './file-tree.js'
 import { attributesOf, type HostInode, type InodeFinder, newInode, type SharedInode } from './host-nodes.js'
 import { type Change, HostTree } from './host-tree.js'
 
-const addedBytesMax = 100 * 2 ** 30 // The size of a volume is its driver's to enforce.
+const addedBytesMax = 100 * 2 ** 30 // The volume's driver is responsible for enforcing its real size.
 const inodesMax = 65_536
 
-/** What containers have said of files, by device and inode. */
+/** The attributes that containers have set, keyed by device and inode number. */
 const given = new Map<string, SharedInode>()
 
 const keyOf = ({ dev, ino }: fs.Stats): string => `${dev}:${ino}`
@@ -47,7 +48,10 @@ const findShared: InodeFinder = (stats, known) => {
 }
 
 class SharedTree extends LentTree {
-  /** What a file cannot say stays in memory: that it is a device or a pipe, or an owner that the namespace has no id for. */
+  /**
+   * Writes the attributes to disk. They stay in memory if the file is a device or a pipe, or if its owner is not mapped
+   * in the user namespace.
+   */
   protected override keep(node: HostInode): void {
     const { uid, gid, mode, special } = node.inode.attributes
     const handle = Handle.at(node.path)
@@ -63,14 +67,17 @@ class SharedTree extends LentTree {
   }
 }
 
-/** The directory of a claim, or of a node's hostPaths, that real containers have too. */
+/** Opens the directory of a claim, or of a node's hostPath volumes, that real containers also mount. */
 export function sharedTreeOf(directory: string, nowMs: () => number): HostTree {
   const tree = new SharedTree(directory, addedBytesMax, nowMs, findShared)
   tree.root.isContested = true
   return tree
 }
 
-/** `place`: a directory; or a file, or a link to one, that a driver publishes as a block device. */
+/**
+ * Opens an externally managed path. It is either a directory, or a file (or a symlink to one) that a driver publishes
+ * as a block device.
+ */
 export function lentTreeOf(place: string, nowMs: () => number): HostTree {
   const at = fs.realpathSync(place)
   if (fs.statSync(at).isDirectory()) return new LentTree(at, addedBytesMax, nowMs, find)

@@ -1,4 +1,4 @@
-// MountPoints: places to mount something at, made where nothing is; and the files in which processes read what is mounted.
+// Creates missing mount points, and generates the /proc files that list mounts.
 
 import * as path from 'node:path/posix'
 import { type DirectoryNode, type FileTree, type Inode, root } from './file-tree.js'
@@ -7,10 +7,13 @@ import type { Mount, Spot } from './mounts.js'
 
 const asRoot = { ...root, groups: [] }
 
-/** As root sees it who has that mount for his root. */
+/** Returns the root user's view of the files, with this mount as `/`. */
 export const viewOf = (mount: Mount): FileView => new FileView(mount.spot, asRoot)
 
-/** What is at that path, links followed. If nothing is: what `make` gives, in directories that are made on the way; undefined: a file is in the way. */
+/**
+ * Resolves a path, following symlinks. If it does not exist, this creates it with `make`, along with any missing parent
+ * directories. Returns undefined if a parent is a file.
+ */
 export function providedAt(mount: Mount, at: string, make: (tree: FileTree) => Inode): Spot | undefined {
   const view = viewOf(mount)
   const known = view.spotOf(at)
@@ -26,7 +29,10 @@ export function providedAt(mount: Mount, at: string, make: (tree: FileTree) => I
 
 export const newDirectory = (tree: FileTree): Inode => tree.newDirectory(root, 0o755)
 
-/** Mounts it there. A file stands in the place of a directory, and the reverse, if the stand-in's files have the wrong one. */
+/**
+ * Attaches a mount at a path. If the stand-in has a file there and the mount is a directory, or the reverse, the mount
+ * point is replaced.
+ */
 export function mountedAt(over: Mount, top: Mount, at: string): void {
   const isDirectory = over.node.kind === 'directory'
   const make = (tree: FileTree): Inode => (isDirectory ? newDirectory(tree) : tree.newFile(root, 0o644))
@@ -51,10 +57,10 @@ export function enterAt(tree: FileTree, from: DirectoryNode, at: string, node: I
   tree.enter(directory, name, node)
 }
 
-// What is mounted ------------------------------------------------------------------------------------------
+// Mount tables in /proc
 
 const encoder = new TextEncoder()
-/** As proc(5) writes what would part its fields. */
+/** Escapes field separators in octal, as in proc(5). */
 const escaped = (text: string): string => text.replace(/[ \t\n\\]/g, one => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`)
 
 const optionsOf = ({ isReadOnly }: Mount): string => `${isReadOnly ? 'ro' : 'rw'},relatime`
@@ -67,7 +73,7 @@ function tableOf(top: Mount): string {
   return lines.join('')
 }
 
-/** `/proc/self/mountinfo`: which mount is in which, and what of its filesystem each shows. */
+/** Formats `/proc/self/mountinfo`, which includes each mount's parent and the subtree of the filesystem that it exposes. */
 function infoOf(top: Mount): string {
   const lines = top.all().map(([at, mount]) => {
     const { source, type, options } = mount.filesystem
@@ -80,10 +86,10 @@ function infoOf(top: Mount): string {
 
 const namespaces = new WeakMap<Inode, Mount>()
 
-/** What who opens `/proc/PID/ns/mnt` can enter. */
+/** Returns the root mount of the namespace that a `/proc/PID/ns/mnt` file refers to. */
 export const namespaceOf = (node: Inode | undefined): Mount | undefined => (node === undefined ? undefined : namespaces.get(node))
 
-/** Files below /proc that tell of all that is mounted below `top`. */
+/** Adds the /proc files that describe all mounts below `top`. */
 export function tellMounts(tree: FileTree, proc: string, top: Mount): void {
   const told = (name: string, text: (top: Mount) => string): void => {
     const file = Object.assign(tree.newFile(root, 0o444), { source: () => encoder.encode(text(top)) })

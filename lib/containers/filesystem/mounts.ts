@@ -1,32 +1,33 @@
-// Mounts: filesystems in the place of files and directories of others, as the kernel of a node has them: one table for all of its containers.
+// Models the mount table of a node's kernel, which all containers on the node share.
 //
-// What a process sees is what can be reached from the mount that is its root. A container's mounts are copies of the node's: what comes and goes later
-// comes and goes there too as the copy was asked for: not at all, as a follower, or as an equal (mount_namespaces(7): private, slave, shared).
+// A process sees everything that is reachable from its root mount. A container's mounts are copies of the node's. Later
+// mounts and unmounts propagate to a copy according to its mode, which is private, slave or shared (see
+// mount_namespaces(7)).
 //
-// Guarantee: a mount stands over a file or directory itself, not over its name: whoever moves a directory above it takes it along.
+// A mount is attached to an inode and not to a path, so it moves when a parent directory is renamed.
 
 import { assert } from '../../runtime/std/index.js'
 import { FileFault, type FileNode, FileTree, type Inode } from './file-tree.js'
 
-/** How a copy follows what it is copied from. */
+/** How mounts and unmounts propagate between a mount and its copy. */
 export type Propagation = 'private' | 'slave' | 'shared'
 
-/** What is mounted, as /proc/mounts tells of it. */
+/** A mounted filesystem, as /proc/mounts describes it. */
 export interface Filesystem {
   readonly tree: FileTree
-  readonly type: string // ext4, tmpfs, overlay, ...
-  readonly source: string // A device, or whatever it was called.
-  readonly options?: string // Its own, such as `size=10240k`.
+  readonly type: string // For example ext4, tmpfs or overlay.
+  readonly source: string // The device, or any other source name that was given when mounting.
+  readonly options?: string // Filesystem-specific options, such as `size=10240k`.
 }
 
 /** A file or directory as it is seen through a mount. */
 export interface Spot {
   readonly mount: Mount
   readonly node: Inode
-  readonly inner: string // Its path below the mount; '' is the mount itself.
+  readonly inner: string // The path within the mount, or '' for the mount's root.
 }
 
-/** Mounts that are equals, and those that follow them. */
+/** A peer group of shared mounts, and the slave mounts that receive its events. */
 interface Peers {
   readonly id: number
   readonly equals: Set<Mount>
@@ -35,13 +36,13 @@ interface Peers {
 
 export interface NewMount {
   readonly isReadOnly?: boolean
-  readonly isShared?: boolean // What is mounted in it comes to its copies, if they ask for it.
+  readonly isShared?: boolean // If true, new submounts propagate to shared and slave copies of this mount.
   readonly path?: string
 }
 
 export interface CopyOptions {
   readonly isReadOnly?: boolean
-  readonly isDeeplyReadOnly?: boolean // With all that is mounted below.
+  readonly isDeeplyReadOnly?: boolean // If true, all submounts are read-only too.
   readonly propagation?: Propagation
 }
 
@@ -50,12 +51,12 @@ let peersLast = 0
 const peersOf = (mount: Mount): Peers => ({ id: ++peersLast, equals: new Set([mount]), followers: new Set() })
 
 export class Mount {
-  readonly id = ++idLast // In their order.
+  readonly id = ++idLast // IDs increase in the order of creation.
   readonly filesystem: Filesystem
-  readonly node: Inode // What is seen of it.
+  readonly node: Inode // The inode at the root of this mount.
   readonly path: string // The node's path in its filesystem, or '' for the whole filesystem.
   isReadOnly: boolean
-  #over: Spot | undefined // Undefined: a root.
+  #over: Spot | undefined // This is undefined for a root mount.
   readonly #above = new Map<Inode, Mount>()
   #peers: Peers | undefined
   #leaders: Peers | undefined
@@ -67,7 +68,7 @@ export class Mount {
     this.isReadOnly = isReadOnly
   }
 
-  /** A filesystem that is mounted nowhere yet; `path`: of what is seen of it. */
+  /** Creates a mount that is not attached anywhere yet. `path` selects the subtree of the filesystem that it exposes. */
   static of(filesystem: Filesystem, { isReadOnly = false, isShared = false, path = '' }: NewMount = {}): Mount {
     const node = nodeBelow(filesystem.tree.root, path)
     assert(node !== undefined, 'nothing to mount', { path })
@@ -80,12 +81,12 @@ export class Mount {
     return this.filesystem.tree
   }
 
-  /** The mount that it is in. */
+  /** The mount that this mount is attached to. */
   get below(): Mount | undefined {
     return this.#over?.mount
   }
 
-  /** Numbers of those that are its equals, and of those that it follows. */
+  /** The IDs of this mount's own peer group, and of the group that it is a slave of. */
   get groups(): { readonly shared?: number | undefined; readonly master?: number | undefined } {
     return { shared: this.#peers?.id, master: this.#leaders?.id }
   }
@@ -94,13 +95,13 @@ export class Mount {
     return { mount: this, node: this.node, inner: '' }
   }
 
-  /** What is seen at that place: the last that was mounted there. */
+  /** Returns the root of the most recent mount at a location, or the location itself if nothing is mounted there. */
   static top(spot: Spot): Spot {
     const over = spot.mount.#above.get(spot.node)
     return over === undefined ? spot : Mount.top(over.spot)
   }
 
-  /** What is seen there, as a mount of its own. `isDeep`: with what is mounted below it. */
+  /** Creates an unattached bind mount of a location. If `isDeep` is true, submounts are copied too. */
   static copy({ mount, node, inner }: Spot, options: CopyOptions = {}, isDeep = true): Mount {
     const { isDeeplyReadOnly = false, isReadOnly = isDeeplyReadOnly || mount.isReadOnly, propagation = 'private' } = options
     const made = new Mount(mount.filesystem, node, mount.path + inner, isReadOnly)
@@ -124,13 +125,14 @@ export class Mount {
     this.#leaders?.followers.add(this)
   }
 
-  /** Puts it there, and where others see that place. */
+  /** Attaches this mount at a location, and propagates it to the parent mount's peers and slaves. */
   mountAt(spot: Spot): void {
     const { mount, node, inner } = spot
     if ((this.node.kind === 'directory') !== (node.kind === 'directory')) throw new FileFault('ENOTDIR', 'mount')
     if (mount.#peers !== undefined) this.#peers ??= peersOf(this)
     this.#enter(spot)
-    const own = new Set(this.all().map(([, one]) => one)) // A place may be mounted on itself.
+    // A directory may be mounted on itself, and must not propagate into its own mounts.
+    const own = new Set(this.all().map(([, one]) => one))
     for (const [other, propagation] of mount.#others()) {
       if (own.has(other)) continue
       const there = other.#spotOf(mount.path + inner, node)
@@ -143,7 +145,7 @@ export class Mount {
     spot.mount.#above.set(spot.node, this)
   }
 
-  /** Those that see what comes to this one. */
+  /** Returns the mounts to which this mount's events propagate. */
   #others(): Map<Mount, Propagation> {
     const found = new Map<Mount, Propagation>()
     const add = (peers: Peers | undefined, propagation: Propagation): void => {
@@ -158,14 +160,14 @@ export class Mount {
     return found
   }
 
-  /** What has that path in its filesystem, if it is seen here. */
+  /** Converts a path in the filesystem to a location in this mount, if this mount exposes it. */
   #spotOf(path: string, node: Inode): Spot | undefined {
     if (path !== this.path && !path.startsWith(`${this.path}/`)) return undefined
     const inner = path.slice(this.path.length)
     return nodeBelow(this.node, inner) === node ? { mount: this, node, inner } : undefined
   }
 
-  /** Takes it away, and from where it came with it. `isLazy`: with all that is mounted below. */
+  /** Detaches this mount and its propagated copies. If `isLazy` is true, submounts are detached too. */
   unmount(isLazy = false): void {
     const over = this.#over
     if (over === undefined || (this.#above.size > 0 && !isLazy)) throw new FileFault('EBUSY', 'umount')
@@ -183,18 +185,18 @@ export class Mount {
     this.forget()
   }
 
-  /** Nobody sees it any more: no other is told of that. */
+  /** Removes this mount and its submounts from their peer groups, without propagating an unmount. */
   forget(): void {
     this.#peers?.equals.delete(this)
     this.#leaders?.followers.delete(this)
     for (const one of this.#above.values()) one.forget()
   }
 
-  /** All that is seen from here, in the order in which it was mounted, each with its path. */
+  /** Returns this mount and all its submounts with their paths, in the order in which they were mounted. */
   all(at = ''): readonly (readonly [path: string, mount: Mount])[] {
     const above = [...this.#above].flatMap(([node, one]) => {
       const { inner } = one.#over as Spot
-      return nodeBelow(this.node, inner) === node ? one.all(at + inner) : [] // Otherwise its place was moved or removed.
+      return nodeBelow(this.node, inner) === node ? one.all(at + inner) : [] // Skip a submount whose mount point was moved or removed.
     })
     return [[at || '/', this] as const, ...above].sort(([, a], [, b]) => a.id - b.id)
   }
@@ -206,11 +208,12 @@ function nodeBelow(from: Inode, path: string): Inode | undefined {
   return node
 }
 
-// The filesystem that mkfs makes is not written into the bytes of its device: it goes with the thread, as loop devices do when a machine starts anew.
+// A filesystem that mkfs creates is stored in memory, and not in the bytes of its device. It is lost when the thread
+// exits, just as loop devices are lost when a machine reboots.
 const formats = new WeakMap<Inode, Pick<Filesystem, 'tree' | 'type'>>()
 const keyOf = (node: Inode): Inode => (node.kind === 'file' ? (node.behind?.file ?? node) : node)
 
-/** What mkfs has made of a device or a file. */
+/** Returns the filesystem that mkfs created on a device or file, if any. */
 export const formatOf = (node: Inode): Pick<Filesystem, 'tree' | 'type'> | undefined => formats.get(keyOf(node))
 
 export function format(node: FileNode, type: string, nowMs: () => number): Pick<Filesystem, 'tree' | 'type'> {

@@ -1,4 +1,4 @@
-// NodeRoot: what a machine mounts into its root: at its start /proc, which tells what is mounted, and /dev; then the volumes of its pods.
+// Sets up the mounts in a node's root filesystem. It mounts /proc and /dev at boot, and later the volumes of the node's pods.
 
 import { basename, dirname } from 'node:path/posix'
 import { addDevices } from './device-files.js'
@@ -11,10 +11,10 @@ const pods = '/var/lib/kubelet/pods'
 const bytesMax = 1 << 20
 const encoder = new TextEncoder()
 
-/** Kernel parameters: daemons such as Cilium's mount these of /proc/sys. */
+/** The subdirectories of /proc/sys that daemons such as Cilium mount. */
 const parameters = ['fs', 'kernel', 'net', 'vm']
 
-/** Its first process may do all. */
+/** The node's PID 1 has all capabilities. */
 const firstStatus = 'Pid:\t1\nCapEff:\t000001ffffffffff\n'
 
 export function bootNode(node: Mount): void {
@@ -37,7 +37,7 @@ export function bootNode(node: Mount): void {
 export const showOnNode = (node: Mount, volume: Mount, at: string): void =>
   mountedAt(Mount.copy(volume.spot, { propagation: 'shared' }), node, at)
 
-/** With the directories that only it needed. */
+/** Unmounts a volume from the node, and removes the directories that become empty. */
 export function hideOnNode(node: Mount, at: string): void {
   const view = viewOf(node)
   const shown = view.spotOf(at)

@@ -1,4 +1,4 @@
-// SubPaths: what of a volume is mounted, if not the whole.
+// Mounts a volume or its `subPath`, and checks that a `subPath` stays inside the volume.
 
 import * as path from 'node:path/posix'
 import type { ShellMount, ShellProtocol } from '../shell/index.js'
@@ -7,7 +7,10 @@ import { mountedAt, providedAt, viewOf } from './mount-points.js'
 import { Mount } from './mounts.js'
 import type { ShellVolumes } from './volumes/volumes.js'
 
-/** A copy of the whole volume, or of what is at its subPath, which is made if nothing is (with the mode of the volume, as kubelet does it). */
+/**
+ * Creates a bind mount of a volume or of its `subPath`. Like the kubelet, it creates a missing `subPath` with the mode
+ * of the volume's root.
+ */
 export function mountOf(
   { volume, subPath = '', readOnly = false, isDeeplyReadOnly = false, propagation }: ShellMount,
   volumes: ShellVolumes
@@ -20,18 +23,19 @@ export function mountOf(
 }
 
 /**
- * Whether links lead from `base`/`subPath` to something that is not in `base`. A volume with a filesystem of its own (`base` is `/`) is
- * somewhere in the node's, whose other files an absolute link means.
+ * Returns true if a symlink in `subPath` points outside `base`. A volume with its own filesystem (`base` is `/`) is
+ * treated as mounted inside the node's filesystem, so an absolute symlink points outside it.
  */
 async function leadsOut(volume: Mount, base: string, subPath: string): Promise<boolean> {
   const isWhole = path.join('/', base) === '/'
   const view = viewOf(isWhole ? somewhere(volume) : volume)
   const top = await view.realpath(isWhole ? unnamed : base).catch(() => undefined)
-  if (top === undefined) return false // Nothing is there yet.
+  if (top === undefined) return false // The base directory does not exist yet.
   let at = top
   for (const part of subPath.split('/').filter(part => part !== '' && part !== '.')) {
     at += `/${part}`
-    if (!(await view.lstat(at).then(Boolean, () => false))) return false // It will be made there.
+    // The rest of the path is missing, and will be created inside the volume.
+    if (!(await view.lstat(at).then(Boolean, () => false))) return false
     const leadsTo = await view.realpath(at).catch(() => '')
     if (leadsTo !== top && !leadsTo.startsWith(`${top}/`)) return true
   }
@@ -46,7 +50,7 @@ function somewhere(volume: Mount): Mount {
 
 type SubPath = Parameters<ShellProtocol['provideSubPath']>[0]
 
-/** As the port has it. */
+/** Creates the `subPath` if it is missing, for the shell port. Returns false if it points outside the volume. */
 export async function provideSubPath(volumes: ShellVolumes, { volume, base, subPath }: SubPath): Promise<boolean> {
   const mount = await volumes.set(volume)
   if (await leadsOut(mount, base, subPath)) return false
@@ -54,4 +58,4 @@ export async function provideSubPath(volumes: ShellVolumes, { volume, base, subP
   return true
 }
 
-const unnamed = '/\0' // No link can name it.
+const unnamed = '/\0' // No symlink can refer to a path that contains a NUL byte.

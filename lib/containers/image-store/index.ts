@@ -1,4 +1,4 @@
-// image-store: what the cache of images tells of them, as plain data. The cache is in `node`.
+// Defines the plain data types that describe cached images. The cache itself is in the `node` folder.
 
 import type { ImageConfig } from '../registry/index.js'
 
@@ -10,11 +10,14 @@ export const imageLimits = { bytesMax: 32 * 2 ** 30, filesMax: 2_000_000 }
 export type ImageLimits = typeof imageLimits
 
 export interface StoredImage {
-  /** The digest of its configuration: `sha256:…`. */
+  /** The digest of the image's configuration, in the form `sha256:…`. */
   readonly id: string
-  /** Normalised: `docker.io/library/nginx:1.27`. For an image that was asked for by its id, one of its names. */
+  /** The normalized name, such as `docker.io/library/nginx:1.27`. If the image was requested by ID, this is any one of its names. */
   readonly name: string
-  /** For `imageID` in a pod's status: `docker.io/library/nginx@sha256:…`, or the id of an image that was loaded. */
+  /**
+   * The `imageID` in a pod's status, such as `docker.io/library/nginx@sha256:…`. For an image that was loaded from an
+   * archive, this is its ID.
+   */
   readonly imageRef: string
   /** The size of the layers as downloaded, plus the configuration. */
   readonly sizeBytes: number
@@ -29,9 +32,9 @@ export interface PullProgress {
 
 export interface ListedImage {
   readonly id: string
-  /** With a tag. */
+  /** The image's tagged names. */
   readonly names: readonly string[]
-  /** Names with a digest, which a pull leaves. */
+  /** The image's digest references, which are recorded when it is pulled. */
   readonly digests: readonly string[]
   readonly sizeBytes: number
   readonly unpackedBytes: number
@@ -41,6 +44,6 @@ export interface ListedImage {
 export interface RemovedImage {
   readonly id: string
   readonly names: readonly string[]
-  /** Why its files stay: containers run it, or it has another name. */
+  /** Set if the image's files were kept, because containers are using it or it has another name. */
   readonly keptFor?: 'containers' | 'names'
 }

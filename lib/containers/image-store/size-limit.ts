@@ -1,10 +1,9 @@
-// Decides which images leave a cache that is over its size limit.
-//
-// Guarantee: only an image that can be pulled again, and that no pod uses, is chosen.
+// Chooses the images to evict when the cache exceeds its size limit. It only chooses images that can be pulled again
+// and that no pod uses.
 
 const cacheBytesDefault = 20 * 2 ** 30
 
-/** Throws an Error that says what to do. */
+/** Reads the size limit from KABUKI_IMAGE_CACHE_SIZE, and throws if the value is invalid. */
 export function cacheBytesMaxOf(env: Readonly<Record<string, string | undefined>>): number {
   const text = env.KABUKI_IMAGE_CACHE_SIZE
   if (!text) return cacheBytesDefault
@@ -19,10 +18,13 @@ interface Sized {
   readonly unpackedBytes: number
 }
 
-/** A layer counts for each image that has it. */
+/** Returns the total size of the images. A shared layer is counted once for each image. */
 export const cacheBytesOf = (images: readonly Sized[]): number => images.reduce((sum, one) => sum + one.sizeBytes + one.unpackedBytes, 0)
 
-/** Returns their IDs, least recently used first. `kept` has the images that are loaded or in use. */
+/**
+ * Returns the IDs of the images to evict, least recently used first. `kept` holds the images that are in use or were
+ * loaded from an archive.
+ */
 export function imagesToEvict(
   images: readonly (Sized & { readonly usedMs: number })[],
   kept: ReadonlySet<string>,

@@ -1,14 +1,14 @@
-// Arguments: the flags of a command line as Go's programs take them: `--name value`, `--name=value`, `-name=value`. Pure.
+// Parses command-line flags in the forms that Go programs accept, which are `--name value`, `--name=value` and `-name=value`.
 
 import { getOwn, goDurationMs } from '../../runtime/std/index.js'
 
 export class Arguments {
   readonly #values = new Map<string, string>()
   readonly rest: readonly string[]
-  /** The first flag that is none of `known`. */
+  /** The first flag that was not recognized. */
   readonly unknown: string | undefined
 
-  /** `known`: names of flags; those of `switches` need no value. `short`: letters that stand for a name. */
+  /** `known` and `switches` are space-separated flag names, and switches take no value. `short` maps single letters to flag names. */
   constructor(args: readonly string[], known: string, switches = '', short: Readonly<Record<string, string>> = {}) {
     const names = new Set(`${known} ${switches}`.split(' '))
     const bare = new Set(switches.split(' '))
@@ -42,5 +42,5 @@ export class Arguments {
   }
 }
 
-/** `1m30s` in milliseconds; undefined if it is no duration, or a negative one, for which no program here has a use. */
+/** Parses a Go duration such as `1m30s`. Returns undefined if it is invalid or negative, since no stand-in needs negative durations. */
 export const durationMs = (text: string): number | undefined => (text.startsWith('-') ? undefined : goDurationMs(text))

@@ -1,5 +1,5 @@
-// etcd: is there for programs that are told to have one beside them. It says that it is well, and keeps nothing: `kabuki up --etcd-port` is the etcd to
-// write to.
+// A stand-in for etcd, for pods that run it as a sidecar. It reports itself healthy but stores nothing. For a working
+// etcd API, use `kabuki up --etcd-port`.
 
 import { Arguments } from './arguments.js'
 import type { Image, Process, Running } from './program.js'

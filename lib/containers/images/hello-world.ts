@@ -1,4 +1,4 @@
-// hello-world: says that it ran, and ends: the first image that many people try.
+// A stand-in for hello-world, the first image that many people try. It prints a greeting and exits.
 
 import type { Image } from './program.js'
 

@@ -1,4 +1,4 @@
-// images: the stand-in images, one file each and one line in `images`: small programs in place of what real images hold.
+// Lists the stand-in images, which are small programs that imitate real images. Each has its own file and one entry in `images`.
 
 import type { Pull } from '../../kubernetes/kubelet/index.js'
 import { formatImage, invalidName, parseImage, standInDigest } from '../registry/index.js'
@@ -94,10 +94,13 @@ export const images: readonly Image[] = [
 
 const byRepository = new Map(images.flatMap(image => image.repositories.map(name => [name, image] as const)))
 
-/** The id of a program of the host begins with it. */
+/** The prefix of the image ID of a program that runs on the host. */
 export const programScheme = 'program://'
 
-/** What a pull of that name comes to. Tags are taken as they are, but for those of missing-tags.ts; a name that breaks the grammar is no name. */
+/**
+ * Returns the result of pulling an image. Every tag is accepted except those in `missing-tags.ts`, and a malformed name
+ * is rejected.
+ */
 export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): Pull {
   const reference = parseImage(text)
   if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidName(text) }
@@ -125,7 +128,10 @@ export function resolveImage(text: string, modules: readonly ModuleImage[], unkn
   }
 }
 
-/** `resolveImage` that remembers its last answer: pods of one workload come in a row, and an answer costs a digest. */
+/**
+ * Wraps `resolveImage` and caches the last result. The pods of a workload usually arrive together, and each result
+ * requires computing a digest.
+ */
 export function imageResolver(unknown: 'refuse' | 'simulate'): (text: string, modules: readonly ModuleImage[] | undefined) => Pull {
   let last: { readonly text: string; readonly modules: readonly ModuleImage[] | undefined; readonly pulled: Pull } | undefined
   return (text, modules) => {
@@ -134,7 +140,7 @@ export function imageResolver(unknown: 'refuse' | 'simulate'): (text: string, mo
   }
 }
 
-/** The program of an image that was pulled. */
+/** Returns the implementation of an image that was pulled. */
 export function imageOf(normalised: string, modules: readonly ModuleImage[]): Image {
   const own = findModule(normalised, modules)
   if (own !== undefined) return moduleImage(own)
@@ -142,7 +148,10 @@ export function imageOf(normalised: string, modules: readonly ModuleImage[]): Im
   return (reference && byRepository.get(originOf(reference.repository))) ?? simulated
 }
 
-/** A module named with a tag is that tag only; without one it is all of them. */
+/**
+ * Finds the user-supplied image for a name. One that was registered with a tag matches only that tag, and one without
+ * matches every tag.
+ */
 export function findModule(text: string, modules: readonly ModuleImage[]): ModuleImage | undefined {
   const wanted = parseImage(text)
   if (wanted === undefined) return undefined

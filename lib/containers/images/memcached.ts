@@ -1,5 +1,6 @@
-// memcached: a cache in memory that speaks its text protocol: https://github.com/memcached/memcached/blob/master/doc/protocol.txt. It knows no binary
-// protocol, and no commands of the `m` family.
+// A stand-in for memcached that implements the text protocol
+// (https://github.com/memcached/memcached/blob/master/doc/protocol.txt). It supports neither the binary protocol nor
+// the meta commands.
 
 import { Arguments } from './arguments.js'
 import type { Heard, Image, Process, Running } from './program.js'
@@ -29,7 +30,7 @@ interface Cache {
 const itemBytesMax = 1 << 20
 const itemsMax = 100_000
 const keyPattern = /^[^\s]{1,250}$/
-/** Seconds above it are a date, not a time from now. */
+/** An expiration time above this value is a Unix timestamp, and not a number of seconds from now. */
 const relativeSecondsMax = 60 * 60 * 24 * 30
 
 function begin(process: Process): Running {
@@ -72,7 +73,7 @@ interface Reply {
   readonly isLeaving?: true
 }
 
-/** The first command of what came; undefined: it is not whole yet. */
+/** Runs the first command in the input. Returns undefined if that command is still incomplete. */
 function replyTo(cache: Cache, text: string, nowMs: number): Reply | undefined {
   const end = text.indexOf('\n')
   if (end < 0) return undefined
@@ -97,7 +98,7 @@ function until(seconds: string, nowMs: number): number {
   return number > relativeSecondsMax ? number * 1000 : nowMs + number * 1000
 }
 
-/** Undefined: there is none, or its time is over. */
+/** Returns undefined if the item does not exist or has expired. */
 function itemAt({ items }: Cache, key: string, nowMs: number): Item | undefined {
   const item = items.get(key)
   if (item !== undefined && item.untilMs > nowMs) return item

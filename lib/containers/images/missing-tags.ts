@@ -1,18 +1,18 @@
-// MissingTags: tags that no registry has, with which people rehearse a rollout that fails. Any other tag of a stand-in is there. Pure.
+// Lists the nonexistent tags that people use to try out a failing rollout. A stand-in accepts every other tag.
 
 import { getOwn } from '../../runtime/std/index.js'
 import { originOf } from './registries.js'
 
 const saysSo = /^(does-?not-?exist|non-?existent|no-?such-?tag)$/i
 
-/** Those that Kubernetes' tutorials and documentation fail with. */
+/** The tags that Kubernetes' tutorials and documentation use to demonstrate a failed pull. */
 const ofTutorials: Readonly<Record<string, readonly string[]>> = {
   'docker.io/library/nginx': ['1.161', '1.91', 'sometag'],
   'gcr.io/google-samples/kubernetes-bootcamp': ['v10'],
   'docker.io/jocatalin/kubernetes-bootcamp': ['v10']
 }
 
-/** Whether the tag of an image says that it does not exist. Nobody chooses such a tag by accident. */
+/** Returns true for a tag such as `does-not-exist`, which is never chosen by accident. */
 export const saysMissing = (image: string): boolean => saysSo.test(image.slice(image.lastIndexOf(':') + 1)) && image.includes(':')
 
 export const isMissingTag = (repository: string, tag: string): boolean =>

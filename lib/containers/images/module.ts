@@ -5,8 +5,8 @@ import { shellProgram } from './shells.js'
 
 /** A user-supplied image: a JS module, a folder or a program on the host. */
 export interface ModuleImage {
-  readonly name: string // As pods name it; its tag, if it has one, is part of it.
-  readonly url: string // What `import()` takes; of a folder it ends in `/`.
+  readonly name: string // The image name that pods use, with an optional tag.
+  readonly url: string // The URL to pass to `import()`. For a folder, it ends in `/`.
   /** The folder's contents when the cluster started, by absolute path. */
   readonly files?: ShellFiles
   /** If this is set, `url` is empty. */
@@ -14,8 +14,9 @@ export interface ModuleImage {
 }
 
 /**
- * `import(url)` in a thread of its own: trusted code. lib/containers/module/protocol.ts says what the module exports. A folder is an image with these
- * files and a shell: for volumes, and for commands that read them.
+ * Builds an image from a user-supplied source. A module is trusted code that is imported in its own thread, and
+ * lib/containers/module/protocol.ts defines its exports. A folder becomes an image with those files and a shell, for
+ * use as a volume or by commands that read them.
  */
 export const moduleImage = ({ name, url, files, program }: ModuleImage): Image =>
   files === undefined
@@ -26,7 +27,7 @@ export const moduleImage = ({ name, url, files, program }: ModuleImage): Image =
         stopSignal: 'SIGTERM',
         program: {
           begin(process) {
-            if (program === undefined) process.module(url) // A program of the host is started by its container.
+            if (program === undefined) process.module(url) // A host program is started by the container actor instead.
             return {}
           }
         }

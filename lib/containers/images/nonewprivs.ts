@@ -1,4 +1,4 @@
-// nonewprivs: says as whom a program runs that is setuid root: what tests of `allowPrivilegeEscalation` look at.
+// A stand-in for nonewprivs, which prints the effective UID of a setuid-root program. Tests of `allowPrivilegeEscalation` use it.
 
 import type { Image } from './program.js'
 

@@ -1,4 +1,4 @@
-// OsRelease: which distribution an image says it is. Its version is that of its tag.
+// Generates an image's /etc/os-release file. The version is derived from the image tag.
 
 import { getOwn } from '../../runtime/std/index.js'
 import type { ShellFiles } from '../shell/index.js'

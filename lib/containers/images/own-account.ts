@@ -1,4 +1,4 @@
-// OwnAccount: requests of a program to the API as the account of its pod, by what it finds in /var/run/secrets/kubernetes.io/serviceaccount.
+// Sends a stand-in's API requests as its pod's service account, using the token in /var/run/secrets/kubernetes.io/serviceaccount.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
@@ -17,7 +17,7 @@ export interface Answered {
 
 const bodyBytesMax = 64 << 20
 
-/** Undefined: nobody answered. `headers`: other than those of JSON. */
+/** Sends a JSON request with any extra `headers`. Returns undefined if there is no response. */
 export function* askApi(
   process: Process,
   method: string,
@@ -31,8 +31,10 @@ export function* askApi(
 }
 
 /**
- * Until something of a list has changed since that resource version, or for some minutes. False: nobody can say.
- * The first byte of a watch says that there is something; what it is, the next list tells.
+ * Waits until a collection changes after the given resource version, or for a few minutes. Returns false if the watch
+ * fails.
+ *
+ * It reads only the first byte of the watch, so the caller must list again to see the change.
  */
 export function* changed(process: Process, list: string, resourceVersion: string): Flow<boolean> {
   const path = `${list}?watch=1&resourceVersion=${resourceVersion}&timeoutSeconds=${watchMs / 1000}`

@@ -1,6 +1,7 @@
-// OwnObjects: what a program keeps up with in the API as the account of its pod: all objects of some kinds, and what it does about them.
+// A small informer for stand-in controllers. It caches all objects of some kinds, using the pod's service account.
 //
-// Guarantee: after any change `settle` runs again, and never twice at once. It acts by level: it is told no change, and looks at what is there.
+// `settle` runs again after every change, and never concurrently. It is level-triggered, so it reads the current state
+// and receives no events.
 
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import { askApi, changed, faultOf } from './own-account.js'
@@ -23,12 +24,12 @@ interface MetaList {
   readonly items?: readonly { readonly metadata: OwnMeta }[]
 }
 
-/** Lists can be long: of most objects only their metadata is asked. */
+/** Lists can be long, so they request only metadata. */
 const metadataOnly = { accept: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' }
 const retryMs = 2_000
-const gatherMs = 200 // Changes come in crowds.
+const gatherMs = 200 // Changes tend to arrive in bursts.
 
-/** `list`: `/apis/cert-manager.io/v1/certificates`. */
+/** Returns an object's API path. `list` is a collection path such as `/apis/cert-manager.io/v1/certificates`. */
 export const pathOf = (list: string, { namespace, name }: Pick<OwnMeta, 'namespace' | 'name'>): string =>
   namespace === undefined ? `${list}/${name}` : `${list.replace(/[^/]+$/, `namespaces/${namespace}/$&`)}/${name}`
 
@@ -43,7 +44,7 @@ export class OwnObjects {
     this.#process = process
   }
 
-  /** `settle`: false if something failed that time may heal. */
+  /** Starts watching the collections. `settle` returns false after a transient failure, and is then retried. */
   follow(lists: readonly string[], settle: () => Flow<boolean>): void {
     for (const list of lists) this.#process.run(this.#follow(list, lists.length, settle))
   }
@@ -52,7 +53,7 @@ export class OwnObjects {
     return [...(this.#lists.get(list)?.values() ?? [])]
   }
 
-  /** The whole object, as new as its list. */
+  /** Returns the full object, at least as recent as the cached list. */
   *read<T extends object>(list: string, meta: Pick<OwnMeta, 'namespace' | 'name'>): Flow<T | undefined> {
     const path = pathOf(list, meta)
     const found = this.#lists.get(list)?.get(path)
@@ -66,7 +67,7 @@ export class OwnObjects {
     return object as unknown as T
   }
 
-  /** What the program has written itself: it need not wait to see it. */
+  /** Caches an object that the program has just written, so that it need not wait for the next list. */
   note(list: string, object: { readonly metadata: OwnMeta }): void {
     const { metadata } = object
     const path = pathOf(list, metadata)
@@ -91,7 +92,7 @@ export class OwnObjects {
     }
   }
 
-  /** A list may be older than what was written since it was asked for. */
+  /** Stores a list, but keeps any cached objects that were written after the list was taken. */
   #keep(list: string, resourceVersion: string, found: Map<string, OwnMeta>): void {
     for (const [path, meta] of this.#lists.get(list) ?? []) {
       if (Number(meta.resourceVersion) > Number(resourceVersion)) found.set(path, meta)

@@ -1,6 +1,6 @@
 import type { Image } from './program.js'
 
-/** Waits to be told to end: what holds a pod's place. */
+/** A stand-in for the pause image, which does nothing until a signal stops it. */
 export const pause: Image = {
   repositories: ['registry.k8s.io/pause', 'docker.io/library/pause', 'docker.io/rancher/mirrored-pause'],
   entrypoint: ['/pause'],

@@ -1,4 +1,5 @@
-// perl: as far as the first example of a Job goes, which prints digits of pi. Any other script is refused, not pretended.
+// A stand-in for perl that only supports the Job example from the Kubernetes documentation, which prints digits of pi.
+// Any other script fails with an error.
 
 import type { Image, Process, Running } from './program.js'
 
@@ -10,7 +11,7 @@ export const perl: Image = {
   program: { begin }
 }
 
-const digitsMax = 10_000 // Seconds of work beyond.
+const digitsMax = 10_000 // More digits would take seconds to compute.
 
 function begin(process: Process): Running {
   const { argv } = process
@@ -28,7 +29,7 @@ function begin(process: Process): Running {
   return {}
 }
 
-/** So many digits, the last one rounded. Machin: pi = 16 arctan(1/5) - 4 arctan(1/239). */
+/** Returns pi rounded to the given number of digits, using Machin's formula: pi = 16 arctan(1/5) - 4 arctan(1/239). */
 function pi(digits: number): string {
   const guard = 10
   const one = 10n ** BigInt(digits + guard)

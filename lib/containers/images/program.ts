@@ -1,8 +1,8 @@
-// Program: what a stand-in image runs: a small value with no I/O of its own, run by a container actor. Where it needs files it is
-// a flow: it looks at them when it is asked, so that what changes in a mounted volume is seen by the next request.
+// Defines the programs that stand-in images run. A program does no I/O itself, and a container actor runs it. It reads
+// files on demand in a flow, so the next request sees any change in a mounted volume.
 //
-// A program is told of its start, of HTTP requests and of signals; what it wants done it says to its process. It keeps its own
-// state in what `begin` returns, so that one Program serves any number of containers.
+// A program is notified of its start, HTTP requests and signals, and acts through its `Process`. Its state lives in the
+// object that `begin` returns, so one `Program` can serve any number of containers.
 
 import type { CertificateFacts, ExaminedCertificate, IssuedCertificate, IssueOrder } from '../../io/crypto/index.js'
 import type { HttpRequest, HttpResponse } from '../../io/http/index.js'
@@ -20,84 +20,87 @@ export interface Usage {
 
 export interface ProgramRequest extends Pick<FetchRequest, 'trust' | 'podCaPem'> {
   readonly scheme?: 'http' | 'https'
-  readonly host: string // A name or an address.
+  readonly host: string // A host name or an IP address.
   readonly port: number
   readonly method: string
   readonly path: string
   readonly headers: SentHeaders
   readonly body?: Uint8Array
   readonly timeoutMs: number
-  /** The answer is cut there, and given at once. */
+  /** Once this many body bytes have arrived, the response is truncated and returned immediately. */
   readonly bodyBytesMax?: number
 }
 
-/** What a program may read and do. */
+/** The environment of a program, and the operations available to it. */
 export interface Process {
-  readonly argv: readonly string[] // ENTRYPOINT and CMD as overridden; never empty.
+  readonly argv: readonly string[] // The image's ENTRYPOINT and CMD after the pod's overrides. It is never empty.
   readonly env: Readonly<Record<string, string>>
   readonly image: string
   readonly pod: PodIdentity
   readonly container: string
-  /** Where volumes are. */
+  /** The paths at which volumes are mounted. */
   readonly mountPaths: readonly string[]
-  /** Those of TCP: where its pod says that it serves. */
+  /** The TCP ports that the pod spec declares. */
   readonly declaredPorts: readonly { readonly port: number; readonly name: string }[]
   readonly uid: number
   readonly cwd: string
-  /** A file that is setuid runs as its owner. */
+  /** True if privilege escalation is allowed, so that a setuid file runs as its owner. */
   readonly mayEscalate: boolean
-  readonly nowMs: number // The cluster's clock.
+  readonly nowMs: number // The current time on the cluster's clock.
   out(line: string): void
   err(line: string): void
   exit(code: number): void
-  /** Serves HTTP on that port of the pod's address, over TLS if it has a certificate (`other`: for whoever asks by its name); it is up before the container counts as started. */
+  /**
+   * Serves HTTP on a port of the pod's address, or HTTPS if `tls` is given. The `other` certificate is for clients that
+   * request its server name. The port is open before the container counts as started.
+   */
   listenHttp(port: number, tls?: Certificate & { readonly other?: Certificate | undefined; readonly podCaPem?: string }): void
-  /** From now on that port, which is served over TLS, shows this certificate. */
+  /** Replaces the certificate of a TLS port. */
   identify(port: number, certificate: Certificate): void
-  /** Answers health checks of gRPC on that port, as `Running.health` says. */
+  /** Serves gRPC health checks on a port, using `Running.health`. */
   listenGrpcHealth(port: number): void
-  /** Answers every datagram, or connection, to that port with these bytes. */
+  /** Responds to every datagram or connection on a port with the given bytes. */
   say(transport: 'TCP' | 'UDP', port: number, bytes: Uint8Array): void
-  /** Has `Running.heard` answer what comes to that port. */
+  /** Passes the data that arrives on a port to `Running.heard`. */
   hear(transport: 'TCP' | 'UDP', port: number): void
-  /** What is at that path of the container at this moment: its image's files, or what is mounted over them. Null: nothing. */
+  /** Reads a path in the container, including its mounted volumes. Returns null if it does not exist. */
   look(path: string): Flow<ShellEntry | null>
-  /** As `look`; a text says why not, as Go does: `open /x: permission denied`. */
+  /** Like `look`, but on failure returns a Go-style error message such as `open /x: permission denied`. */
   open(path: string): Flow<ShellEntry | string>
-  /** Writes a file, with that mode if it is new. Why not; undefined: it is written. */
+  /** Writes a file, using `mode` if it is new. Returns an error message, or undefined on success. */
   write(path: string, bytes: Uint8Array, mode: number): Flow<string | undefined>
-  /** Runs a command in the container's shell, to its end. */
+  /** Runs a command in the container's shell and waits for it to exit. */
   exec(argv: readonly string[], timeoutMs: number, stdin?: string): Flow<Outcome<ExecResult>>
-  /** The addresses of a name, as resolv.conf has names searched. None: no such name. */
+  /** Resolves a host name using the search list in resolv.conf. The result is empty if the name does not exist. */
   resolve(name: string): Flow<readonly string[]>
-  /** One HTTP request from the pod's address. Undefined: nobody answered. */
+  /** Sends an HTTP request from the pod's address. Returns undefined if there is no response. */
   fetch(request: ProgramRequest): Flow<FetchResponse | undefined>
-  /** Sends bytes and collects what comes back. Undefined: nobody answered. */
+  /** Sends bytes and returns the response, or undefined if there is none. */
   exchange(
     to: { readonly transport: 'TCP' | 'UDP'; readonly host: string; readonly port: number },
     bytes: Uint8Array
   ): Flow<Uint8Array | undefined>
-  /** A certificate of its own, for these names; default: its pod's, and its addresses. */
+  /** Creates a certificate for the given hosts. The default is the pod's name and addresses. */
   certificate(hosts?: readonly string[]): Flow<Certificate | undefined>
-  /** One as ordered; a text says why not. */
+  /** Issues the requested certificate, or returns an error message. */
   issue(order: IssueOrder): Flow<IssuedCertificate | string>
-  /** What it says; a text: it is none, or not of that key. */
+  /** Parses a certificate. Returns an error message if it is invalid or does not match the key. */
   examine(of: ExaminedCertificate): Flow<CertificateFacts | string>
-  /** Letters that nobody can guess. */
+  /** Returns an unguessable random string. */
   token(): Flow<string>
-  /** For a simulated program: the certificate of the kubelet on whose behalf it acts. */
+  /** The certificate of the kubelet on whose behalf a simulated program acts. */
   readonly kubeletCertificate?: Certificate | undefined
-  /** Whether it is that key's signature of the text (ES256). */
+  /** Verifies an ES256 signature of the text. */
   isSigned(text: string, signature: string, keyPem: string): Flow<boolean>
-  /** From now on it takes so much, and nothing of the host: what metrics show of it. */
+  /** Sets the resource usage that metrics report for the container. No host resources are consumed. */
   uses(usage: Usage): void
-  /** Goes on beside the program, for as long as the container does. */
+  /** Runs a flow in the background until the container exits. */
   run(flow: Flow<void>): void
-  /** Tells the container's own program. */
+  /** Sends a signal to the container's main program. */
   signal(signal: string): void
-  /** Goes on as a process of the shell: its output and exit are the container's. */
+  /** Replaces the program with a shell command, whose output and exit code become the container's. */
   shell(argv: readonly string[]): void
-  /** Goes on as a JS module of the user's, in this thread. */
+  /** Replaces the program with a user's JS module, which runs in this thread. */
   module(url: string): void
 }
 
@@ -111,17 +114,17 @@ export interface Answer {
 export type Heard = ReturnType<SocketsHearer['heard']>
 
 export interface Running {
-  /** It leaves who called it: a shell goes on at once. */
+  /** If set, the program detaches, so a shell that started it continues immediately. */
   readonly isDaemon?: true
-  /** `localPort`: as it was asked for. */
+  /** Handles an HTTP request. Its `localPort` is the port number that the program asked to listen on. */
   http?(request: HttpRequest): Answer | Flow<Answer>
-  /** What comes to a port that it asked to hear; see lib/io/sockets/protocol.ts. */
+  /** Handles data on a port that was opened with `hear`. See lib/io/sockets/protocol.ts. */
   heard?(piece: HeardPiece): Heard | Flow<Heard>
-  /** Whether that service is well; undefined: there is none of that name. */
+  /** Returns whether a gRPC service is healthy, or undefined if there is no such service. */
   health?(service: string): boolean | undefined
-  /** A mounted volume has changed. */
+  /** Called when the content of a mounted volume has changed. */
   refreshed?(): Flow<void>
-  /** Default: the process ends with 128 + the signal's number. SIGKILL never comes here. */
+  /** Handles any signal except SIGKILL. By default, the process exits with 128 plus the signal number. */
   signal?(signal: string): void
 }
 
@@ -130,23 +133,23 @@ export interface Program {
 }
 
 export interface Image {
-  readonly repositories: readonly string[] // `docker.io/library/nginx`: as `originOf` gives them.
+  readonly repositories: readonly string[] // Canonical names as `originOf` returns them, such as `docker.io/library/nginx`.
   readonly entrypoint: readonly string[]
   readonly cmd: readonly string[]
-  readonly stopSignal: string // SIGTERM unless the image says otherwise.
+  readonly stopSignal: string // This is SIGTERM unless the real image specifies another signal.
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
-  readonly user?: string // As a Dockerfile's USER; default: root.
-  /** Processor time that one HTTP request would take there. Default: a millisecond. */
+  readonly user?: string // The equivalent of USER in a Dockerfile. Defaults to root.
+  /** The CPU time that one HTTP request would take in the real image. Defaults to 1 ms. */
   readonly requestCpuMs?: number
-  /** By absolute path. */
+  /** Returns the image's files, keyed by absolute path. */
   files?(of: Pick<Process, 'image' | 'pod'>): ShellFiles
   readonly program: Program
-  /** Names by which the container's shell calls the program. */
+  /** The command names that start this program from the container's shell. */
   readonly commands?: readonly string[]
 }
 
-/** A container's command: Kubernetes' `command` replaces ENTRYPOINT (and CMD with it), `args` replaces CMD. */
+/** Returns a container's command line. `command` replaces both ENTRYPOINT and CMD, and `args` replaces CMD. */
 export function argvOf(
   image: Pick<Image, 'entrypoint' | 'cmd'>,
   command: readonly string[] | undefined,
@@ -164,10 +167,10 @@ export function responseOf({ id, method }: HttpRequest, { status, contentType = 
   return { id, status, headers: { 'content-type': contentType, ...headers }, body: bytes }
 }
 
-/** What a program gives back may be there, or come later. */
+/** A program's handlers may return either a value or a flow that produces it. */
 export const isFlow = <V extends object>(value: V | Flow<V> | undefined): value is Flow<V> => value !== undefined && 'next' in value
 
-/** What runs then, as `ps` shows it: the script that an image begins with hands over to its program. */
+/** Returns the command line that `ps` would show after the image's entrypoint script has exec'd the real program. */
 export function runningOf(argv: readonly string[]): readonly string[] {
   const [first = '', ...rest] = argv
   return rest[0]?.startsWith('-') === false && /(^|\/)(docker-)?entrypoint(\.sh)?$/.test(first) ? rest : argv

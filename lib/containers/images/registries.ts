@@ -1,9 +1,7 @@
-// Registries: one image has many names, since registries mirror each other. Pure.
-//
-// `originOf` gives the name under which this folder knows an image: `docker.io/library/busybox` for Docker Hub's, `registry.k8s.io/busybox` for those
-// that Kubernetes publishes.
+// Maps the names of an image on registry mirrors to the canonical name of its stand-in. Examples are
+// `docker.io/library/busybox` for Docker Hub, and `registry.k8s.io/busybox` for images that Kubernetes publishes.
 
-/** Where the images of Kubernetes are or have been, and where they are mirrored. */
+/** The current and former registries of Kubernetes, and their mirrors. */
 const ofKubernetes = [
   'registry.k8s.io',
   'k8s.gcr.io',
@@ -19,7 +17,7 @@ const ofKubernetes = [
   'registry.aliyuncs.com/google_containers',
   'registry.cn-hangzhou.aliyuncs.com/google_containers'
 ]
-/** Mirrors that keep the names of Docker Hub. */
+/** Mirrors that use the same repository names as Docker Hub. */
 const ofDockerHub = [
   'registry-1.docker.io',
   'registry.hub.docker.com',
@@ -34,7 +32,7 @@ export function originOf(repository: string): string {
   if (name !== undefined) return `registry.k8s.io/${name.replace(/^e2e-test-images\//, '').replace(architecture, '')}`
   const hub = after(repository, ofDockerHub)
   if (hub !== undefined) return `docker.io/${hub}`
-  // Caches of a company keep `library/`, which only Docker Hub has: `harbor.example.com/hub/library/nginx`.
+  // Private caches keep the `library/` prefix, which only Docker Hub uses, as in `harbor.example.com/hub/library/nginx`.
   const official = /\/(library\/[^/]+)$/.exec(repository)?.[1]
   return official === undefined ? repository : `docker.io/${official}`
 }

@@ -1,7 +1,7 @@
-// sample-apiserver: upstream's example of a server of an API group of its own: flunders of `wardle.example.com`.
+// A stand-in for upstream's sample aggregated API server, which serves the flunders of `wardle.example.com`.
 //
-// They are kept in its memory, not in the etcd that it is told of. It can be read and written, not patched or watched, and believes whoever asks: it is for the
-// API server in front of it.
+// It stores objects in memory and ignores its etcd flag. It supports reads and writes, but not patch or watch. It
+// trusts every client, because it is meant to run behind the main API server.
 
 import { errors, formatTime, StatusError } from '../../kubernetes/object/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
@@ -78,7 +78,7 @@ const collection = /^\/apis\/wardle\.example\.com\/v1alpha1(?:\/namespaces\/([^/
 
 class Flunders {
   readonly #process: Process
-  readonly #all = new Map<string, Flunder>() // By `NAMESPACE/NAME`.
+  readonly #all = new Map<string, Flunder>() // The keys have the form `NAMESPACE/NAME`.
   #revision = 1
 
   constructor(process: Process) {

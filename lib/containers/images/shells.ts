@@ -1,9 +1,9 @@
-// Shells: images that are a shell and its commands. They run in the shell port: nothing runs on the host.
+// Stand-ins for images that only provide a shell and its commands. They run in the shell port, so nothing is executed on the host.
 
 import { osRelease } from './os-release.js'
 import type { Image, Program } from './program.js'
 
-/** Everything it is given is a command of the shell. */
+/** Runs the container's command line in the shell. */
 export const shellProgram: Program = {
   begin(process) {
     process.shell(process.argv)
@@ -21,13 +21,13 @@ const shell = (repositories: readonly string[], cmd: readonly string[], entrypoi
 })
 
 export const busybox = shell(['docker.io/library/busybox', 'registry.k8s.io/busybox'], ['sh'])
-/** A busybox that runs as somebody: what tests of `runAsNonRoot` use. */
+/** A busybox image with a non-root user, for tests of `runAsNonRoot`. */
 export const nonroot: Image = { ...shell(['registry.k8s.io/nonroot'], ['id', '-u']), user: '1234' }
 export const alpine: Image = { ...shell(['docker.io/library/alpine'], ['/bin/sh']), files: ({ image }) => osRelease('alpine', image) }
 export const bash = shell(['docker.io/library/bash'], ['bash'])
 export const debian: Image = { ...shell(['docker.io/library/debian'], ['bash']), files: ({ image }) => osRelease('debian', image) }
 export const ubuntu: Image = { ...shell(['docker.io/library/ubuntu'], ['bash']), files: ({ image }) => osRelease('ubuntu', image) }
-/** Its entrypoint takes what is no command for options of curl. */
+/** If the first argument is not a command, this entrypoint passes all arguments to curl. */
 const curlEntrypoint = `#!/bin/sh
 case "$1" in
   -* | "") set -- curl "$@" ;;
@@ -40,10 +40,10 @@ export const curl: Image = {
   files: () => ({ ...osRelease('alpine', ''), '/entrypoint.sh': curlEntrypoint }),
   user: 'curl_user'
 }
-/** The tools that the guide to debugging DNS uses. */
+/** The image that the Kubernetes guide to debugging DNS uses. */
 export const dnsutils = shell(
   ['registry.k8s.io/jessie-dnsutils', 'registry.k8s.io/glibc-dns-testing', 'registry.k8s.io/dnsutils', 'docker.io/tutum/dnsutils'],
   ['sleep', 'infinity']
 )
-/** The shell that drivers' tests run in this image. Its plugin is not there: kubelets take none. */
+/** Storage driver tests run a shell in this image. The plugin itself is omitted, because the kubelets do not accept one. */
 export const hostpathplugin = shell(['registry.k8s.io/sig-storage/hostpathplugin'], [], ['/hostpathplugin'])

@@ -1,5 +1,6 @@
-// Stress: images that take processor time and memory, as the documentation of requests and limits has them. They take nothing of the host: what
-// metrics show of their pods is what they were told to take, and who takes more memory than it may is killed.
+// Stand-ins for the stress images in the Kubernetes documentation on requests and limits. They consume no host
+// resources. Metrics report the usage that their arguments specify, and a container that exceeds its memory limit is
+// killed.
 
 import { parseQuantity } from '../../kubernetes/object/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
@@ -12,7 +13,7 @@ const shells = ['sh', 'bash', '/bin/sh', '/bin/bash']
 const vmBytesDefault = '256M'
 const units: Readonly<Record<string, number>> = { B: 1, K: 2 ** 10, M: 2 ** 20, G: 2 ** 30 }
 
-/** `stress --cpu 2 --vm 1 --vm-bytes 150M --timeout 60s` */
+/** Accepts commands such as `stress --cpu 2 --vm 1 --vm-bytes 150M --timeout 60s`. */
 export const stress: Image = {
   ...common,
   repositories: ['docker.io/polinux/stress', 'docker.io/progrium/stress'],
@@ -20,7 +21,7 @@ export const stress: Image = {
   program: { begin: process => (shells.includes(process.argv[0] ?? '') ? inShell(process) : hogs(process)) }
 }
 
-/** `-cpus 2 -mem-total 150Mi` */
+/** Accepts arguments such as `-cpus 2 -mem-total 150Mi`. */
 export const vishStress: Image = {
   ...common,
   repositories: ['docker.io/vish/stress'],

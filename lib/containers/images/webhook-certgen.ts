@@ -1,5 +1,6 @@
-// WebhookCertgen: kube-webhook-certgen, by which charts such as those of ingress-nginx and kube-prometheus-stack give their webhooks certificates:
-// `create` writes one into a Secret, `patch` tells webhook configurations whom to trust.
+// A stand-in for kube-webhook-certgen, which charts such as ingress-nginx and kube-prometheus-stack use for their
+// webhook certificates. `create` writes a certificate to a Secret, and `patch` adds its CA to the webhook
+// configurations.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import { getOwn } from '../../runtime/std/index.js'
@@ -44,7 +45,7 @@ export const webhookCertgen: Image = {
 
 const secretsOf = (flags: Arguments): string => `/api/v1/namespaces/${flags.text('namespace')}/secrets`
 
-/** Why not; undefined: there is one. */
+/** Creates the Secret unless it exists. Returns an error message, or undefined on success. */
 function* create(process: Process, flags: Arguments): Flow<string | undefined> {
   const name = flags.text('secret-name')
   const known = yield* askApi(process, 'GET', `${secretsOf(flags)}/${name}`)
@@ -52,7 +53,7 @@ function* create(process: Process, flags: Arguments): Flow<string | undefined> {
   if (known?.status !== 404) return `error getting secret: ${faultOf(known)}`
   const made = yield* process.certificate(flags.text('host').split(','))
   if (made === undefined) return 'no certificate could be made'
-  // It signs itself: whoever trusts it trusts nobody else.
+  // The certificate is self-signed, so it also serves as the CA and no other certificate is trusted.
   const files = {
     [flags.text('ca-name', 'ca')]: made.certPem,
     [flags.text('cert-name', 'cert')]: made.certPem,
@@ -84,7 +85,7 @@ function* patch(process: Process, flags: Arguments): Flow<string | undefined> {
   return undefined
 }
 
-/** `policy`: '' leaves it as it is. */
+/** Sets the CA bundle and failure policy of every webhook. An empty `policy` leaves the policy unchanged. */
 export const trusting = (configuration: WebhookConfiguration, caBundle: string, policy: string): WebhookConfiguration => ({
   ...configuration,
   webhooks: (configuration.webhooks ?? []).map(webhook => ({

@@ -1,9 +1,15 @@
-// module: a port that runs a user's own JS module as a container. Trusted code: it shares the process, in a thread of its own.
+// Defines the port that runs a user's JS module as a container. The module is trusted code, and runs in its own thread
+// of this process.
 //
-// The module's default export is called with what a container knows: `async ({ args, env, pod, image, http, log, error, signal }) => code`.
-// `http(port, handler)` serves on the pod's address, `handler(request: Request) => Response | Promise<Response>` as the fetch API
-// has them; what it dials of the cluster's addresses, it reaches as a container does; `signal` is an AbortSignal that aborts when the container is to stop. The container exits when the function returns
-// (the number it returns, otherwise 0) or throws (1). `process.env` and `node:fs` show it the container's environment and mounts. A module that hangs its thread is ended with it.
+// Its default export has the form `async ({ args, env, pod, image, http, log, error, signal }) => code`.
+// - `http(port, handler)` serves on the pod's address. The handler takes a fetch API `Request`, and returns a
+//   `Response` or a promise of one.
+// - `signal` is an `AbortSignal` that aborts when the container must stop.
+// - The container exits with the number that the function returns, with 0 for any other result, and with 1 if it
+//   throws.
+//
+// The module reaches cluster addresses like any container, and sees its environment and mounts through `process.env`
+// and `node:fs`. If it hangs, its thread is terminated.
 
 import type { SocketAddress } from '../../io/sockets/index.js'
 import type { Mount, PodIdentity, VolumeFiles } from '../../kubernetes/kubelet/index.js'
@@ -12,13 +18,13 @@ import type { PortKind } from '../../runtime/actor/index.js'
 export const modulePort: PortKind<ModuleProtocol> = { name: 'module' }
 
 export interface ModuleProtocol {
-  /** Imports the module and calls it. Refused `invalid` if it cannot be imported, or exports no function. */
+  /** Imports the module and calls it. Rejects with `invalid` if it cannot be imported or does not export a function. */
   run(run: ModuleRun): void
   /** Aborts the module's signal, with the name as the reason. */
   signal(signal: { readonly name: string }): void
-  /** For the parent of a module's container: freezes or thaws the thread of the container at that address. */
+  /** Freezes or resumes the thread of the container at the given address. The container's parent calls this. */
   setThreadPaused(container: { readonly address: string; readonly isPaused: boolean }): void
-  /** Volumes of it have other files from now on. */
+  /** Replaces the files of the given volumes. */
   refresh(volumes: readonly VolumeFiles[]): void
 }
 
@@ -29,15 +35,15 @@ export interface ModuleRun {
   readonly env: Readonly<Record<string, string>>
   readonly mounts: readonly Mount[]
   readonly volumes: readonly VolumeFiles[]
-  readonly resolvConf: string // How it looks names up; those of the host come after.
+  readonly resolvConf: string // The pod's resolv.conf. Names that it does not resolve are looked up on the host.
   readonly pod: PodIdentity
 }
 
-/** What an owner must accept. All of it comes as tells. */
+/** The one-way messages that the port sends to its owner. */
 export interface ModuleOwner {
   moduleOutput(output: { readonly stream: 'stdout' | 'stderr'; readonly text: string }): void
-  /** The function is over. Nothing more comes. */
+  /** Reports that the module's function has finished. This is the last message. */
   moduleExit(exit: { readonly code: number; readonly detail?: string }): void
-  /** Where the host reaches a port, if that is not the port itself. */
+  /** Reports the host address of a listener, if it differs from the requested port. */
   modulePortMoved(moved: { readonly from: number; readonly to: SocketAddress }): void
 }

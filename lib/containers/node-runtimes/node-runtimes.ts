@@ -13,7 +13,7 @@ export interface NodeRuntimesOptions extends Pick<KubeletOptions, 'runtime' | 't
   readonly startDelayMs?: number
   /** The images that the user has added to the cluster. */
   readonly images?: readonly ModuleImage[]
-  /** How to treat an image that has no stand-in. The default is `refuse`. */
+  /** How to treat an image that has no stand-in. The default is 'refuse'. */
   readonly unknownImages?: 'refuse' | 'simulate'
   /** The supervisor sets this at the kubelet's first start after the whole machine was down. */
   readonly boot?: 'restarted' | 'replaced'

@@ -1,12 +1,16 @@
-// client-sockets: a port that connects from network namespaces that are wired like real pods, so the kernel treats their packets alike.
+// Defines a port that opens connections from network namespaces that are set up like those of real pods, so the kernel
+// treats their packets the same way.
 
 import type { SocketsProtocol } from '../../io/sockets/index.js'
 import type { PortKind } from '../../runtime/actor/index.js'
 
 export const clientSocketsPort: PortKind<ClientSocketsProtocol> = { name: 'client-sockets' }
 
-/** The `from` of each request must be attached. `fetch` supports only plain HTTP, and returns only the status and the body. */
+/**
+ * Call `attach` for an address before using it as a request's `from`. `fetch` supports only plain HTTP, and returns
+ * only the status and the body.
+ */
 export interface ClientSocketsProtocol extends Pick<SocketsProtocol, 'dial' | 'fetch' | 'exchange'> {
-  /** Creates a namespace with this address, unless there is one. It ends with its owner. */
+  /** Creates a network namespace with this address, unless it exists. The namespace is removed when the port's owner exits. */
   attach(client: { readonly address: string }): void
 }

@@ -1,7 +1,7 @@
-// FaultRules: faults of links, machines without power and NetworkPolicies as one table of nftables. Pure.
+// Translates link faults, powered-off machines and NetworkPolicies into one nftables table.
 //
-// The kernel judges the connections that real pods open. Those that the cluster's process opens, for a stand-in or for a client of the
-// proxy, are judged by whoever dials (lib/io/network). No packet is hit by both.
+// The kernel filters the connections that real pods open. Connections that the cluster's own process opens, for a
+// stand-in or a proxy client, are filtered in lib/io/network. No packet is affected by both.
 
 import type { Firewall, MovedListener } from '../../io/sockets/index.js'
 import type { LinkCondition } from '../../runtime/actor/index.js'
@@ -17,7 +17,7 @@ import { tunnelMark } from './tunnel.js'
 export interface FaultedNetwork extends FaultedLinks {
   /** Whether any node marks the connections of its `hostNetwork` pods. */
   readonly hasHostNetwork?: boolean
-  /** Machines without power. */
+  /** The machines that are powered off. */
   readonly silent: readonly string[]
   /** The nodes whose components are all down or paused. */
   readonly stopped: Readonly<Record<string, 'down' | 'paused'>>
@@ -27,10 +27,10 @@ export interface FaultedNetwork extends FaultedLinks {
 
 const chances = 1_000_000
 
-/** `tags` has the tunnel's tag for each result of `delayOf`, by its JSON. */
+/** Builds the table. `tags` maps the JSON of each result of `delayOf` to its tunnel tag. */
 export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, number> = new Map()): Table {
   const table = new Table()
-  // A packet from the tunnel has been judged before, and so has one that is on its way to be lost.
+  // Skip packets that were already filtered, which are those that return from the tunnel and those marked as lost.
   const hook = (name: string, type: string, rules: readonly string[]): void =>
     table.hook(name, type, rules.length === 0 ? [] : ['ct state untracked accept', `meta mark ${lostMark} accept`, ...rules])
   const silent = network.silent.flatMap(machine => getOwn(network.machines, machine) ?? [])
@@ -58,7 +58,7 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
     ...routeRules(table, map, delays, arriving),
     ...ofHostNetwork('iif != lo', 'ip saddr', 'ct mark')
   ])
-  // A pod hears of a cut from its own node.
+  // Let rejections through, because it is the pod's own node that reports a cut link.
   const told = map.links.some(link => link.isRejecting) ? rejections : []
   hook('output', 'route hook output priority filter + 1', [
     ...power,
@@ -72,8 +72,9 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
     ...jump(`${toPod} ct status dnat`, map.chain(table, dropRules))
   ])
   if (table.hooks.length === 0) return table
-  // A connection keeps its endpoint when its first packet is lost on the wire. After a plain drop, each retry would choose again.
-  // A `hostNetwork` pod would get an error from a plain drop, because that happens within its system call.
+  // These packets are marked as lost instead of being dropped here. A Service connection then keeps its endpoint when
+  // its first packet is lost, whereas after a plain drop each retry would choose again. A plain drop would also fail
+  // the system call of a `hostNetwork` pod.
   const onWire = [`ct mark ${translatedMark} ct status & confirmed == 0`, `ct mark >= ${hostNetworkMarkMin}`]
   table.define('lost', [...onWire.map(match => `${match} meta mark set ${lostMark} accept`), 'drop'])
   return table
@@ -81,7 +82,10 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
 
 const jump = (match: string, chain: string | undefined): string[] => (chain === undefined ? [] : [`${match} jump ${chain}`])
 
-/** One fault can hit several hops and must count once. So the highest loss of any hop applies, and then the first delay. */
+/**
+ * A fault can affect several hops of a route but must apply only once. The highest loss rate of any hop is used,
+ * followed by the first delay.
+ */
 function routeRules(table: Table, map: LinkMap, delays: RulesOf, match: string): string[] {
   // A connection to a NodePort also uses the links from its client to that node, and from there to its endpoint.
   const hops = (rulesOf: RulesOf): string[] => [
@@ -114,7 +118,7 @@ const lossOf = (link: FaultedLink): number => (blockingRules(link) === undefined
 const lossRules = (loss: number): string[] =>
   loss > 0 ? [`numgen random mod ${chances} < ${Math.ceil(loss * (chances - 1))} goto lost`] : []
 
-/** The rules end with `accept`, so that a fault that hits several hops of a route counts once. */
+/** The rules end with `accept`, so that a fault on several hops of a route applies only once. */
 function delayRules(
   { to, condition }: FaultedLink,
   tags: ReadonlyMap<string, number>,
@@ -122,7 +126,7 @@ function delayRules(
 ): string[] | undefined {
   const tag = tags.get(JSON.stringify(delayOf(condition)))
   if (tag === undefined) return undefined
-  // The first packet to the outside must take its usual way, where its connection is admitted and masqueraded.
+  // The first packet to an external address must skip the tunnel, so that its connection is admitted and masqueraded.
   const delayed = to.kind === 'outside' ? ['ct status confirmed ', ...(dnsAddress === undefined ? [] : [`ip daddr ${dnsAddress} `])] : ['']
   return [...delayed.map(match => `${match}meta mark set ${tunnelMark + tag}`), 'accept']
 }

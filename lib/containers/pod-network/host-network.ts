@@ -1,7 +1,7 @@
-// Identifies the connections that `hostNetwork` pods open. Pure.
+// Generates the rules that identify the connections that `hostNetwork` pods open.
 //
-// These pods share the cluster's network namespace, where the source address does not show their node. The cgroup of a socket does. So each
-// new connection gets a mark for its node, which the fault rules look up, and the node's address, which servers and proxies see.
+// These pods share the cluster's network namespace, so only a socket's cgroup identifies their node. Each new
+// connection gets its node's mark for the fault rules, and its node's source address for servers and proxies.
 
 import { parseIpRange } from '../../runtime/std/index.js'
 import { podLinks } from './routes.js'
@@ -20,7 +20,7 @@ const hiddenLevelsMax = 8
 /** A node's mark is the first address of its range. */
 export const hostNetworkMark = (range: string): number => parseIpRange(range)?.first[3] ?? 0
 
-/** The table for the node with that range. It replaces the table from before the node's restart. */
+/** Returns the table for the node with the given address range. It replaces any table from before the node restarted. */
 export function hostNetworkRules(range: string, { path, level }: SocketCgroup): string {
   const mark = hostNetworkMark(range)
   const table = `table ip kabuki-node-${mark}`

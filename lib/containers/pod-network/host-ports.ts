@@ -1,4 +1,5 @@
-// HostPorts: the ports of a node that lead to its real pods. The owner of the sockets port passes its `connection` on to `endpointsFor`.
+// Forwards a node's host ports to its real pods. The actor that owns the sockets port must pass each `connection`
+// request to `endpointsFor`.
 
 import type { Listener, SocketAddress, SocketsOwner, SocketsProtocol } from '../../io/sockets/index.js'
 import { hostPortText } from '../../io/sockets/index.js'
@@ -25,7 +26,7 @@ export class HostPorts {
     this.#sockets = sockets
   }
 
-  /** Listens on those of that pod, unless it does already. Answers what its user should know. */
+  /** Opens the pod's host ports that are not open yet, and returns any Events to record. */
   *open({ pod, portMappings, hostNetwork }: SandboxConfig): Flow<readonly RuntimeEvent[]> {
     const events: RuntimeEvent[] = []
     const node = nodeAddressOf(pod.ip)

@@ -1,4 +1,4 @@
-// pod-network: the network of real pods, as texts for `ip` and `nft`, and their host ports.
+// Generates the `ip` and `nft` commands for the network of real pods, and forwards their host ports.
 
 export { type ClientSocketsProtocol, clientSocketsPort } from './client-sockets.js'
 export { delayOf, type FaultedNetwork, faultRules } from './fault-rules.js'

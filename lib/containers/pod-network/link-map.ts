@@ -1,6 +1,7 @@
-// Maps the addresses of a packet to the faults of its link, as nftables lookups. Pure.
+// Generates the nftables lookups that map a packet's addresses to the faults of its link.
 //
-// Addresses that all faults treat alike form a group, so the table grows with the number of groups and not with the pairs of pods.
+// Addresses that all faults treat alike form a group, so the table grows with the number of groups and not with the
+// pairs of pods.
 
 import { contains, noPodTraffic, type PodTraffic } from '../../io/sockets/index.js'
 import { conditionBetween, isRejecting, type LinkCondition, type LinkEnd, outside } from '../../runtime/actor/index.js'
@@ -10,10 +11,13 @@ import { lookUp, nftRange, type Table } from './nft.js'
 export interface FaultedLinks {
   /** The addresses of each machine, as one range. */
   readonly machines: Readonly<Record<string, string>>
-  /** By `from>to`. */
+  /** The condition of each link, keyed by `from>to`. */
   readonly links: ReadonlyMap<string, LinkCondition>
   readonly traffic?: PodTraffic
-  /** The ranges of Services and other proxies, which are not an end of any link. Any other address without a machine is outside. */
+  /**
+   * The ranges of Services and other proxies, which are not the end of any link. Any other address that belongs to no
+   * machine counts as external.
+   */
   readonly proxied?: readonly string[]
 }
 
@@ -30,7 +34,10 @@ export interface FaultedLink {
   readonly isRejecting: boolean
 }
 
-/** The field that identifies one end. The last two identify only a node: that of a NodePort, and that of a `hostNetwork` client. */
+/**
+ * The field that identifies one end of a link. 'ct original ip daddr' identifies only the node of a NodePort, and 'ct
+ * mark' only the node of a `hostNetwork` client.
+ */
 export type EndKey = 'ip saddr' | 'ip daddr' | 'ct original ip daddr' | 'ct mark'
 
 export type RulesOf = (link: FaultedLink) => readonly string[] | undefined

@@ -1,35 +1,41 @@
-// Nft: writes a table in the language of nft(8), and the transactions that put it in another's place. Pure.
+// Builds a table in the language of nft(8), and the transactions that replace an older table with it.
 
 import { formatIp, isFour, parseIpRange } from '../../runtime/std/index.js'
 
-/** In a user namespace the kernel takes 208 KiB at a time (net.core.wmem_default), and a character of a rule comes to 7 bytes at most. */
+/**
+ * In a user namespace the kernel accepts 208 KiB per transaction (net.core.wmem_default). One character of a rule takes
+ * at most 7 bytes.
+ */
 const transactionCharsMax = 24_000
 const rulesPerPartMax = 16
 const elementsPerPartMax = 200
 
 export class Table {
-  /** Each names only chains and sets before it. No packet comes to any of them but by a hook. */
+  /** The definitions of chains and sets, each of which refers only to earlier ones. Packets reach them only through a hook. */
   readonly parts: string[] = []
   readonly hooks: string[] = []
-  readonly #names = new Map<string, string>() // By content.
+  readonly #names = new Map<string, string>() // The generated names, keyed by the content of the chain or set.
 
-  /** `type`: as `filter hook input priority filter`. Without rules it is left out, and costs no packet anything. */
+  /**
+   * Adds a base chain with a `type` such as `filter hook input priority filter`. A chain without rules is omitted, so
+   * that it adds no cost per packet.
+   */
   hook(name: string, type: string, rules: readonly string[]): void {
     if (rules.length > 0) this.hooks.push(chain(name, [`type ${type}`, ...rules]))
   }
 
-  /** The name of a chain with these rules. Those that are alike are one. */
+  /** Returns the name of a chain with these rules. Identical chains are shared. */
   chain(kind: string, rules: readonly string[]): string {
     const isLong = rules.some(rule => rule.length > transactionCharsMax / rulesPerPartMax)
     return this.#named(kind, rules.join('\n'), name => slices(rules, isLong ? 1 : rulesPerPartMax).map(some => chain(name, some)))
   }
 
-  /** Adds a chain under that very name. */
+  /** Adds a chain with a fixed name. */
   define(name: string, rules: readonly string[]): void {
     this.parts.unshift(chain(name, rules))
   }
 
-  /** How rules refer to a set of these addresses, which must be some. */
+  /** Returns an `@name` reference to a set of these addresses. The list must not be empty. */
   set(addresses: readonly string[]): string {
     const partsOf = (name: string): string[] =>
       slices([...new Set(addresses)], elementsPerPartMax).map(some => `set ${name} { type ipv4_addr; elements = { ${some.join(', ')} }; }`)
@@ -47,12 +53,12 @@ export class Table {
 }
 
 /**
- * Inputs for `nft -f`, in order; most tables need one. Guarantee: packets meet the table `before` until the last, and from then on only
- * this one.
+ * Returns the inputs for `nft -f`, in order. Most tables need only one. The table `before` stays in effect until the
+ * last transaction, which switches to the new table atomically.
  */
 export function transactionsOf({ parts, hooks }: Table, name: string, before: string): readonly string[] {
   const groups = batchesOf(parts)
-  // Only a table that is there can be deleted, so it is made first.
+  // Deleting a missing table fails, so the table is created first.
   const deleted = (table: string): string => `table ip ${table}\ndelete table ip ${table}\n`
   return groups.map((group, index) => {
     const [start, end] = [index === 0 ? deleted(name) : '', index === groups.length - 1]
@@ -60,7 +66,7 @@ export function transactionsOf({ parts, hooks }: Table, name: string, before: st
   })
 }
 
-/** Joins texts into as few as fit into one transaction each. There is always at least one. */
+/** Groups commands into as few transactions as the size limit allows. There is always at least one. */
 export function batchesOf(parts: readonly string[]): string[] {
   const batches = ['']
   for (const part of parts) {
@@ -75,7 +81,10 @@ export function batchesOf(parts: readonly string[]): string[] {
 export const lookUp = (key: string, entries: readonly string[]): string[] =>
   slices(entries, elementsPerPartMax).map(some => `${key} vmap { ${some.join(', ')} }`)
 
-/** An address or range of IPv4 in its one spelling; undefined for all else. No other text of a user's may come into a table. */
+/**
+ * Returns the canonical form of an IPv4 address or range, or undefined for anything else. No other user-supplied text
+ * may be put into a table.
+ */
 export function nftRange(text: string): string | undefined {
   const range = parseIpRange(text)
   if (range === undefined || !isFour(range.first)) return undefined

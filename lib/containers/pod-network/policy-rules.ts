@@ -1,7 +1,7 @@
-// PolicyRules: a Firewall as chains of nftables, for the first packet of a connection that a real pod opens. Pure.
+// Translates a `Firewall` into nftables chains that check the first packet of each connection from a real pod.
 //
-// They decide as `isKeptOut` (lib/io/sockets/firewall.ts) does. Of a Service they only drop what no endpoint would get: the connection
-// is judged again when its endpoint has been chosen.
+// They make the same decisions as `isKeptOut` (lib/io/sockets/firewall.ts). A connection to a Service is dropped early
+// only if it could reach no endpoint, and is checked again once its endpoint is chosen.
 
 import {
   type Firewall,
@@ -15,7 +15,7 @@ import {
 import { splitHostPort } from '../../runtime/std/index.js'
 import { lookUp, nftRange, type Table } from './nft.js'
 
-/** The chain to begin with. Undefined: nobody is isolated. */
+/** Returns the name of the entry chain, or undefined if no pod is isolated. */
 export function policyRules(table: Table, firewall: Firewall): string | undefined {
   const pods = Object.entries(firewall.pods).filter(([address]) => isAddress(address))
   if (pods.length === 0) return undefined
@@ -47,7 +47,10 @@ export function policyRules(table: Table, firewall: Firewall): string | undefine
   ])
 }
 
-/** Drops the pods that may open a connection to none of some endpoints. Those that may are named, since they are usually fewer. */
+/**
+ * Builds the rules that drop packets from pods whose egress policy allows none of a Service's endpoints. The rules list
+ * the allowed pods, because there are usually fewer of them.
+ */
 function keptInBy(table: Table, firewall: Firewall, pods: readonly (readonly [string, Isolation])[]) {
   const alike = new Map<string, { readonly out: readonly number[]; readonly addresses: string[] }>()
   for (const [address, { out }] of pods) {
@@ -66,7 +69,7 @@ function keptInBy(table: Table, firewall: Firewall, pods: readonly (readonly [st
   }
 }
 
-/** Drops whom none of these endpoints lets in. */
+/** Returns the rules that drop clients that no endpoint's ingress policy allows. */
 function keptOut(table: Table, { pods, gates }: Firewall, transport: Transport, behind: readonly SocketAddress[]): string[] {
   if (behind.some(({ address }) => pods[address]?.into === undefined)) return []
   const hasPort = (index: number, port: number): boolean =>
@@ -76,7 +79,7 @@ function keptOut(table: Table, { pods, gates }: Firewall, transport: Transport, 
   return [...rules.flatMap(rule => peersOf(table, rule, 'saddr')).map(match => `${match}accept`), 'drop']
 }
 
-/** A packet that meets any of these is allowed by the rule. Each ends with a space, or is empty. */
+/** Returns the match expressions for the packets that a rule allows. Each is empty or ends with a space. */
 function matchesOf(table: Table, rule: FirewallRule, peer: string): string[] {
   const ports = rule.ports?.map(
     ({ transport, first, last }) => `${transport.toLowerCase()} dport ${first}${last > first ? `-${last}` : ''} `

@@ -1,10 +1,12 @@
-// Routes: how packets find their way in the network namespace of a cluster with real pods, as input for `ip -batch` and `nft -f`. Pure.
+// Generates the `ip -batch` and `nft -f` input that sets up routing in the network namespace of a cluster with real
+// pods.
 //
-// The cluster's ranges are local, so stand-ins, nodes and Services bind their addresses as they do on 127.0.0.0/8. A real pod is behind a
-// veth, and its route is looked up before the local ones. Its address is thus local for `bind` and remote for routing: the fabric dials
-// under its client's address, and a mark leads the answers back to it.
+// The cluster's ranges are local, so stand-ins, nodes and Services can bind their addresses as they do on 127.0.0.0/8.
+// A real pod is behind a veth pair, and its route takes precedence over the local routes. Its address is therefore
+// local for `bind` but remote for routing. This lets the fabric connect from a client's address, and a mark routes the
+// replies back to the fabric.
 //
-// Guarantee: a pod with a namespace of its own sends under no other address, and reaches nothing on 127.0.0.1.
+// A pod with its own network namespace cannot spoof its source address or reach the cluster's 127.0.0.1.
 
 import { worldNameserver } from '../../io/dns/index.js'
 import { scanAddressEnd } from '../../io/sockets/index.js'
@@ -12,9 +14,9 @@ import { scanAddressEnd } from '../../io/sockets/index.js'
 export interface NetworkRanges {
   /** The ranges of nodes, pods and Services. */
   readonly routed: readonly string[]
-  /** Those of 127.0.0.0/8 that pods reach too: the load balancers'. */
+  /** The load balancers' ranges within 127.0.0.0/8, which pods may also reach. */
   readonly loopback: readonly string[]
-  /** What leads to the world lives here, and stands for the host. */
+  /** The subnet of the gateway to the outside network. Its addresses represent the host. */
   readonly uplink: string
 }
 
@@ -29,25 +31,25 @@ export const lostMark = 0x20000
 const lostTable = 31
 /** The tunnel's cost is per packet, so large packets keep a delayed link fast. With its headers, one must fit into a UDP datagram. */
 const mtuBytes = 65_000
-// With one address at both ends a veth needs no ARP, whose table is small and shared by the whole machine.
+// With the same MAC address at both ends, a veth pair needs no ARP. The ARP table is small, and the whole machine shares it.
 export const linkOptions = `address ee:ee:ee:ee:ee:ee arp off mtu ${mtuBytes}`
-const linkLocal = '169.254.0.0/16' // Where a cloud hands out the credentials of its machine.
+const linkLocal = '169.254.0.0/16' // Cloud metadata services serve the machine's credentials in this range.
 
-/** By their path under /proc/sys/net. */
+/** The keys are paths under /proc/sys/net. */
 export const clusterSysctls: Readonly<Record<string, string>> = {
   'ipv4/ip_forward': '1',
   'ipv4/conf/all/route_localnet': '1',
   'ipv4/conf/all/rp_filter': '1',
   'ipv4/conf/default/rp_filter': '1',
-  'ipv4/icmp_ratemask': '0', // Every refused connection is told.
-  // Below those of pods, so that the fabric and a pod never use one port of the pod's address.
+  'ipv4/icmp_ratemask': '0', // Disable ICMP rate limiting, so that every rejected connection gets an error.
+  // This range is below the ephemeral ports of pods, so the fabric and a pod never use the same port on the pod's address.
   'ipv4/ip_local_port_range': '12000 29999',
   'ipv6/conf/default/disable_ipv6': '1'
 }
 
 export const clusterRoutes = ({ routed }: NetworkRanges): string =>
   lines(
-    // Who dials without an address of its own comes from 127.0.0.1, as it does on loopback.
+    // A connection without an explicit source address comes from 127.0.0.1, as it does on loopback.
     ...routed.map(range => `route add local ${range} dev lo src 127.0.0.1`),
     `link set lo mtu ${mtuBytes}`, // Packets between `hostNetwork` pods must fit into the tunnel too.
     `route add default dev lo table ${lostTable}`,
@@ -109,21 +111,27 @@ export function clusterRules({ routed, loopback, uplink }: NetworkRanges): strin
 export interface PodLink {
   readonly address: string
   readonly nodeAddress: string
-  /** No other link of the cluster has this, also none that is dying: up to 12 characters. */
+  /** An ID of up to 12 characters. It is unique among all links in the cluster, including those that are being removed. */
   readonly id: string
 }
 
-/** For the cluster's namespace. `pid`: a process in the pod's. All links of one `group` can be removed at once. */
+/**
+ * Returns the commands that create a pod's link, to run in the cluster's namespace. `pid` is a process in the pod's
+ * namespace. All links in one `group` can be removed together.
+ */
 export const podLink = ({ address, nodeAddress, id }: PodLink, pid: number, group: number): string =>
   lines(
     `link add pod${id} up group ${group} ${linkOptions} type veth peer name eth0 ${linkOptions} netns ${pid}`,
     `route replace ${address} dev pod${id} src ${nodeAddress} table ${podTable}`
   )
 
-/** The link goes with the pod's namespace; to delete it would wait for every processor. Without its route nothing passes it. */
+/**
+ * Removes only the pod's route, which stops its traffic. Deleting the link would wait for every CPU, and it disappears
+ * with the pod's namespace anyway.
+ */
 export const podUnlink = ({ address, id }: PodLink): string => lines(`route del ${address} dev pod${id} table ${podTable}`)
 
-/** For the pod's namespace, which needs `route_localnet` for the ranges of `loopback`. */
+/** Returns the commands to run in the pod's namespace. That namespace needs `route_localnet` for the `loopback` ranges. */
 export function podRoutes({ address, nodeAddress }: PodLink, loopback: readonly string[]): string {
   const way = `via ${nodeAddress} dev eth0 onlink src ${address}`
   return lines(

@@ -1,7 +1,8 @@
-// Turns the rules of all kube-proxies into commands for one nftables table. Pure.
+// Turns the rules of all kube-proxies into commands for one nftables table.
 //
-// All nodes share one network namespace, so a connection is looked up by its client's node as well as by its destination. Chains and sets
-// are named after their content. Nodes that agree share them, and an update leaves the counters and affinities of other Services alone.
+// All nodes share one network namespace, so a connection is looked up by its client's node as well as by its
+// destination. Chains and sets are named after their content. Nodes that agree share them, and an update leaves the
+// counters and affinities of other Services alone.
 
 import type { Listener, NatRule, NatTarget, SocketAddress } from '../../io/sockets/index.js'
 import { hexOf, sha256 } from '../../runtime/std/index.js'
@@ -9,21 +10,21 @@ import { nftRange } from './nft.js'
 import { podLinks } from './routes.js'
 
 export const serviceTable = 'ip kube-proxy'
-/** Marks a connection whose endpoint was chosen, so that NetworkPolicies judge it again. */
+/** Marks a connection whose endpoint was chosen, so that it is checked against NetworkPolicies again. */
 export const translatedMark = 2
-/** Used instead if the endpoint is the client itself. */
+/** This mark replaces `translatedMark` if the endpoint is the client itself. */
 const hairpinMark = 4
 /** How long, and for how many pairs of client and endpoint, the kernel remembers the latest connection. */
 const recent = { seconds: 3_600, size: 16_384 }
 const affinityClientsMax = 4_096
 
-/** A chain, set or map element. Its commands mention only objects before it. */
+/** A chain, set or map element. Its commands refer only to objects that were added before it. */
 interface NftObject {
   readonly add: string
   readonly remove: string
 }
 
-/** By a key that identifies each object in the table. */
+/** The objects of a table, each under a unique key. */
 export type NftObjects = ReadonlyMap<string, NftObject>
 
 const recentSet = (protocol: string): string => `set recent-${protocol} {
@@ -158,7 +159,7 @@ function balancingRules(
 
 const nameOf = (kind: string, content: string): string => `${kind}-${hexOf(sha256(new TextEncoder().encode(content))).slice(0, 16)}`
 
-/** Chains with the same rules and the same `owner` are one. */
+/** Adds a chain and returns its name. Chains with the same rules and `owner` are shared. */
 function addChain(objects: Objects, kind: string, owner: string, rules: readonly string[]): string {
   const name = nameOf(kind, [owner, ...rules].join('\n'))
   const chain = `${serviceTable} ${name}`

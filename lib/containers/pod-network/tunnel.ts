@@ -1,10 +1,11 @@
-// The tunnel through which the kernel hands packets to this process and takes them back. Pure.
+// Defines the tunnel through which the kernel passes packets to this process and receives them back.
 //
-// Many kernels lack netem, and Node cannot open a TUN device. So marked packets are routed into a VXLAN device, whose other end is a UDP
-// socket. The VXLAN header (RFC 7348) carries the low 16 bits of the mark in its group policy extension. A packet that comes back has
-// already been translated and judged, so connection tracking and the other rules skip it.
+// Many kernels lack netem, and Node cannot open a TUN device. Marked packets are therefore routed into a VXLAN device
+// whose other end is a UDP socket. The VXLAN header (RFC 7348) carries the low 16 bits of the mark in its group policy
+// extension. A returning packet was already translated and filtered, so connection tracking and the other rules skip
+// it.
 //
-// Guarantee: a pod with a namespace of its own cannot send to either end.
+// A pod with its own network namespace cannot send to either end.
 
 import type { SocketAddress } from '../../io/sockets/index.js'
 import { parseIp } from '../../runtime/std/index.js'
@@ -17,7 +18,7 @@ export const tunnelDevice: SocketAddress = { address: '127.0.0.1', port: 11_999 
 const tunnelTable = 30
 
 export const tunnelSysctls = {
-  // Packets come back with any source. The loose check of sources works only on a device that has an address.
+  // Returning packets can have any source address. Loose reverse path filtering works only on a device that has an address.
   [`ipv4/conf/${tunnelLink}/rp_filter`]: '2',
   [`ipv4/conf/${tunnelLink}/accept_local`]: '1',
   'ipv4/ip_early_demux': '0' // Otherwise packets for an open socket of this process skip the routes.
@@ -30,7 +31,7 @@ route add throw ${tunnelSocket.address} table ${tunnelTable}
 rule add pref 5 fwmark ${tunnelMark}/${tunnelMark} lookup ${tunnelTable}
 `
 
-/** For `bridge -batch`, because `ip` cannot give the other end a port of its own. */
+/** This is input for `bridge -batch`, because `ip` cannot set a separate port for the remote end. */
 export const tunnelRemote = `fdb append 00:00:00:00:00:00 dev ${tunnelLink} dst ${tunnelSocket.address} port ${tunnelSocket.port}\n`
 
 const fromDevice = `meta mark & ${tunnelMark} != 0 ip daddr ${tunnelSocket.address}`
@@ -68,7 +69,10 @@ export const tagOf = (frame: Uint8Array): number => viewOf(frame).getUint16(2)
 
 export const isTcp = (frame: Uint8Array): boolean => frame[ipAt + 9] === tcp
 
-/** Readies a frame for the device. Virtual devices leave the checksum to a network card, so only fragments already have theirs. */
+/**
+ * Sets a frame's header and transport checksum before it is sent to the device. Virtual devices offload checksums, so
+ * only fragments already have one.
+ */
 export function sealFrame(frame: Uint8Array): void {
   frame.set(frameHead)
   const view = viewOf(frame)
@@ -92,7 +96,7 @@ export function keepaliveFrame(from: SocketAddress, to: SocketAddress): Uint8Arr
     view.setUint16(ipAt + 20 + 2 * index, port)
   }
   view.setUint16(ipAt + 10, checksumOf(sumOf(frame, ipAt, ipAt + 20)))
-  view.setUint16(ipAt + 32, 0x5010) // Five words of header, and the flag ACK.
+  view.setUint16(ipAt + 32, 0x5010) // The header is five words long, and the ACK flag is set.
   sealFrame(frame)
   return frame
 }
@@ -107,5 +111,5 @@ function sumOf(bytes: Uint8Array, start: number, end: number): number {
   return sum
 }
 
-/** RFC 1071. The result is never 0, which would turn UDP's checksum off. */
+/** Computes the Internet checksum (RFC 1071). The result is never 0, which would disable UDP's checksum. */
 const checksumOf = (sum: number): number => 0xffff - (sum % 0xffff)

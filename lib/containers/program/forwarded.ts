@@ -1,20 +1,21 @@
-// Forwarded: a container's variables and arguments, with ports of 127.0.0.1 in the place of the Services that they name. Pure.
+// Rewrites the Service addresses in a container's environment and arguments to ports on 127.0.0.1.
 //
-// A program of the host knows neither the cluster's names nor its moved ports, and the cluster would not know who calls.
+// A host program cannot resolve cluster names or remapped ports, and the cluster could not tell which pod a direct
+// connection comes from.
 
 import { joinHostPort } from '../../runtime/std/index.js'
 
 type Env = Readonly<Record<string, string>>
 
-/** The port of 127.0.0.1 that leads there. Undefined: there is none. */
+/** Returns the port on 127.0.0.1 that forwards to a destination, or undefined if there is none. */
 type PortFor = (host: string, port: number) => number | undefined
 
 const here = '127.0.0.1'
-/** Scheme and user, host, port. */
+/** Captures the scheme with any user info, the host, and the port. */
 const url = /\b([a-z][a-z\d+.-]*:\/\/(?:[^/@\s]*@)?)([a-z\d][a-z\d.-]*)(?::(\d{1,5}))?(?![\w.:@-])/g
 const addressAndPort = /(?<![\w.])(\d+\.\d+\.\d+\.\d+|\[[\da-f:]+\]):(\d{1,5})(?!\d)/g
 const clusterName = /^(?!localhost$)[a-z][a-z\d-]*$|\.svc(\.cluster\.local\.?)?$/
-/** A certificate for the name would not fit 127.0.0.1. */
+/** TLS URLs are not rewritten, because the server's certificate would not match 127.0.0.1. */
 const overTls = /^(https|wss|rediss|amqps|grpcs):/
 const httpPort = 80
 
@@ -43,7 +44,7 @@ export function forwarded(env: Env, args: readonly string[], portFor: PortFor): 
   return { env: result, args: args.map(changed) }
 }
 
-/** The TCP ports of Services, by the kubelet's variables: `WEB_PORT_80_TCP_ADDR=10.96.0.7`. */
+/** Finds the TCP ports of Services in the kubelet's variables, such as `WEB_PORT_80_TCP_ADDR=10.96.0.7`. */
 function servicesIn(env: Env): readonly { prefix: string; link: string; host: string; port: number }[] {
   return Object.entries(env).flatMap(([name, host]) => {
     const [, link, prefix, port] = /^((\w+)_PORT_(\d{1,5})_TCP)_ADDR$/.exec(name) ?? []

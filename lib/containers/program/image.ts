@@ -1,13 +1,13 @@
-// ProgramImage: a command of the host that pods run as an image, and what a pod may ask of it. Pure.
+// Defines an image that runs a command on the host, and limits what a pod may change about it.
 //
-// Guarantee: unless the image trusts pods, a pod starts no other command than the image's, gives options to no interpreter, and sets no
-// variable of `guarded`. What the program makes of its arguments and of other variables is up to the program.
+// Unless the image trusts pods, a pod cannot run another command, pass options to an interpreter, or set a variable in
+// `guarded`. The program itself is responsible for how it handles its arguments and other variables.
 
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 
 export interface ProgramImage {
-  readonly command: readonly string[] // As it was typed; never empty.
-  readonly cwd: string // Absolute.
+  readonly command: readonly string[] // The command as the user typed it. It is never empty.
+  readonly cwd: string // The absolute path of the working directory.
   /** Like a Dockerfile's ENV. It includes the PATH of the user who added the image. */
   readonly env: Readonly<Record<string, string>>
   /** Appends a pod's `args` to the command, whatever the command is. */
@@ -18,10 +18,10 @@ export interface ProgramImage {
 
 type Asked = Pick<ContainerConfig, 'image' | 'command' | 'args' | 'env'>
 
-/** They pass all words after the name of a script on to that script. */
+/** These interpreters pass all arguments after a script's name on to that script. */
 const interpreters = /(^|\/)(node|nodejs|python[\d.]*|ruby|perl|php|sh|bash)$/
 
-/** Variables that make a loader, a shell, a language's runtime or a usual tool load code, run a command or write a file. */
+/** Variables that can make a loader, shell, language runtime or common tool load code, run a command or write a file. */
 const guarded = new RegExp(
   `^(${[
     'PATH|HOME|TMPDIR|TMP|TEMP|KUBECONFIG|KUBERC|KABUKI_ROOT|XDG_.*|EDITOR|VISUAL|PAGER|BROWSER|LESS(OPEN|CLOSE)|SSLKEYLOGFILE|OPENSSL_.*',
@@ -35,21 +35,24 @@ const guarded = new RegExp(
     'GO(FLAGS|ENV|ROOT|PATH|PROXY|TOOLCHAIN|WORK|CACHE.*|MODCACHE|TMPDIR|COVERDIR|AUTH)|CGO_.*|CC|CXX|CARGO(_.*)?|RUST(C.*|UP_.*|FLAGS)',
     'MAKE(FLAGS|FILES)|(GIT|SSH)_(ASKPASS|SSH.*|CONFIG.*|EXEC_PATH|DIR|EDITOR|PAGER|EXTERNAL_DIFF|PROXY_COMMAND|TEMPLATE_DIR|TRACE.*)',
     'AWS_CONFIG_FILE|AWS_SHARED_CREDENTIALS_FILE|CURL_HOME|WGETRC',
-    '.*=.*' // The system would take what comes before the sign for the name.
+    '.*=.*' // The system would treat the text before `=` as the variable's name.
   ].join('|')})$`,
   'i'
 )
-/** Usual in manifests, and harmless; the last two are what the kubelet says of a Service that is called `python`, say. */
+/**
+ * Harmless variables that are common in manifests. The last two patterns match the kubelet's variables for a Service
+ * with a name such as `python`.
+ */
 const harmless =
   /^(PYTHON(UNBUFFERED|DONTWRITEBYTECODE)|DOTNET_ENVIRONMENT|UV_THREADPOOL_SIZE|\w+_SERVICE_(HOST|PORT\w*)|\w+_PORT(_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)?)$/
 
-/** What the container runs, as Kubernetes has it: `command` replaces the image's, and `args` follow. */
+/** Returns the container's command line. As in Kubernetes, `command` replaces the image's command and `args` are appended. */
 export const argvOfProgram = (program: ProgramImage, { command = [], args = [] }: Pick<Asked, 'command' | 'args'>): readonly string[] => [
   ...(command.length > 0 ? command : program.command),
   ...args
 ]
 
-/** Why the container may not start, and what its user can do. Undefined: it may. */
+/** Returns an error message with advice if the container may not start, and otherwise undefined. */
 export function refusalToRun(program: ProgramImage, asked: Asked): string | undefined {
   if (program.trustPods) return undefined
   const { command, env, allowArgs } = program

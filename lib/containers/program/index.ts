@@ -1,4 +1,4 @@
-// program: a program of the host as an image: what a pod may ask of it, and the protocol of the port that runs it.
+// Defines images that run a host program, the limits on pods that use them, and the protocol of the port that runs them.
 
 export { forwarded } from './forwarded.js'
 export { argvOfProgram, type ProgramImage, refusalToRun } from './image.js'

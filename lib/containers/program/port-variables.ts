@@ -1,15 +1,18 @@
-// PortVariables: how a program learns on which ports of the host it is to listen for the ports that its container declares. Pure.
+// Builds the environment variables that tell a host program which host port to listen on for each declared container port.
 
 import type { Transport } from '../../io/sockets/index.js'
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 
 export interface ProgramPort {
-  readonly port: number // In the cluster.
+  readonly port: number // The port number as seen in the cluster.
   readonly transport: Transport
   readonly name?: string
 }
 
-/** The ports of a container. The first is the one for `PORT`: the one that the pod's own `PORT` names, even if it is not declared. */
+/**
+ * Returns a container's ports. The first is used for `PORT`. If the pod sets `PORT` itself, that port comes first even
+ * if it is not declared.
+ */
 export function programPorts({ ports, env }: Pick<ContainerConfig, 'ports' | 'env'>): readonly ProgramPort[] {
   const declared = ports.flatMap(({ containerPort: port, protocol: transport, name }): ProgramPort[] =>
     transport === 'TCP' || transport === 'UDP' ? [{ port, transport, ...(name !== undefined && { name }) }] : []
@@ -20,7 +23,7 @@ export function programPorts({ ports, env }: Pick<ContainerConfig, 'ports' | 'en
   return [...(first.length > 0 ? first : [{ port: named, transport: 'TCP' } as const]), ...declared.filter(({ port }) => port !== named)]
 }
 
-/** `PORT_8080`, and `PORT_METRICS` for a port with that name. `onHost`: by the port in the cluster. */
+/** Returns variables such as `PORT_8080`, and `PORT_METRICS` for a named port. `onHost` maps container ports to host ports. */
 export function portVariables(ports: readonly ProgramPort[], onHost: ReadonlyMap<number, number>): Record<string, string> {
   const variables: Record<string, string> = {}
   for (const { port, name } of ports) {

@@ -1,7 +1,8 @@
-// program: a port that runs a program of the host as one container. Trusted code: it runs as the user who runs the cluster.
+// Defines the port that runs a host program as a container. The program is trusted code, and runs as the cluster's
+// user.
 //
-// Guarantee: its process group ends with the owner, with the owner's thread and with the cluster, however these end, and holds still
-// while the thread does. `programExit` comes once for an accepted run, after all its output.
+// Its process group is killed whenever the port's owner, the owner's thread or the cluster exits, and is paused while
+// the thread is paused. After a successful `run`, `programExit` is sent exactly once, after all output.
 
 import type {
   ContainerConfig,
@@ -19,39 +20,39 @@ import type { ProgramImage } from './image.js'
 export const programPort: PortKind<ProgramProtocol> = { name: 'program' }
 
 export interface ProgramProtocol {
-  /** Starts it. It checks no rights: `refusalToRun` does. Refused `failed`, with why. */
+  /** Starts the program, or rejects with `failed` and a reason. The caller must first check permissions with `refusalToRun`. */
   run(run: ProgramRun): ProgramStarted
-  /** Stops or continues all of its processes. */
+  /** Pauses or resumes all of the program's processes. */
   setPaused(state: { readonly isPaused: boolean }): void
-  /** SIGKILL goes to all of its processes, any other to the first, as in a container. */
+  /** As in a container, SIGKILL goes to all processes, and any other signal only to the main process. */
   signal(signal: { readonly name: SignalName }): void
-  /** Volumes of it have other files from now on. */
+  /** Replaces the files of the given volumes. */
   refresh(volumes: readonly VolumeFiles[]): void
-  /** A command of the host, with the program's environment. */
+  /** Runs a command on the host with the program's environment. */
   exec(command: ExecCommand): ExecResult
-  /** The same for a command that somebody talks with. It has pipes, never a terminal. Whoever closes the stream ends it. */
+  /** Runs an interactive command. It uses pipes and never a terminal. Closing the stream kills the command. */
   converse(talk: ContainerTalk): Stream<TalkEnd>
 }
 
 export interface ProgramRun {
   readonly program: ProgramImage
   readonly config: ContainerConfig
-  /** Directories of the host for the volumes that containers write to, by name. */
+  /** The host directory of each writable volume, by volume name. */
   readonly folders: Readonly<Record<string, string>>
 }
 
 export interface ProgramStarted {
   readonly moved: readonly MovedPort[]
-  /** What its user should know. */
+  /** Messages to show to the user. */
   readonly notes: readonly string[]
 }
 
-/** What an owner must accept. */
+/** The messages that the port's owner must handle. */
 export interface ProgramOwner {
-  /** The program's pipe is not read until this is answered. */
+  /** Delivers output. The program's pipe is not read again until the owner replies. */
   programOutput(output: { readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
-  /** `signal`: the number of the one that ended it. `lastWords`: its termination message. */
+  /** Reports the exit. `signal` is the number of the signal that killed the program, and `lastWords` is its termination message. */
   programExit(exit: { readonly code: number; readonly signal?: number; readonly lastWords?: Uint8Array }): void
-  /** The addresses of a name, as the pod finds them. */
+  /** Resolves a host name as the pod would. */
   programResolve(query: { readonly name: string }): readonly string[]
 }

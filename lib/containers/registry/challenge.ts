@@ -1,7 +1,7 @@
-// Challenge: how a server asks for credentials, in the header WWW-Authenticate (RFC 9110 §11.6.1).
+// Parses the authentication challenges in a WWW-Authenticate header (RFC 9110 §11.6.1).
 
 export interface Challenge {
-  /** In lower case, as the names of its parameters. */
+  /** The scheme and the parameter names are in lower case. */
   readonly scheme: string
   readonly parameters: Map<string, string>
 }

@@ -1,24 +1,24 @@
-// Docker's configuration: `~/.docker/config.json`, which is also what an imagePullSecret holds.
+// Parses the format of `~/.docker/config.json`, which imagePullSecrets also use.
 //
-// Guarantee: credentials are given only for the registry that they are filed under, and no error quotes the file.
+// Credentials are returned only for the registry that they are stored under, and error messages never quote the file.
 
 import { binaryOfBase64, decodeBase64, matchesGlob, splitHostPort, utf8Text } from '../../runtime/std/index.js'
 import { fieldsOf, objectIn } from './manifest.js'
 import { parseImage, splitRepository } from './reference.js'
 
-/** For one registry. As `AuthConfig` of CRI. */
+/** The credentials for one registry, like `AuthConfig` in the CRI. */
 export interface Credentials {
   readonly username?: string
   readonly password?: string
-  /** A refresh token of OAuth 2. */
+  /** An OAuth 2 refresh token. */
   readonly identityToken?: string
-  /** A bearer token, sent as it is. */
+  /** A bearer token, which is sent unchanged. */
   readonly registryToken?: string
 }
 
-/** Where the user's credentials for a registry are. */
+/** The sources of the user's credentials for a registry. */
 export interface Login {
-  /** Ask `docker-credential-NAME` for `server` first. */
+  /** If set, `docker-credential-NAME` is tried first, with `server` as its input. */
   readonly helper: { readonly name: string; readonly server: string } | undefined
   readonly credentials: Credentials | undefined
 }
@@ -26,7 +26,7 @@ export interface Login {
 const hubServer = 'https://index.docker.io/v1/'
 const hubHosts = ['index.docker.io', 'registry-1.docker.io']
 
-/** As the `docker` command reads its file. Throws if the text is no configuration. */
+/** Finds a registry's login as the `docker` command does. Throws if the text is not a valid configuration. */
 export function loginFor(text: string, registry: string): Login {
   const config = fieldsOf(text.trim() === '' ? {} : objectIn(text, 'it'))
   const { host } = placeOf(registry)
@@ -40,8 +40,9 @@ export function loginFor(text: string, registry: string): Login {
 }
 
 /**
- * Those that fit an image, the most specific first, as the kubelet's keyring has it (pkg/credentialprovider): a key may have `*` for
- * parts of the host, and a path. `secrets`: texts of `.dockerconfigjson` or `.dockercfg`; one that cannot be read is passed over.
+ * Returns the credentials that match an image, most specific first, like the kubelet's keyring
+ * (pkg/credentialprovider). A key may have a path, and `*` wildcards in its host. Each of `secrets` is the text of a
+ * `.dockerconfigjson` or `.dockercfg`, and invalid ones are skipped.
  */
 export function credentialsIn(secrets: readonly string[], image: string): readonly Credentials[] {
   const repository = parseImage(image)?.repository
@@ -90,7 +91,7 @@ function credentialsOf(entry: unknown): Credentials | undefined {
   return given.length > 0 ? Object.fromEntries(given) : undefined
 }
 
-/** `echo user:password | base64` leaves a line break, which no password ends with. */
+/** Decodes an `auth` field. It strips the trailing line break that `echo user:password | base64` adds. */
 function pairIn(auth: string): readonly string[] {
   const pair = binaryOfBase64(auth) === undefined ? null : /^([^:]*):(.*)$/s.exec(utf8Text(decodeBase64(auth)))
   if (pair === null) throw new Error('an "auth" in it is not user:password in base64')

@@ -1,4 +1,4 @@
-// registry: what the OCI specifications and Docker's files say of images and where they are. The client is in `node`.
+// Parses image names, OCI manifests and Docker's configuration files. The registry client is in the `node` folder.
 
 export { challengesOf } from './challenge.js'
 export { type Credentials, credentialsIn, type Login, loginFor } from './docker-config.js'

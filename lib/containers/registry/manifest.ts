@@ -1,13 +1,14 @@
-// Manifest: the documents of an image, as the OCI image specification and Docker's schema 2 have them: index, manifest, configuration.
+// Parses image indexes, manifests and configurations in the OCI and Docker schema 2 formats.
 //
-// Guarantee: what these functions return has the declared types, whatever a registry sent, and a digest is fit to name a file.
+// The results have their declared types regardless of what a registry sent, and every digest is safe to use as a file
+// name.
 
 import type { Platform } from './platform.js'
 
-/** How an image wants to be run. What it does not say is empty. */
+/** The runtime settings of an image. Unspecified fields are empty. */
 export interface ImageConfig {
   readonly user: string
-  /** `NAME=value`. */
+  /** Each entry has the form `NAME=value`. */
   readonly env: readonly string[]
   readonly entrypoint: readonly string[]
   readonly cmd: readonly string[]
@@ -16,7 +17,7 @@ export interface ImageConfig {
   readonly volumes: readonly string[]
 }
 
-/** Its `urls` are left out: they would send the host wherever an image says. */
+/** An OCI content descriptor. Its `urls` field is dropped, because it would let an image make the host fetch any URL. */
 export interface Descriptor {
   readonly mediaType: string
   readonly digest: string
@@ -39,18 +40,21 @@ export const manifestTypes: readonly string[] = [
   'application/vnd.docker.distribution.manifest.list.v2+json',
   'application/vnd.docker.distribution.manifest.v2+json'
 ]
-/** Old registries call a configuration a stream of octets. */
+/** Old registries label a configuration as `application/octet-stream`. */
 const configType = /^application\/(vnd\.oci\.image\.config\.v1\+json|vnd\.docker\.container\.image\.v1\+json|octet-stream)$/
 const layerType = /^application\/vnd\.(oci\.image\.layer|docker\.image\.rootfs)\.[\w.]*tar([.+](gzip|zstd))?$/
 
 export const isDigest = (text: unknown): text is string =>
   typeof text === 'string' && /^sha(256:[0-9a-f]{64}|512:[0-9a-f]{128})$/.test(text)
 
-/** Told apart by their fields, since `mediaType` is optional. An index keeps only the entries that are manifests. */
+/**
+ * Parses an index or a manifest, and tells them apart by their fields because `mediaType` is optional. Index entries
+ * that are not manifests are dropped.
+ */
 export function manifestOf(text: string): Manifest {
   const { schemaversion, manifests, config, layers } = fieldsOf(objectIn(text, 'the manifest'))
   if (schemaversion === 1) throw new Error('Docker schema 1 manifests are no longer supported: build and push the image again')
-  // Both at once would be one digest for two images (CVE-2021-41190).
+  // A document that is both an index and a manifest would give two images the same digest (CVE-2021-41190).
   if (schemaversion !== 2 || Array.isArray(manifests) === (config != null)) throw new Error('the manifest is neither an index nor an image')
   if (Array.isArray(manifests))
     return { kind: 'index', manifests: manifests.filter(one => manifestTypes.includes(one?.mediaType)).map(descriptorOf) }
@@ -99,7 +103,7 @@ const platformIn = ({ os, architecture, variant }: Record<string, unknown>): Pla
   variant: textOf(variant)
 })
 
-/** The error quotes nothing of the text, which may be a secret, or the answer of a server that is no registry. */
+/** Errors never quote the text, because it may be a secret or the response of a server that is not a registry. */
 export function objectIn(text: string, what: string): Record<string, unknown> {
   try {
     const value = JSON.parse(text)
@@ -111,7 +115,7 @@ export function objectIn(text: string, what: string): Record<string, unknown> {
   throw new Error(`${what} is not a JSON object`)
 }
 
-/** With names in lower case: Go reads them in any. */
+/** Returns an object's fields with lower-case names, because Go matches JSON fields case-insensitively. */
 export const fieldsOf = (value: unknown): Record<string, unknown> =>
   Object.fromEntries(Object.entries(typeof value === 'object' ? (value ?? {}) : {}).map(([name, field]) => [name.toLowerCase(), field]))
 

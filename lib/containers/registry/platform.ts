@@ -1,8 +1,8 @@
-// Platform: which image of an index a machine can run. Nothing is emulated.
+// Selects the image in an index that this machine can run. Other architectures are not emulated.
 
 import type { Descriptor } from './manifest.js'
 
-/** In Go's words: `linux`, `arm64`, `v8`. */
+/** A platform with Go's names, such as `linux`, `arm64` and `v8`. */
 export interface Platform {
   readonly os: string
   readonly architecture: string
@@ -10,18 +10,21 @@ export interface Platform {
 }
 
 const goNames = new Map(Object.entries({ x64: 'amd64', x86_64: 'amd64', ia32: '386', i386: '386', aarch64: 'arm64', ppc64: 'ppc64le' }))
-/** The safest first: not every processor has the later levels. Any other variant comes last. */
+/**
+ * The variants in order of preference. The most compatible is first, because not every CPU supports the later levels.
+ * Unlisted variants come last.
+ */
 const variants = new Map(Object.entries({ amd64: ['', 'v1', 'v2', 'v3'], arm64: ['', 'v8'], arm: ['v7', '', 'v6', 'v5'] }))
 const namedMax = 12
 
-/** From Node's name of an architecture. */
+/** Converts a value of Node's `process.arch` to a platform. */
 export const platformOf = (arch: string): Platform => ({ os: 'linux', architecture: goNames.get(arch) ?? arch, variant: '' })
 
-/** Attestations name the platform `unknown/unknown`, or say what they are. */
+/** An attestation has the platform `unknown/unknown` or a reference type annotation. */
 export const isAttestation = ({ annotations, platform }: Descriptor): boolean =>
   annotations?.['vnd.docker.reference.type'] !== undefined || platform?.os === 'unknown'
 
-/** One that names no platform is taken if none names ours. */
+/** Returns the best manifest for the host. A manifest without a platform is used only if no other matches. */
 export function manifestFor(manifests: readonly Descriptor[], host: Platform): Descriptor {
   const images = manifests.filter(one => !isAttestation(one))
   const order = variants.get(host.architecture) ?? ['']

@@ -1,11 +1,11 @@
-// Reference: the name of an image, as docker's reference grammar has it (github.com/distribution/reference). Pure.
+// Parses image names according to Docker's reference grammar (github.com/distribution/reference).
 //
-// `nginx` is `docker.io/library/nginx:latest`; `ghcr.io/a/b:1@sha256:…` has all its parts.
+// For example, `nginx` expands to `docker.io/library/nginx:latest`, and `ghcr.io/a/b:1@sha256:…` specifies every part.
 
 export interface ImageReference {
-  readonly repository: string // `docker.io/library/nginx`
-  readonly tag: string // '' when there is only a digest.
-  readonly digest: string // `sha256:…` or ''.
+  readonly repository: string // For example, `docker.io/library/nginx`.
+  readonly tag: string // This is '' if the reference has only a digest.
+  readonly digest: string // A digest such as `sha256:…`, or '' if there is none.
 }
 
 const domainPart = /^(?:[a-zA-Z0-9]|[a-zA-Z0-9][a-zA-Z0-9-]*[a-zA-Z0-9])$/
@@ -14,7 +14,7 @@ const tagPattern = /^\w[\w.-]{0,127}$/
 const digestPattern = /^[a-zA-Z][a-zA-Z0-9]*(?:[-_+.][a-zA-Z][a-zA-Z0-9]*)*:[0-9a-fA-F]{32,}$/
 const nameCharsMax = 255
 
-/** Undefined: no valid reference. */
+/** Returns undefined if the text is not a valid reference. */
 export function parseImage(text: string): ImageReference | undefined {
   const at = text.indexOf('@')
   const digest = at < 0 ? '' : text.slice(at + 1)
@@ -29,14 +29,14 @@ export function parseImage(text: string): ImageReference | undefined {
   return repository === undefined ? undefined : { repository, tag, digest }
 }
 
-/** What upstream's kubelet says of a name that `parseImage` refuses. */
+/** Returns the upstream kubelet's error message for an invalid image name. */
 export const invalidName = (text: string): string =>
   `Failed to apply default image tag ${JSON.stringify(text)}: couldn't parse image name ${JSON.stringify(text)}: invalid reference format`
 
 function repositoryOf(name: string): string | undefined {
   const slash = name.indexOf('/')
   const head = slash < 0 ? '' : name.slice(0, slash)
-  // As docker: the first part is a registry only if it looks like a host.
+  // As in Docker, the first segment is a registry only if it looks like a host name.
   const hosted = head !== '' && (/[.:]/.test(head) || head === 'localhost' || head !== head.toLowerCase())
   const domain = hosted ? head : 'docker.io'
   const path = hosted ? name.slice(slash + 1) : slash < 0 ? `library/${name}` : name
@@ -50,15 +50,15 @@ function repositoryOf(name: string): string | undefined {
 export const formatImage = ({ repository, tag, digest }: ImageReference): string =>
   `${repository}${tag === '' ? '' : `:${tag}`}${digest === '' ? '' : `@${digest}`}`
 
-/** `docker.io` and `library/nginx`. */
+/** Splits a repository into its registry and path, such as `docker.io` and `library/nginx`. */
 export function splitRepository(repository: string): readonly [registry: string, path: string] {
   const slash = repository.indexOf('/')
   return [repository.slice(0, slash), repository.slice(slash + 1)]
 }
 
 /**
- * A digest for an image that has no bytes: always the same for the same reference, different for different ones. It is no
- * SHA-256 of anything: eight rounds of FNV-1a stand in for it.
+ * Returns a fake digest for a stand-in image, which has no content. It is stable for one reference and differs between
+ * references. It uses eight rounds of FNV-1a instead of SHA-256.
  */
 export function standInDigest(text: string): string {
   let digest = ''

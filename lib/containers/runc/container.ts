@@ -1,7 +1,8 @@
-// RuncContainer: one run of one real container, as its kubelet sees it: its report, its log, and who is attached. The port has the process.
+// Tracks one run of a real container for its kubelet, including its status, its log and attached clients. The runc port
+// manages the process itself.
 //
-// After its exit it keeps its log until it is removed.
-// Guarantee: `containerExited` is told once, after all that the container wrote is in its log.
+// The log is kept until the container is removed. `containerExited` is sent exactly once, after all output is in the
+// log.
 
 import type {
   ContainerConfig,
@@ -49,14 +50,14 @@ export interface RuncContainerArgs {
   readonly runtime: Ref<ContainerNews>
 }
 
-/** What a container tells the runtime that started it. */
+/** The messages that a container sends to the runtime that started it. */
 export interface ContainerNews {
-  /** It has started, or exited. */
+  /** Reports that the container has started or exited. */
   changed(report: ContainerReport): void
   refused(refusal: { readonly id: string; readonly error: Failure }): void
 }
 
-/** For so long an attached client that does not read holds up the container. Then it is detached. */
+/** An attached client that stops reading can block the container for this long, and is then detached. */
 const sayTimeoutMs = 10_000
 const attachedMax = 32
 
@@ -153,7 +154,7 @@ export class RuncContainer {
     return resized.ok ? undefined : passOn(resized.error)
   }
 
-  // Commands and clients -----------------------------------------------------------------------------------
+  // Exec and attach
 
   exec(command: ExecCommand): Flow<ExecResult | Refusal> | Refusal {
     return this.#notRunning() ?? runToEnd(this.#ctx, this.#args.port, this.#execNames(), command)
@@ -171,7 +172,7 @@ export class RuncContainer {
     return undefined
   }
 
-  /** As containerd: a client whose input ends is detached, unless the container's input ends with it. */
+  /** As in containerd, a client is detached when its input ends, unless that also closes the container's stdin. */
   #attach(talk: ContainerTalk, stream: () => Sink<TalkEnd>): Sink<TalkEnd> | Refusal {
     if (this.#attached.size >= attachedMax) return refuse('overloaded', `${attachedMax} clients are attached already`)
     const { config, port } = this.#args
@@ -203,7 +204,7 @@ export class RuncContainer {
     return this.#isOver ? refuse('not running', `container ${this.#args.config.name} is not running`) : undefined
   }
 
-  // Its log ------------------------------------------------------------------------------------------------
+  // Logs
 
   addReader(sink: Sink<Uint8Array>, options: LogOptions): Sink<Uint8Array> {
     const reader = new LogStream(sink, this.#log, options, this.#ctx.clusterMs)
@@ -211,7 +212,7 @@ export class RuncContainer {
     return sink
   }
 
-  /** A reader takes more, or a reader or a client has gone. */
+  /** Called when a log reader is ready for more data, or when a reader or client disconnects. */
   heardOf(sink: Sink<never>): void {
     if (!sink.open) this.#detach(sink as Sink<TalkEnd>)
     this.#pump()
@@ -222,7 +223,7 @@ export class RuncContainer {
   }
 }
 
-/** A pipe may cut a character of UTF-8 in two. */
+/** Returns the length without any incomplete UTF-8 character at the end. A pipe can split a character across chunks. */
 function endOfWholeCharacters(bytes: Uint8Array): number {
   for (let back = 1; back <= Math.min(3, bytes.length); back++) {
     const leadingOnes = Math.clz32(~((bytes[bytes.length - back] as number) << 24))

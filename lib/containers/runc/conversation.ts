@@ -1,6 +1,6 @@
-// Conversation: flows between a process of the runc port and whoever runs a command or talks with one.
+// Streams input and output between a process in the runc port and an exec or attach client.
 //
-// Guarantee: neither side is ahead of the other by more than a window, and a client hears all that was written before it hears of the end.
+// Neither side gets more than one flow-control window ahead, and a client receives all output before the exit code.
 
 import type { ContainerTalk, ExecCommand, ExecResult, TalkEnd } from '../../kubernetes/kubelet/index.js'
 import {
@@ -20,14 +20,14 @@ import type { Exec, Output, RuncProtocol } from './protocol.js'
 
 export const windowItems = 8
 export const portTimeoutMs = 120_000
-const talkMsMax = 2 ** 31 - 1 // Somebody may sit before a terminal for days.
+const talkMsMax = 2 ** 31 - 1 // A terminal session can last for days.
 const outputBytesMax = 1 << 20
 
 type Port = Ref<RuncProtocol>
 type AnyContext = Pick<Context<unknown>, 'nowMs' | 'run' | 'tell'>
 type Names = Pick<Exec, 'id' | 'container'>
 
-/** Runs a command to its end, or kills it when its time is over. */
+/** Runs a command until it exits, or kills it at its timeout. */
 export function* runToEnd(ctx: AnyContext, port: Port, names: Names, { argv, stdin, timeoutMs }: ExecCommand): Flow<ExecResult | Refusal> {
   const deadlineMs = ctx.nowMs + timeoutMs
   const command = { ...names, argv, tty: false, stdin: stdin !== undefined }
@@ -62,7 +62,7 @@ export function* runToEnd(ctx: AnyContext, port: Port, names: Names, { argv, std
   }
 }
 
-/** Runs a command for a client. It is killed when the client goes. */
+/** Runs an interactive command, and kills it if the client disconnects. */
 export function* talkWith(ctx: AnyContext, port: Port, names: Names, talk: ContainerTalk): Flow<TalkEnd | Refusal> {
   const { id } = names
   const command = { ...names, argv: talk.argv ?? [], tty: talk.tty, stdin: talk.stdin }
@@ -89,7 +89,7 @@ export function* talkWith(ctx: AnyContext, port: Port, names: Names, talk: Conta
   }
 }
 
-/** Passes what a client says on to a process, until the client is gone. */
+/** Forwards a client's input to a process until the client disconnects. */
 export function* listen(port: Port, id: string, talk: ContainerTalk, heard: (event: 'end' | 'gone') => void): Flow<void> {
   for (;;) {
     const next = yield* ask(talk.with.port, talkMsMax, 'hear', { id: talk.with.id })
@@ -102,7 +102,7 @@ export function* listen(port: Port, id: string, talk: ContainerTalk, heard: (eve
   }
 }
 
-/** False: the client did not take it in time, or is gone. */
+/** Sends output to a client. Returns false if it has disconnected or does not accept the data in time. */
 export function* say(talk: ContainerTalk, { stream, bytes }: Extract<Output, { bytes: unknown }>, timeoutMs: number): Flow<boolean> {
   return !talk[stream] || (yield* ask(talk.with.port, timeoutMs, 'say', { id: talk.with.id, stream, bytes })).ok
 }

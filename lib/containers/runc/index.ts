@@ -1,4 +1,4 @@
-// runc: the runtime whose containers run their images. This is its pure part; `node` has the port.
+// The runtime that runs real images with runc. This module has no I/O, and the port is in the `node` folder.
 
 export { hasKnownRaces, isReservedPath } from './confinement.js'
 export { type ContainerNews, RuncContainer, type RuncContainerArgs } from './container.js'

@@ -1,6 +1,7 @@
-// runc: a port that makes the sandboxes of one node and runs their processes by the system's runc.
+// Defines the port that creates one node's pod sandboxes and runs their processes with the system's runc.
 //
-// The actor `MACHINE/runc` owns it, and the actors of its containers use it too. All that it started ends with it.
+// The actor `MACHINE/runc` owns the port, and its container actors also use it. Everything that the port started is
+// stopped when it closes.
 
 import type { ContainerConfig, ContainerExit, ContainerReport, ContainerResources, Work } from '../../kubernetes/kubelet/index.js'
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
@@ -8,19 +9,19 @@ import type { ImageService, SandboxService, VolumeService } from '../runtime/ind
 
 export const runcPort: PortKind<RuncProtocol> = { name: 'runc' }
 
-/** A process is named by the id of its container, or by the one that `exec` was given. */
+/** A process is identified by its container's ID, or by the ID that was passed to `exec`. */
 export interface RuncProtocol extends SandboxService, ImageService, VolumeService {
-  /** Answered when its program runs, or could not be started. Refused `unfit` or `failed`. */
+  /** Starts a container, and replies once its program is running or has failed to start. It can reject with `unfit` or `failed`. */
   start(config: ContainerConfig): Started
-  /** What a container writes from its start on, and then its exit. It has one reader; the container waits for a slow one. */
+  /** Streams all of a container's output, and then its exit. There is only one reader, and a slow reader blocks the container. */
   output(container: Named): Stream<Output>
-  /** Starts another process in a container. Whoever closes the stream kills it. */
+  /** Starts another process in a container. Closing the stream kills the process. */
   exec(command: Exec): Stream<Output>
-  /** Answered when the process has room for more. */
+  /** Writes to a process's stdin, and replies when it can accept more. */
   write(input: Named & { readonly bytes: Uint8Array }): void
   endInput(process: Named): void
   resizeTerminal(size: Named & TerminalSize): void
-  /** Undefined: the container's stop signal. A command of `exec` is killed, whatever the name. */
+  /** Sends a signal, which defaults to the container's stop signal. An `exec` process is killed regardless of the signal. */
   signal(signal: Named & { readonly name: string | undefined }): void
   resize(limits: Named & { readonly resources: ContainerResources }): void
   setPaused(state: Named & { readonly isPaused: boolean }): void
@@ -29,7 +30,7 @@ export interface RuncProtocol extends SandboxService, ImageService, VolumeServic
   remove(container: Named): void
 }
 
-/** What the owner must accept. */
+/** The messages that the port's owner must handle. */
 export interface RuncOwner {
   /** The node's namespaces are gone, and every container with them. */
   nodeEnded(end: { readonly reason: string }): void
@@ -40,7 +41,7 @@ interface Named {
 }
 
 export interface Started extends Pick<ContainerReport, 'process' | 'events'> {
-  /** Why its program does not run, in containerd's words. */
+  /** The reason why the program failed to start, worded as in containerd. */
   readonly startError?: string
 }
 

@@ -1,4 +1,4 @@
-// Signals: the numbers that Linux gives the signals that an image or a pod may name. Pure.
+// Maps the signal names that an image or a pod may use to Linux signal numbers.
 
 const names = (
   'HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF ' +

@@ -1,4 +1,4 @@
-// Spec: the config.json of a container's bundle (OCI runtime specification 1.0.2), as containerd makes it of a CRI config. Pure.
+// Builds the config.json of a container's bundle (OCI runtime specification 1.0.2), as containerd does from a CRI configuration.
 
 import type { ContainerConfig, RuntimeEvent, SandboxConfig } from '../../kubernetes/kubelet/index.js'
 import type { ImageConfig } from '../registry/index.js'
@@ -10,16 +10,22 @@ export interface SpecInputs {
   readonly image: ImageConfig
   readonly user: User
   readonly sandbox: SandboxConfig
-  /** The ids from 0 on that the cluster's user namespace has. */
+  /** The number of UIDs and GIDs in the cluster's user namespace, starting at 0. */
   readonly ids: { readonly uids: number; readonly gids: number }
-  /** Paths of the namespaces that it joins. Without one it has a pid namespace of its own, and the node's network and IPC. */
+  /**
+   * The paths of the namespaces to join. By default a container gets its own PID namespace, and the node's network and
+   * IPC namespaces.
+   */
   readonly namespaces: { readonly uts: string; readonly network?: string; readonly ipc?: string; readonly pid?: string }
-  /** Binds of its own root, which come before all other mounts: a writable place for each VOLUME of a read-only image. */
+  /**
+   * Bind mounts from the container's own root that make each VOLUME of a read-only image writable. They come before all
+   * other mounts.
+   */
   readonly imageVolumes: readonly OciMount[]
   /** If two mounts have the same destination, the later one wins. */
   readonly mounts: readonly OciMount[]
   readonly cgroupsPath: string | undefined
-  /** That of the cluster's process: a lower one takes a right of the host. */
+  /** The OOM score adjustment of the cluster's process. A lower value would require privileges on the host. */
   readonly oomScoreMin: number
 }
 
@@ -53,7 +59,7 @@ export interface OciSpec {
 const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const pingGroupMax = 2 ** 31 - 1
 
-/** The spec, with what it does not honour; or why the container cannot run. */
+/** Returns the spec, with Events for any settings that it ignores, or an error message if the container cannot run. */
 export function specOf(inputs: SpecInputs): { readonly spec: OciSpec; readonly events: readonly RuntimeEvent[] } | string {
   const { config, ids, namespaces, cgroupsPath } = inputs
   const process = processOf(inputs)
@@ -75,7 +81,7 @@ export function specOf(inputs: SpecInputs): { readonly spec: OciSpec; readonly e
   return { spec, events: eventsOf(inputs) }
 }
 
-/** Another process in the container of that one. */
+/** Derives the spec of an exec process from the container's main process. */
 export function execProcessOf(main: OciProcess, args: readonly string[], terminal: boolean): OciProcess {
   const needsTerm = terminal && !main.env.some(entry => entry.startsWith('TERM='))
   return { ...main, args, terminal, env: needsTerm ? [...main.env, 'TERM=xterm'] : main.env }
@@ -86,7 +92,7 @@ function processOf({ config, image, user, ids, sandbox, oomScoreMin }: SpecInput
   const fromImage = image.env.filter(entry => entry.includes('=')).map(entry => entry.split(/=(.*)/s, 2) as [string, string])
   const env = new Map([['PATH', defaultPath], ...(tty ? [['TERM', 'xterm'] as const] : []), ...fromImage, ...Object.entries(config.env)])
   const entrypoint = image.entrypoint.length === 1 && image.entrypoint[0] === '' ? [] : image.entrypoint
-  // Who is root only because there is no other user gets no more rights than the user that it stands for.
+  // A non-root container that runs as root only because there is no other UID gets no capabilities.
   const asked = ids.uids === 1 && user.uid !== 0 ? [] : (config.privileges?.capabilities ?? [])
   const capabilities = asked.filter(name => !withheldCapabilities(sandbox.hostNetwork).includes(name)).map(name => `CAP_${name}`)
   const cwd = config.cwd || image.workingDir
@@ -130,7 +136,7 @@ function eventsOf({ config, user, ids, sandbox }: SpecInputs): readonly RuntimeE
   return events
 }
 
-/** As containerd 2: any user may listen on any port, and ping. */
+/** As in containerd 2, any user may listen on any port and use ping. */
 function sysctlsOf({ sandbox, ids }: SpecInputs): Readonly<Record<string, string>> {
   const usual = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': `0 ${Math.min(ids.gids - 1, pingGroupMax)}` }
   return { ...(!sandbox.hostNetwork && usual), ...Object.fromEntries(sandbox.sysctls.map(({ name, value }) => [dotted(name), value])) }
@@ -155,7 +161,7 @@ function mountsOf({ imageVolumes, mounts, ids, cgroupsPath }: SpecInputs): reado
   ]
   const depth = ({ destination }: OciMount): number => destination.split('/').length
   const own = [...new Map(mounts.map(mount => [mount.destination, mount])).values()].sort((a, b) => depth(a) - depth(b))
-  // A link in a volume may lead a mount to /dev or /proc. The system's mounts then cover it.
+  // A symlink in a volume could redirect a mount to /dev or /proc. The system mounts come later, so they cover it.
   const isInSystem = ({ destination }: OciMount): boolean => /^\/(?:dev|sys)\//.test(destination)
   return [...imageVolumes, ...own.filter(mount => !isInSystem(mount)), ...system, ...own.filter(isInSystem)]
 }

@@ -1,22 +1,23 @@
-// User: who a container runs as, by its pod's spec and its image's USER, /etc/passwd and /etc/group. Pure. As containerd's oci.WithUser.
+// Determines a container's user from its pod's spec and its image's USER, /etc/passwd and /etc/group. This follows
+// containerd's oci.WithUser.
 
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 
 export interface User {
   readonly uid: number
   readonly gid: number
-  /** `gid` comes first. */
+  /** All group IDs, starting with `gid`. */
   readonly groups: readonly number[]
 }
 
 export interface ImageUsers {
-  /** As a Dockerfile's USER. */
+  /** The value of USER in the Dockerfile. */
   readonly user: string
   readonly passwd: string
   readonly group: string
 }
 
-/** Or why there is none. */
+/** Returns the user, or an error message. */
 export function userOf(runAs: ContainerConfig['runAs'], image: ImageUsers): User | string {
   const [imageUser = '', imageGroup = ''] = image.user.split(':')
   const user = String(runAs.uid ?? (imageUser || 0))

@@ -1,7 +1,7 @@
-// ActorRuntime: the containers and volumes of a `ContainerRuntime` whose containers are actors of another thread.
+// Implements the container and volume operations of a `ContainerRuntime` whose containers are actors on another thread.
 //
-// That thread is started when it is first needed, by the machine's supervisor, so that it outlives the kubelet. What it says of
-// itself is the truth: a kubelet that starts asks it who is there.
+// The machine's supervisor starts that thread on first use, so that it outlives the kubelet. The runtime is the source
+// of truth, and a kubelet lists the runtime's containers when it starts.
 
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import type {
@@ -27,9 +27,9 @@ export type ActorRuntimeContext = Pick<Context<unknown, never>, 'tell' | 'run' |
 export interface ActorRuntimeOptions {
   readonly machine: string
   readonly actor: Ref<ContainerService & VolumeService>
-  /** Has the runtime's actor started, if it does not run. */
+  /** Requests that the runtime's actor be started if it is not running. */
   readonly need: () => void
-  /** It runs: it was listed, or has started a container. */
+  /** Called when a successful reply shows that the runtime's actor is running. */
   readonly runs: () => void
 }
 
@@ -48,9 +48,12 @@ export abstract class ActorRuntime {
   readonly #ctx: ActorRuntimeContext
   readonly #options: ActorRuntimeOptions
   readonly #startTimeoutMs: number
-  /** The IDs of paused containers. The actor of one may be frozen with it, so it gets only messages that do not expire. */
+  /**
+   * The IDs of paused containers. A container's actor may be frozen along with it, so it is only sent messages that
+   * have no timeout.
+   */
   readonly #paused = new Set<string>()
-  #onDisk: readonly PodOnDisk[] | undefined // What the node's disk held when the kubelet started.
+  #onDisk: readonly PodOnDisk[] | undefined // The pods that were on the node's disk when the kubelet started.
   #reports: readonly ContainerReport[] = []
 
   constructor(ctx: ActorRuntimeContext, options: ActorRuntimeOptions, startTimeoutMs: number) {
@@ -59,7 +62,10 @@ export abstract class ActorRuntime {
     this.#startTimeoutMs = startTimeoutMs
   }
 
-  /** False: it runs but does not answer. If it does not run, there are no containers. */
+  /**
+   * Loads the existing containers. Returns false if the runtime is running but does not reply. A runtime that is not
+   * running has no containers.
+   */
   *recover(): Flow<boolean> {
     if (this.#onDisk === undefined) {
       const found = yield* ask(this.#ctx.port(podDiskPort), listTimeoutMs, 'list')
@@ -120,7 +126,7 @@ export abstract class ActorRuntime {
     this.#ctx.tell(this.#options.actor, 'forget', { name })
   }
 
-  /** Has the runtime's actor started, if it does not run. */
+  /** Sends a request and retries while the runtime's actor is overloaded or unreachable. Starts the actor if it is not running. */
   protected *reach<T>(once: () => Flow<Outcome<T>>): Flow<Outcome<T>> {
     for (let tries = 1; ; tries++) {
       const outcome = yield* once()
@@ -139,7 +145,7 @@ export abstract class ActorRuntime {
     return outcome
   }
 
-  // Asked, not told: a signal that got lost would cost a whole grace period.
+  // This uses `ask` with retries rather than `tell`, because a lost signal would cost a whole grace period.
   stop(id: string, signal: SignalName | undefined): void {
     if (this.#paused.has(id) && signal !== 'SIGKILL') return this.#ctx.tell(this.#address(id), 'stop', { signal })
     this.#ctx.run(this.#insist(() => ask(this.#address(id), signalTimeoutMs, 'stop', { signal })))
@@ -151,7 +157,7 @@ export abstract class ActorRuntime {
     if (this.#paused.has(id)) this.killedWhilePaused?.(id)
   }
 
-  /** For a runtime whose paused containers need help to exit. */
+  /** A hook for runtimes in which a paused container cannot exit by itself when it is killed. */
   protected killedWhilePaused?(id: string): void
 
   *#insist(once: () => Flow<Outcome<unknown>>): Flow<void> {
@@ -171,7 +177,7 @@ export abstract class ActorRuntime {
     this.#ctx.run(this.#refresh(volumes))
   }
 
-  // If its thread is gone, containers start again, and with what there is then.
+  // If the runtime's thread has died, no retry is needed, because its containers restart with the current volume contents.
   *#refresh(volumes: readonly VolumeFiles[]): Flow<void> {
     for (let tries = 1; tries <= refreshTriesMax; tries++) {
       const outcome = yield* ask(this.#options.actor, refreshTimeoutMs, 'refresh', volumes)
@@ -216,7 +222,7 @@ export abstract class ActorRuntime {
     }
   }
 
-  /** The disk has the log of a container whose actor is gone, or may be frozen. */
+  /** Opens a container's log. Reads it from the disk if the container's actor no longer exists or may be frozen. */
   *openLog(id: string, options: LogOptions): Flow<Outcome<Source<Uint8Array>>> {
     if (!this.#paused.has(id) || options.follow === true) {
       const opened: Outcome<Source<Uint8Array>> = yield* open(this.#address(id), logTimeoutMs, 'logs', options)

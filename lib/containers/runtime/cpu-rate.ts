@@ -1,9 +1,9 @@
-// CpuRate: the cores that a container uses, from the processor time that it has taken so far. Pure; times are of the real clock.
+// Computes a container's CPU usage in cores from its cumulative CPU time. The code is pure, and timestamps come from the real clock.
 
 export interface CpuSample {
   readonly atMs: number
   readonly cpuSeconds: number
-  /** In the interval that ended then. Undefined: none has ended yet. */
+  /** The average usage over the interval that ended at `atMs`. It is undefined until the first interval has ended. */
   readonly cpuCores: number | undefined
 }
 

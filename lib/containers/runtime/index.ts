@@ -1,4 +1,4 @@
-// runtime: how a kubelet talks to a container runtime that is an actor, and what such runtimes share.
+// The interface between a kubelet and a container runtime that is an actor, and the code that such runtimes share.
 
 export { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-runtime.js'
 export { LogBuffer, type LogLine, logBytesMax } from './log-buffer.js'

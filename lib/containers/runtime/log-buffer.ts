@@ -1,44 +1,45 @@
-// LogBuffer: what a container wrote, line by line, with the time and the stream: a bounded ring. Pure.
+// A bounded buffer of a container's log lines, each with its time and stream. It does no I/O.
 //
-// Guarantee: lines keep their order; beyond `logBytesMax` the oldest go first. A line without its newline is held back, and cut
-// at `lineBytesMax`, as CRI runtimes do; `finish` closes it.
+// Lines keep their order, and the oldest are dropped when the buffer exceeds `logBytesMax`. An unterminated line is
+// held back until its newline arrives or `finish` is called. Long lines are split at `lineBytesMax`, as in CRI
+// runtimes.
 
 import { utf8Text } from '../../runtime/std/index.js'
 
 export interface LogLine {
-  readonly atMs: number // The cluster's clock.
+  readonly atMs: number // The time on the cluster's clock.
   readonly stream: 'stdout' | 'stderr'
-  readonly text: string // Without its newline.
-  readonly whole: boolean // False: cut; the rest follows.
+  readonly text: string // The line without its newline.
+  readonly whole: boolean // False for a partial line, which the next entry continues.
 }
 
 export interface LogQuery {
   readonly tailLines?: number
-  readonly sinceMs?: number // Lines from then on, by the cluster's clock.
+  readonly sinceMs?: number // Selects lines from this time on, by the cluster's clock.
 }
 
 export const logBytesMax = 1 << 20
 const lineBytesMax = 16 << 10
 
 const overheadBytes = 48 // Memory overhead per stored line.
-/** What upstream's kubelet leaves of a log on its node's disk: 5 files of 10 MiB. */
+/** The amount of log that upstream's kubelet retains on disk for a container: 5 files of 10 MiB. */
 const logFilesBytesMax = 50 << 20
-const lineHeadBytes = 41 // What CRI runtimes write beside a line's text: its time, stream and tag, and a newline.
+const lineHeadBytes = 41 // CRI runtimes add a timestamp, a stream name, a tag and a newline to each line.
 
 export class LogBuffer {
   #lines: LogLine[] = []
   #first = 0 // Index in `#lines` of the oldest line kept.
   #bytes = 0
-  #dropped = 0 // Lines gone from the front, ever.
+  #dropped = 0 // The total number of lines dropped so far.
   #writtenBytes = 0
   readonly #partial = { stdout: '', stderr: '' }
 
-  /** The number of the line to come: readers remember it. */
+  /** The number that the next line will get. Readers use it as a cursor. */
   get end(): number {
     return this.#dropped + this.#lines.length - this.#first
   }
 
-  /** What its files take of a node's disk: more than is kept here. */
+  /** The disk space that the log's files would use on a real node. It can exceed the size of this buffer. */
   get diskBytes(): number {
     return Math.min(this.#writtenBytes, logFilesBytesMax)
   }
@@ -55,7 +56,7 @@ export class LogBuffer {
     this.#partial[stream] = rest
   }
 
-  /** The container is over: what it wrote last need not end in a newline. */
+  /** Flushes any unterminated last line. Called when the container has exited. */
   finish(atMs: number): void {
     for (const stream of ['stdout', 'stderr'] as const) {
       if (this.#partial[stream] !== '') this.push({ atMs, stream, text: this.#partial[stream], whole: false })
@@ -63,7 +64,7 @@ export class LogBuffer {
     }
   }
 
-  /** The number of the first line that answers the query. */
+  /** Returns the number of the first line that matches the query. */
   start({ tailLines, sinceMs }: LogQuery): number {
     let at = tailLines === undefined ? this.#dropped : Math.max(this.#dropped, this.end - tailLines)
     if (sinceMs === undefined) return at
@@ -71,7 +72,7 @@ export class LogBuffer {
     return at
   }
 
-  /** At most `max` lines from that number on; those already gone are skipped. */
+  /** Returns up to `max` lines, starting at line number `from`. Lines that have been dropped are skipped. */
   read(from: number, max: number): { readonly lines: readonly LogLine[]; readonly next: number } {
     const at = Math.max(from, this.#dropped)
     const index = this.#first + at - this.#dropped

@@ -1,4 +1,4 @@
-// LogStream: a container's log on its way to one reader: tail, since, timestamps, a limit of bytes, following. Pure.
+// Streams a container's log to one reader, applying the tail, since, timestamps, byte limit and follow options. It does no I/O.
 
 import type { LogOptions } from '../../kubernetes/kubelet/index.js'
 import { formatMicroTime, parseTime } from '../../kubernetes/object/index.js'
@@ -26,7 +26,10 @@ export class LogStream {
     this.#next = log.start({ ...(tailLines === undefined ? {} : { tailLines }), ...(sinceMs === undefined ? {} : { sinceMs }) })
   }
 
-  /** Sends what the reader takes now. False: it is through, and the stream has ended. `over`: nothing more will be written. */
+  /**
+   * Sends as much as the reader has credit for. Returns false once the stream has ended. `over` means that nothing more
+   * will be logged.
+   */
   pump(over: boolean): boolean {
     while (this.sink.open && this.sink.credit > 0 && this.#bytesLeft > 0) {
       const { lines, next } = this.#log.read(this.#next, linesPerItem)
@@ -47,7 +50,7 @@ export class LogStream {
     let text = ''
     const { timestamps, asFile } = this.#options
     for (const { atMs, stream, text: line, whole } of lines) {
-      // Nine digits of a second, as CRI logs have. A line that was cut has one time.
+      // Timestamps have nine fractional digits, as in CRI logs. With `timestamps`, a line that was split gets only one.
       if ((timestamps === true && !this.#isInLine) || asFile === true) text += `${formatMicroTime(atMs).replace('Z', '000Z')} `
       if (asFile === true) text += `${stream} ${whole ? 'F' : 'P'} `
       text += whole || asFile === true ? `${line}\n` : line

@@ -10,7 +10,7 @@ export interface PodDiskProtocol {
   /** Creates the log of the container that owns the port. It removes that container's older logs, except the previous one. */
   createLog(container: Pick<ContainerConfig, 'id' | 'name' | 'attempt'> & { readonly uid: string }): void
   appendLog(lines: readonly LogLine[]): void
-  /** Sends what is on disk now, without following it. Refused with `not found`. */
+  /** Streams the log as it currently is on disk, without following it. Rejects with `not found` if there is no such log. */
   readLog(log: { readonly id: string; readonly options: LogOptions }): Stream<Uint8Array>
   list(): readonly PodOnDisk[]
   removePod(pod: { readonly uid: string }): void

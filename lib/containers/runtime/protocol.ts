@@ -1,7 +1,9 @@
-// Protocol: the messages between a kubelet and a runtime that is an actor of another thread, shaped after the Container Runtime Interface.
+// The messages between a kubelet and a container runtime that is an actor on another thread. They are modelled on the
+// Container Runtime Interface.
 //
-// The runtime is one actor per machine, and one child of it per container. It outlives its kubelet. When it dies, its sandboxes and
-// containers are gone. The detail of a refusal is shown to the user, in an event and in the pod's status.
+// The runtime has one actor per machine, with one child actor per container. It outlives its kubelet. If it dies, its
+// sandboxes and containers are lost. The detail of a rejection is shown to the user, in an event and in the pod's
+// status.
 
 import type {
   ContainerConfig,
@@ -29,22 +31,25 @@ import type { Ref, Stream } from '../../runtime/actor/index.js'
 export interface RuntimeProtocol extends SandboxService, ImageService, ContainerService, VolumeService {}
 
 export interface SandboxService {
-  /** The version of the program that runs containers: `1.4.1`. */
+  /** Returns the version of the program that runs containers, such as `1.4.1`. */
   version(): string
-  /** Makes the pod's namespaces and network. If they are there or under way, it answers with those. */
+  /** Creates the pod's namespaces and network. If the sandbox exists or is being created, the reply describes that sandbox. */
   runSandbox(config: SandboxConfig): SandboxReport
-  /** Kills what still runs there and gives up the pod's address and host ports. Logs stay. An unknown uid is no error. */
+  /** Kills the pod's remaining containers and releases its IP address and host ports. Logs are kept. An unknown UID is not an error. */
   stopSandbox(pod: { readonly uid: string }): void
-  /** Stops it, and removes its containers, their logs and the volumes whose names begin with `UID/`. An unknown uid is no error. */
+  /**
+   * Stops the sandbox and removes its containers, their logs and the volumes whose names start with `UID/`. An unknown
+   * UID is not an error.
+   */
   removeSandbox(pod: { readonly uid: string }): void
-  /** Those that were not removed, the stopped ones too. */
+  /** Lists all sandboxes that have not been removed, including stopped ones. */
   listSandboxes(): readonly SandboxReport[]
 }
 
 export interface ImageService {
-  /** Null: the node does not have it. It asks no registry. */
+  /** Returns null if the image is not on the node. No registry is contacted. */
   imageStatus(named: { readonly image: string }): ImageStatus | null
-  /** Asks the registry, and fetches what is missing. The last item is the image. Whoever closes the stream gives up the pull. */
+  /** Pulls any missing content from the registry. The last item is the image's status. Closing the stream cancels the pull. */
   pullImage(pull: ImagePull): Stream<PullProgress | ImageStatus>
   /** The names of loaded images that nearly match this one. */
   similarImages(named: { readonly image: string }): readonly string[]
@@ -53,62 +58,69 @@ export interface ImageService {
 
 export interface ContainerService {
   /**
-   * Creates and starts a container in the sandbox of `config.pod.uid`. Refused `exists`, `unfit` (CreateContainerConfigError) or `failed`.
-   * A program that cannot be started is a report with exit code 128 and the reason `StartError`.
+   * Creates and starts a container in the sandbox of `config.pod.uid`. Rejects with `exists`, `unfit`
+   * (CreateContainerConfigError) or `failed`. If the program cannot be started, the reply is a report with exit code
+   * 128 and the reason `StartError`.
    */
   start(config: ContainerConfig): ContainerReport
   list(): readonly ContainerReport[]
-  /** Responds when its processes are frozen or thawed. A container that is not running is no error. */
+  /** Replies once the container's processes are frozen or thawed. It is not an error if the container is not running. */
   setPaused(container: { readonly id: string; readonly isPaused: boolean }): void
-  /** Ends it, if it runs, and forgets it with its log. */
+  /** Kills the container if it is running, and removes it along with its log. */
   remove(container: { readonly id: string }): void
 }
 
 export interface VolumeService {
-  /** Reads a volume that lasts from the node's disk, or makes it there. Refused with what is wrong. */
+  /** Loads a persistent volume from the node's disk, or creates it there. A rejection describes the problem. */
   openVolume(volume: VolumeFiles): OpenedVolume
-  /** Sees to what a pod wants at a path of a volume that the node has. Refused with what is wrong. */
+  /** Checks or creates the path that a pod requires in a volume on the node, according to `type`. A rejection describes the problem. */
   provide(place: { readonly volume: VolumeFiles; readonly type: string; readonly mountAt?: string }): void
-  /** Null: no plain file of at most that size is there. */
+  /** Returns null if the path is not a regular file or exceeds the size limit. */
   readVolumeFile(file: VolumeFile): Uint8Array | null
-  /** How many bytes these volumes hold. */
+  /** Returns the size of each volume in bytes. */
   measure(volumes: { readonly names: readonly string[] }): Readonly<Record<string, number>>
-  /** Removes a volume with all that is in it. */
+  /** Removes a volume and its contents. */
   forget(volume: { readonly name: string }): void
-  /** What these volumes come from has changed: every container sees their new files, all at once. */
+  /** Updates volumes whose source objects have changed. Every container sees the new files atomically. */
   refresh(volumes: readonly VolumeFiles[]): void
 }
 
-/** What the actor of any container accepts, from its start until it is removed. */
+/** The messages that every container's actor accepts, from its start until it is removed. */
 export interface RunningContainer extends LogKeeper {
-  /** Undefined: the `stopSignal` of its config, else the image's, else SIGTERM. It does not wait for the exit. */
+  /**
+   * Sends a signal without waiting for the exit. The default is the `stopSignal` of the container's config, then that
+   * of its image, then SIGTERM.
+   */
   stop(how: { readonly signal: SignalName | undefined }): void
-  /** A fault has it exit at once, with that code. */
+  /** Makes the container exit immediately with the given code. Used for fault injection. */
   crash(how: { readonly exitCode: number }): void
   exec(command: ExecCommand): ExecResult
-  /** Its one item tells how the command ended. Whoever closes it ends the command. */
+  /**
+   * Runs an exec or attach session. The stream's only item reports how the command ended. Closing the stream terminates
+   * the command.
+   */
   converse(talk: ContainerTalk): Stream<TalkEnd>
-  /** What it uses. */
+  /** Returns the container's resource usage. */
   work(): Work
 }
 
 /** A container whose limits the kernel enforces. */
 export interface LimitedContainer extends RunningContainer {
-  /** Changes its limits while it runs. */
+  /** Changes the limits of the running container. */
   resize(resources: ContainerResources): void
 }
 
-/** What a kubelet must accept. It is at `MACHINE/kubelet`. */
+/** The messages that the runtime sends to the kubelet, whose address is `MACHINE/kubelet`. */
 export interface ContainerEvents {
   containerExited(report: ContainerReport): void
 }
 
-/** What a report repeats of a config. */
+/** Returns the fields of a container's config that are included in its reports. */
 export function reportedConfig({ id, pod, name, attempt, init, image, imageId, imageAsked }: ContainerConfig): ContainerReport['config'] {
   return { id, pod, name, attempt, init, image, imageId, imageAsked }
 }
 
-/** The address of a container: short, and unique as its id is. */
+/** Returns the address of a container's actor. It is based on a prefix of the container ID, so it is short but still unique. */
 export const containerAddress = <Protocol = RunningContainer>(machine: string, id: string): Ref<Protocol> =>
   `${machine}/container-${id.slice(id.indexOf('//') + 2).slice(0, 20)}` as Ref<Protocol>
 

@@ -1,17 +1,17 @@
-// PullRecords: with which credentials of pods a node has pulled each image. They last as long as the kubelet. An image without a record
-// counts as preloaded, and any pod may use it.
+// Records which pod credentials a node has used to pull each image. The records last as long as the kubelet. An image
+// without a record counts as preloaded, and any pod may use it.
 
 import type { RegistryAuth } from '../../kubernetes/kubelet/index.js'
 
 const imagesMax = 1_024
-const credentialsMax = 100 // Per image.
+const credentialsMax = 100 // This limit applies per image.
 
 const textOf = (auth: RegistryAuth | undefined): string => JSON.stringify(auth ?? null)
 
 export class PullRecords {
   readonly #byImage = new Map<string, readonly string[]>()
 
-  /** Without `auth` the node pulled it by itself. */
+  /** `auth` is undefined if the node pulled the image without a pod's credentials. */
   add(imageId: string, auth: RegistryAuth | undefined): void {
     this.#byImage.set(imageId, [...new Set(this.#byImage.get(imageId)).add(textOf(auth))].slice(-credentialsMax))
     if (this.#byImage.size > imagesMax) this.#byImage.delete(this.#byImage.keys().next().value as string)

@@ -1,4 +1,4 @@
-// RuncRuntime: the kubelet's `ContainerRuntime` for real containers, which the actor `worker-1/runc` runs.
+// The kubelet's `ContainerRuntime` for real containers. It delegates to the node's runc actor, such as `worker-1/runc`.
 
 import type {
   ContainerConfig,
@@ -25,14 +25,14 @@ import { PullRecords } from './pull-records.js'
 
 export interface RuncRuntimeOptions extends ActorRuntimeOptions {
   readonly actor: Ref<RuntimeProtocol>
-  /** `status` has changed. */
+  /** Called when `status` has changed. */
   readonly changed: () => void
 }
 
-const startTimeoutMs = 120_000 // As upstream's --runtime-request-timeout.
+const startTimeoutMs = 120_000 // The default of upstream's --runtime-request-timeout.
 const listTimeoutMs = 5_000
-const pullLookMs = 200 // So soon a pull that is no longer wanted is given up.
-const imagesMax = 50 // As upstream's --node-status-max-images.
+const pullLookMs = 200 // How often a pull checks whether it has been cancelled.
+const imagesMax = 50 // The default of upstream's --node-status-max-images.
 
 export const runcCapabilities: RuntimeCapabilities = { programs: true, volumes: true, registries: true, namespaces: true }
 
@@ -43,7 +43,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   readonly #options: RuncRuntimeOptions
   readonly #pulls = new PullRecords()
   readonly #actor: Ref<RuntimeProtocol>
-  readonly #samples = new Map<string, CpuSample>() // By container id.
+  readonly #samples = new Map<string, CpuSample>() // Keyed by container ID.
   #sandboxes: readonly SandboxReport[] = []
   #status: RuntimeStatus | undefined
 
@@ -91,7 +91,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
 
   *stopSandbox(uid: string): Flow<Outcome<void>> {
     const stopped = yield* ask(this.#actor, startTimeoutMs, 'stopSandbox', { uid })
-    // Sandboxes end with their runtime.
+    // If the runtime is not running, its sandboxes no longer exist.
     return stopped.ok || stopped.error.code === 'unreachable' ? { ok: true, value: undefined } : stopped
   }
 
@@ -124,7 +124,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     return this.#pulls.allows(imageId, credentialsIn(secrets, image))
   }
 
-  /** As upstream, it tries each Secret's credentials that match the image, and then the node's own. */
+  /** Like upstream, this tries the matching credentials from each Secret, and then the node's own. */
   *pullImage(name: string, { secrets, watch }: PullOptions): Flow<Pull | undefined> {
     const reference = parseImage(name)
     if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidName(name) }
@@ -144,7 +144,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     return { ok: false, reason: 'ErrImagePull', message: faults.size > 1 ? `[${message}]` : message }
   }
 
-  /** A string says why it failed. Undefined: it was given up. */
+  /** Returns the image's status, an error message if the pull failed, or undefined if it was cancelled. */
   *#pull(pull: ImagePull, watch: PullOptions['watch']): Flow<ImageStatus | string | undefined> {
     const opened = yield* this.reach(() => open(this.#actor, startTimeoutMs, 'pullImage', pull))
     if (!opened.ok) return opened.error.detail
@@ -168,7 +168,8 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     const atMs = this.#ctx.nowMs
     const started = yield* super.start(config)
     if (started.ok) this.#samples.set(config.id, { atMs, cpuSeconds: 0, cpuCores: undefined })
-    else if (!started.error.definite) this.remove(config.id) // It may yet start, beside the one that the kubelet tries next.
+    // The container could still start, and would then run alongside the kubelet's next attempt.
+    else if (!started.error.definite) this.remove(config.id)
     return started
   }
 
@@ -181,7 +182,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     return ask(containerAddress<LimitedContainer>(this.#options.machine, id), startTimeoutMs, 'resize', resources)
   }
 
-  /** One that does not answer uses nothing: no figure of a real container is made up. */
+  /** A container that does not reply is reported with zero usage, because usage is never simulated for real containers. */
   override *works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>> {
     const measured = yield* super.works(ids)
     return new Map(ids.map(id => [id, this.#withRate(id, measured.get(id))]))

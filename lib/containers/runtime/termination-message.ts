@@ -1,5 +1,6 @@
-// TerminationMessage: what a container leaves as the reason of its end: the file at its terminationMessagePath or, if it is empty and
-// the policy says so, the end of a failed container's log. Pure. As upstream's getTerminationMessage.
+// Determines a container's termination message, like upstream's getTerminationMessage. The message is the content of
+// the file at terminationMessagePath. If that is empty, the container failed and the policy allows it, the tail of the
+// log is used instead.
 
 import type { ContainerConfig, ContainerExit } from '../../kubernetes/kubelet/index.js'
 import { utf8Text } from '../../runtime/std/index.js'
@@ -24,7 +25,7 @@ export function withMessage(
 function endOfLog(log: LogBuffer): string {
   const { lines } = log.read(log.start({ tailLines: logLinesMax }), logLinesMax)
   const bytes = new TextEncoder().encode(lines.map(({ text, whole }) => (whole ? `${text}\n` : text)).join(''))
-  // A character that is cut at the front is left out whole.
+  // Skip a UTF-8 character that the byte limit has cut in two.
   let from = Math.max(0, bytes.length - logBytesMax)
   while (from > 0 && ((bytes[from] ?? 0) & 0xc0) === 0x80) from++
   return utf8Text(bytes.subarray(from))

@@ -1,3 +1,3 @@
-// shell: the protocol of the port that runs the simulated shell.
+// Exports the protocol of the port that runs the simulated shell.
 
 export * from './protocol.js'

@@ -1,11 +1,13 @@
-// shell: a port that runs the command lines of stand-in containers in a simulated shell. Nothing runs on the host.
+// The protocol of the port that runs the commands of stand-in containers in a simulated shell. Nothing runs on the
+// host.
 //
-// A run is a process with a root filesystem of its own, volumes that it may share with other runs of the thread,
-// an environment, a host name and a pod address. What it writes is told as it is written; sleeps are on the cluster
-// clock; wget, nc and nslookup go out through the sockets of the cluster, from the pod's own address.
+// A "run" is a process with its own root filesystem, environment, hostname and pod address. It can share volumes with
+// other runs on the same thread. Its output is sent to the port's owner as it is written. Sleeps use the cluster clock.
+// wget, nc and nslookup use the cluster's sockets, with the pod's address as the source.
 //
-// Guarantee: `shellExit` comes exactly once for each accepted run, after all its output. Output over the rate a run
-// may write at slows the script down and is never dropped. A script that takes too much memory is killed, and no other.
+// `shellExit` is sent exactly once for each accepted run, after all of its output. A script that exceeds the output
+// rate limit is slowed down, and no output is dropped. A script that uses too much memory is killed without affecting
+// the others.
 
 import type { DnsAnswer, DnsQuestion } from '../../io/dns/index.js'
 import type {
@@ -26,56 +28,77 @@ export const shellPort: PortKind<ShellProtocol> = { name: 'shell' }
 export type ShellSignal = Exclude<SignalName, 'SIGWINCH'>
 
 export interface ShellProtocol {
-  /** Makes a volume, or replaces the content of one. Volumes are known by name to every run of the thread. */
+  /** Creates a volume or replaces its content. Every run on the thread can refer to a volume by name. */
   volume(volume: ShellVolume): void
-  /** As `volume`, for one that lasts. Refused with what is damaged, and what to do. */
+  /** Like `volume`, but for a persistent volume. If the volume is damaged, the rejection describes the damage and how to fix it. */
   openVolume(volume: ShellVolume): OpenedVolume
-  /** As `volume`, for a program of the host: answers a directory with its files. `confinesLinks`: no run makes a link that leads out of it. */
+  /**
+   * Like `volume`, but returns a host directory with the volume's files, for use by a host program. With
+   * `confinesLinks`, runs cannot create symlinks that point outside it.
+   */
   directoryOf(wanted: { readonly volume: ShellVolume; readonly confinesLinks: boolean }): string
   removeVolume(volume: { readonly name: string }): void
-  /** Makes the volume, if there is none, and sees to what is to be at that path of it. Refused: something else is there, or nothing. */
+  /**
+   * Creates the volume if necessary, and then checks or creates the requested path in it. Rejects if the path is
+   * missing or has the wrong type.
+   */
   provide(place: ProvidedPlace): void
-  /** Makes a directory at a subPath if nothing is there. False: links lead from it to what is not below `base`, where the volume begins. */
+  /** Creates a directory at a subPath if it does not exist. Returns false if symlinks lead outside `base`, the root of the volume. */
   provideSubPath(place: { readonly volume: ShellVolume; readonly base: string; readonly subPath: string }): boolean
-  /** How many bytes these volumes hold. */
+  /** Returns the size of each volume in bytes. */
   measure(volumes: { readonly names: readonly string[] }): Readonly<Record<string, number>>
-  /** Null: no plain file of at most that size is there. */
+  /** Returns null if the path is not a regular file or exceeds the size limit. */
   readVolumeFile(file: VolumeFile): Uint8Array | null
-  /** Starts a process. Refused with `invalid`, `exists` (the id), `not found` (a volume, or the command) or `overloaded`. */
+  /**
+   * Starts a process. Rejects with `invalid`, `exists` (the ID is in use), `not found` (a volume or the command is
+   * missing) or `overloaded`.
+   */
   run(run: ShellRun): void
-  /** A command beside a run, in its filesystem and environment: what exec probes and `kubectl exec` do. `not found`: no such run. */
+  /**
+   * Runs a command in the filesystem and environment of a run, as exec probes and `kubectl exec` do. Rejects with
+   * `not found` if there is no such run.
+   */
   exec(command: ShellExec): ExecResult
   /**
-   * A command that somebody talks with while it runs. Its one item is the exit code. Refused with `not found`: no such run, or no such command.
-   * Whoever closes it, or hangs up, ends the command.
+   * Starts an interactive session. The stream's only item is the exit code. Rejects with `not found` if the run or the
+   * command does not exist. The command is terminated if the stream is closed or the client disconnects.
    */
   converse(talk: ShellTalk): Stream<TalkEnd>
-  /** As kill(2): handlers set by `trap` run; otherwise the process ends with 128 + the signal's number. False: no such run. */
+  /**
+   * Sends a signal, like kill(2). Unless a `trap` handles it, the process exits with 128 plus the signal number.
+   * Returns false if there is no such run.
+   */
   signal(signal: { readonly id: number; readonly signal: ShellSignal }): boolean
   /** While they are paused, the processes of the owner's runs stop at their next read, write or wait. They can still be killed. */
   setPaused(state: { readonly isPaused: boolean }): void
-  /** A file of a run; null if there is none, or no such run. */
+  /** Reads a file of a run. Returns null if the file or the run does not exist. */
   readFile(file: { readonly id: number; readonly path: string }): Uint8Array | null
-  /** How many bytes a run has added to its own root filesystem: what is in no volume. 0 if there is no such run. */
+  /** Returns how many bytes a run has added to its root filesystem, excluding volumes. Returns 0 if there is no such run. */
   written(run: { readonly id: number }): number
-  /** What is at a path of a run, as it is at this moment and as its user sees it. Refused with what is wrong, as Go says it. */
+  /**
+   * Reads the file or directory at a path, with the permissions of the run's user. A rejection carries the error
+   * message that Go would give.
+   */
   look(at: { readonly id: number; readonly path: string }): ShellEntry
   write(file: ShellWrite): void
-  /** A program that a run called is over. What it wrote is its output, unless the owner has taken it already. */
+  /**
+   * Reports that a program requested with `shellProgram` has exited. It carries any output that the owner has not
+   * already handled itself.
+   */
   programEnded(end: ProgramEnd): void
-  /** Whether this shell knows the command: `sh`, `sleep`, `cat`, ... */
+  /** Returns whether the shell implements a command, such as `sh`, `sleep` or `cat`. */
   knows(command: { readonly name: string }): boolean
 }
 
-/** File contents by absolute path, or in a volume by relative path. A path that ends in a slash is a directory. */
+/** File contents, keyed by absolute path, or by relative path in a volume. A path that ends in a slash is a directory. */
 export type ShellFiles = Readonly<Record<string, Uint8Array | string>>
 
 export type ShellEntry = (
   | { readonly kind: 'file'; readonly bytes: Uint8Array }
-  | { readonly kind: 'directory'; readonly names: readonly string[] } // Sorted.
+  | { readonly kind: 'directory'; readonly names: readonly string[] } // The names are sorted.
 ) & { readonly mode: number; readonly uid: number; readonly gid: number }
 
-/** A program's own write: by the run's user, with exactly that mode if the file is new. */
+/** A file write on behalf of an image's program. It is done as the run's user, and a new file gets exactly `mode`. */
 export interface ShellWrite {
   readonly id: number
   readonly path: string
@@ -83,62 +106,74 @@ export interface ShellWrite {
   readonly mode: number
 }
 
-/** Files have mode 0644 unless `modes` says otherwise. The `group` may write what is not projected. */
+/** Files have mode 0644 unless `modes` overrides it. The `group` has write access unless the volume is projected. */
 export interface ShellVolume extends Omit<VolumeFiles, 'of' | 'at' | 'kept' | 'isFrozen'> {
-  readonly groupAt?: string // Only what is at that path belongs to the group.
-  /** It lasts, and another thread of the machine has opened it: this one sees its directory as it sees a `folder`. */
+  readonly groupAt?: string // If set, the group owns only the files under this path.
+  /**
+   * True for a persistent volume that another thread of the machine has opened. This thread accesses its directory in
+   * the same way as a `folder`.
+   */
   readonly isOfOtherThread?: boolean
-  /** If there is one of that name already, it stays as it is. */
+  /** If true, an existing volume with this name is left unchanged. */
   readonly ifAbsent?: boolean
-  /** Its files stand behind a link, `..data`, and are replaced all at once, as kubelet's atomic writer does it. */
+  /** If true, the files are reached through a `..data` symlink and are replaced atomically, as by the kubelet's atomic writer. */
   readonly isProjected?: boolean
 }
 
 export interface ProvidedPlace {
   readonly volume: ShellVolume
   readonly path: string
-  /** As a hostPath has it; or of a filesystem: a block device is to be there, which is formatted if nobody has done that yet. */
+  /**
+   * Either a hostPath type or a filesystem type. A filesystem type requires a block device at the path, which is
+   * formatted if necessary.
+   */
   readonly type: string
-  /** Where that filesystem is mounted. */
+  /** Where to mount the block device's filesystem. */
   readonly mountAt?: string
 }
 
 export type ShellMount = Mount
 
 export interface ShellRun {
-  readonly id: number // Chosen by the owner; may be used again once its exit was told.
-  readonly argv: readonly string[] // `['sh', '-c', script, ...]`, or any command the shell knows.
-  /** What its first process is called, if it only keeps the place of a program that is no run. */
+  readonly id: number // The owner chooses the ID, and may reuse it once the run's exit has been reported.
+  readonly argv: readonly string[] // Either `['sh', '-c', script, ...]` or any other command that the shell implements.
+  /**
+   * The command line to display for the first process, if that process is only a placeholder for a program that runs
+   * outside the shell.
+   */
   readonly standsFor?: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string
   readonly hostname: string
-  readonly podIp?: string // Bound by what it dials; default: any local address.
+  readonly podIp?: string // The source address of outgoing connections. By default, any local address is used.
   readonly files?: ShellFiles
   readonly mounts?: readonly ShellMount[]
-  /** The root filesystem cannot be written; what is mounted can, and /dev and /proc. */
+  /** Makes the root filesystem read-only. Mounts, /dev and /proc stay writable. */
   readonly readOnlyRoot?: boolean
   readonly readOnlyPaths?: readonly string[] // Paths in the root filesystem.
-  /** The path of a file of its own, empty at first. What is in it at the end is told with the exit. */
+  /** The path of the termination message file. It starts out empty, and its final content is reported with the exit. */
   readonly lastWordsPath?: string
-  /** The container's limit. The shell has one of its own, which holds if this is higher or absent. */
+  /** The container's memory limit. The shell's own limit applies if this one is higher or absent. */
   readonly memoryBytesMax?: number
   readonly uid?: number
   readonly gid?: number
-  readonly groups?: readonly number[] // Beside its own.
-  readonly programs?: readonly string[] // Commands that are the owner's: `shellProgram` runs them.
-  readonly seesOthers?: boolean // Its owner knows processes of other containers that it sees.
-  readonly stdin?: boolean // It is open: who reads it waits for whoever talks with the run. Default: it is at its end.
-  readonly stdinOnce?: boolean // Until the first who talked with it has gone.
+  readonly groups?: readonly number[] // The supplementary groups.
+  readonly programs?: readonly string[] // The commands that the owner implements. They are run through `shellProgram`.
+  readonly seesOthers?: boolean // If true, the run can see processes of other containers, which the owner lists.
+  readonly stdin?: boolean // Keeps stdin open, so that reads wait for an attached client. By default, stdin is at end of file.
+  readonly stdinOnce?: boolean // Closes stdin when the first attached client disconnects.
   readonly tty?: boolean
 }
 
-/** Over its timeout the command is killed: code 137 and `timedOut`. */
+/** A command that exceeds its timeout is killed, and the result has code 137 and `timedOut`. */
 export interface ShellExec extends ExecCommand {
   readonly id: number // The run's ID.
 }
 
-/** Without `argv` it is a talk with the run itself: what it writes from now on is told, and it reads what is said. */
+/**
+ * A request for an exec session. Without `argv`, the client attaches to the run itself, receives its further output and
+ * feeds its stdin.
+ */
 export interface ShellTalk extends ContainerTalk {
   readonly id: number // The run's ID.
 }
@@ -151,8 +186,8 @@ export interface ProgramCall {
 export interface CalledProgram {
   readonly argv: readonly string[]
   readonly cwd: string
-  readonly env: Readonly<Record<string, string>> // What the shell has exported.
-  readonly isExec: boolean // Somebody waits for what it writes.
+  readonly env: Readonly<Record<string, string>> // The variables that the shell has exported.
+  readonly isExec: boolean // True if the output goes to an exec client rather than to the container's log.
 }
 
 export interface ProgramEnd extends ProgramCall {
@@ -166,25 +201,25 @@ export interface ShellExit {
   readonly code: number
   readonly signal?: ShellSignal
   readonly isOutOfMemory?: boolean
-  readonly lastWords?: Uint8Array // The end of that file, `lastWordsBytesMax` at most.
+  readonly lastWords?: Uint8Array // The last `lastWordsBytesMax` bytes of the termination message file.
 }
 
-/** What the owner must accept. Output and exit come as tells, `shellResolve` as an ask. */
+/** The messages that the port's owner must accept. Output and exits are sent with `tell`, and `shellResolve` with `ask`. */
 export interface ShellOwner {
   shellOutput(output: { readonly id: number; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
-  /** `signal`: it was ended by one it did not handle. */
+  /** Reports that a run has exited. `signal` is set if an unhandled signal killed it. */
   shellExit(exit: ShellExit): void
-  /** A command of `ShellRun.programs`, until `programEnded`. */
+  /** Asks the owner to run a command from `ShellRun.programs`. The owner reports its exit with `programEnded`. */
   shellProgram(call: ProgramCall & CalledProgram): void
-  /** Whoever called it gave it up: it is to end. */
+  /** Asks the owner to stop a program because the calling process has ended. */
   shellProgramStopped(call: ProgramCall): void
-  /** A signal for the program that a run `standsFor`. */
+  /** Delivers a signal to the program for which the run is a placeholder (see `standsFor`). */
   shellProgramSignal(to: { readonly id: number; readonly signal: ShellSignal }): void
-  /** A fully qualified name (no final dot), looked up by run `id`. */
+  /** Resolves a fully qualified name, without the final dot, for the run with this `id`. */
   shellResolve(query: DnsQuestion & { readonly id: number }): DnsAnswer
   /** Lists the processes that are visible to a run with `seesOthers`. */
   shellNeighbours(of: { readonly id: number }): readonly ContainerNeighbour[]
-  /** False: there is no such process. */
+  /** Sends a signal to a process of another container. Returns false if there is no such process. */
   shellNeighbourSignal(to: { readonly id: number; readonly pid: number; readonly signal: ShellSignal }): boolean
 }
 

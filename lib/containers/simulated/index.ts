@@ -1,3 +1,3 @@
-// simulated: the runtime whose containers are nothing but their status, for nodes by the thousand.
+// A container runtime whose containers consist only of their status, for clusters with thousands of nodes.
 
 export { SimulatedRuntime } from './runtime.js'

@@ -1,7 +1,8 @@
-// SimulatedRuntime: containers that are nothing but their status, for nodes by the thousand.
+// A container runtime whose containers consist only of their status, for clusters with thousands of nodes.
 //
-// They start after a delay, stop when told, and exit by themselves only as a script says. They have no log, no port and no
-// shell; probes of theirs always succeed. A restarted kubelet takes them over from what the API says of them.
+// A container starts after a delay and stops on request. It exits by itself only if it has an exit script. It has no
+// log, ports or shell, and its probes always succeed. A restarted kubelet recovers the containers from their pods'
+// status.
 
 import type { ClientContext } from '../../kubernetes/client/index.js'
 import type { Pod } from '../../kubernetes/kinds/index.js'
@@ -30,12 +31,12 @@ import { parseTime } from '../../kubernetes/object/index.js'
 import { delay, type Flow, type Outcome } from '../../runtime/actor/index.js'
 
 export interface SimulatedRuntimeOptions {
-  readonly startDelayMs: number // On the cluster's clock.
-  /** Present if the whole machine was down, so that no container is left. */
+  readonly startDelayMs: number // Measured on the cluster's clock.
+  /** Set if the whole machine was down, in which case no containers have survived. */
   readonly boot?: 'restarted' | 'replaced' | undefined
   readonly exited: (report: ContainerReport) => void
   readonly pull: (image: string) => Pull
-  /** Every other image with a valid name can be pulled. */
+  /** Returns true for images that must fail to pull. Any other image with a valid name can be pulled. */
   readonly isMissing: (image: string) => boolean
 }
 
@@ -175,7 +176,7 @@ export class SimulatedRuntime implements ContainerRuntime {
     this.#paused.delete(id)
   }
 
-  refresh(): void {} // They see no files.
+  refresh(): void {} // Simulated containers have no files.
   forget(): void {}
 
   openVolume(): Flow<Outcome<OpenedVolume>> {

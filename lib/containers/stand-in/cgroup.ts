@@ -1,4 +1,5 @@
-// Cgroup: what a stand-in reads of its own limits in /sys/fs/cgroup, as cgroup v2 has it. It follows a resize in place. Pure.
+// Builds the cgroup v2 files in /sys/fs/cgroup from which a stand-in container can read its limits. They are updated
+// after an in-place resize.
 
 import type { ContainerConfig, ContainerResources, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 
@@ -22,7 +23,7 @@ export const cgroupVolume = (uid: string, container: string, resources: Containe
   isFrozen: true
 })
 
-/** As runc writes them. */
+/** Returns the cgroup files with the values that runc would write. */
 export const cgroupFiles = ({ cpuShares, cpuPeriodMicros, cpuQuotaMicros, memoryLimitBytes }: ContainerResources) => ({
   'cgroup.controllers': 'cpu memory\n',
   'cpu.max': `${cpuQuotaMicros ?? 'max'} ${cpuPeriodMicros}\n`,

@@ -1,4 +1,5 @@
-// ContainerClient: how a program reaches others: by name, as resolv.conf has names searched, and from the address of its pod.
+// The network client of a stand-in's program. It resolves names with the search list in resolv.conf, and connects from
+// the pod's address.
 
 import { namesToTry, type Resolving, readResolvConf, StubResolver } from '../../io/dns/index.js'
 import type { FetchResponse, SocketsProtocol, Transport } from '../../io/sockets/index.js'
@@ -22,10 +23,11 @@ export class ContainerClient {
     this.resolver = new StubResolver(sockets, podIp, this.#resolving.servers)
   }
 
-  /** IPv4 addresses come first. None: there is no such name, or no name server responds. */
+  /** Returns a name's addresses, IPv4 first. The result is empty if the name does not exist or no name server responds. */
   *resolve(asked: string): Flow<readonly string[]> {
-    const name = asked.replace(/^\[(.*)\]$/, '$1') // As URLs have IPv6 addresses.
-    if (['localhost', '127.0.0.1', '::1'].includes(name)) return [this.#podIp] // The containers of a pod share it.
+    const name = asked.replace(/^\[(.*)\]$/, '$1') // URLs put IPv6 addresses in brackets.
+    // The containers of a pod share the pod's address, which serves as their localhost.
+    if (['localhost', '127.0.0.1', '::1'].includes(name)) return [this.#podIp]
     if (isAddress(name)) return [name]
     for (const candidate of namesToTry(name, this.#resolving)) {
       const four = yield* this.resolver.lookup({ name: candidate, type: 'A' })
@@ -37,7 +39,7 @@ export class ContainerClient {
     return []
   }
 
-  /** Undefined: nobody answered. */
+  /** Sends an HTTP request. Returns undefined if there is no response. */
   *fetch({ host, timeoutMs, ...request }: ProgramRequest): Flow<FetchResponse | undefined> {
     const [address] = yield* this.resolve(host)
     if (address === undefined) return undefined
@@ -53,7 +55,7 @@ export class ContainerClient {
     return answer.ok ? answer.value : undefined
   }
 
-  /** Undefined: nobody answered. */
+  /** Sends bytes and returns the response, or undefined if there is none. */
   *exchange({ host, ...to }: { transport: Transport; host: string; port: number }, bytes: Uint8Array): Flow<Uint8Array | undefined> {
     const [address] = yield* this.resolve(host)
     if (address === undefined) return undefined

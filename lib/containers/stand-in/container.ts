@@ -1,7 +1,7 @@
-// StandInContainer: one run of one container: a program of a stand-in image, its log, its listeners, its end.
+// One run of a stand-in container. It manages the image's program, the log, the listening ports and the exit.
 //
-// It outlives its kubelet. After its exit it keeps its log until it is removed.
-// Guarantee: `containerExited` is told once; nothing is written to the log after it.
+// The container outlives its kubelet. After it exits, it keeps its log until it is removed. `containerExited` is sent
+// once, and nothing is written to the log afterwards.
 
 import { cryptoPort } from '../../io/crypto/index.js'
 import { type GrpcCall, grpcCodes, grpcPort } from '../../io/grpc/index.js'
@@ -40,7 +40,7 @@ export interface ContainerArgs {
   readonly containers: Ref<ContainersProtocol>
   readonly kubelet: Ref<ContainerEvents>
   readonly hasOwnThread?: boolean
-  /** If its image is a program of the host. */
+  /** Set if the image is a program that runs on the host. */
   readonly program?: GivenProgram | undefined
 }
 
@@ -58,12 +58,12 @@ export class StandInContainer {
   readonly #ctx: Context<ContainerProtocol>
   readonly #image: Image
   readonly #argv: readonly string[]
-  readonly #files: ShellFiles // The image's, and what its kubelet adds.
+  readonly #files: ShellFiles // The image's files, plus those that the kubelet adds.
   readonly #log = new LogBuffer()
   readonly #freezer = new Freezer()
   readonly #work = new WorkMeter()
   readonly #notes: string[] = []
-  readonly #waiting: Later<ContainerReport>[] = [] // Who asked whether it has started.
+  readonly #waiting: Later<ContainerReport>[] = [] // The callers that are waiting for the container to start.
   #readers: LogStream[] = []
   #phase: 'starting' | 'running' | 'exited' = 'starting'
   #moduleRuns = false
@@ -125,9 +125,9 @@ export class StandInContainer {
     this.#ctx.show({ pod: `${pod.namespace}/${pod.name}`, container: name, attempt, ...moved })
   }
 
-  // Beginning ----------------------------------------------------------------------------------------------
+  // Starting
 
-  /** Its report, once it runs or has exited. */
+  /** Replies with the container's report once it is running or has exited. */
   started(defer: () => Later<ContainerReport>): ContainerReport | Later<ContainerReport> {
     if (this.#phase !== 'starting') return this.report
     const later = defer()
@@ -141,7 +141,8 @@ export class StandInContainer {
     const isSimulated = this.#image.repositories.length === 0
     const program = yield* this.programs.begin(this.#argv, exitCode => this.finish({ exitCode }))
     if (this.#phase !== 'starting') return
-    if (program.running.isDaemon) return this.finish({ exitCode: 0 }) // Nobody is left whom the container could wait for.
+    // The program has daemonized, so the container's main process has exited.
+    if (program.running.isDaemon) return this.finish({ exitCode: 0 })
     if (isSimulated) this.#notes.push(`Image "${config.image}" is not known here: container ${config.name} is simulated`)
     if (program.shell !== undefined && !(yield* this.#startShell(program.shell, mainRun))) return
     if (program.module !== undefined && !(yield* this.#startModule(program.module))) return
@@ -174,7 +175,7 @@ export class StandInContainer {
     if (started.ok || id !== mainRun) return started.ok
     this.shell.mainRuns = false
     const why = started.error.code === 'not found' ? 'executable file not found in $PATH' : started.error.detail
-    // containerd says this of a process that never began.
+    // This is containerd's message for a process that could not be started.
     return this.#failStart(`failed to create containerd task: exec: ${JSON.stringify(argv[0])}: ${why}`)
   }
 
@@ -239,7 +240,7 @@ export class StandInContainer {
     const ctx = this.#ctx
     if (this.#moduleRuns) ctx.tell(ctx.port(modulePort), 'refresh', volumes)
     this.hostProgram?.refresh(volumes)
-    // The shell of the node's thread has the new files already.
+    // A container on the node's shared thread needs no update, because that thread's shell already has the new files.
     if (this.shell.runs.length > 0 && this.args.hasOwnThread === true)
       for (const volume of volumes) ctx.tell(ctx.port(shellPort), 'volume', shellVolume(volume, true))
     this.programs.refreshed()
@@ -257,7 +258,7 @@ export class StandInContainer {
     if (this.#usage === undefined) this.finish({ exitCode: 137, reason: 'OOMKilled' })
   }
 
-  // Its log ------------------------------------------------------------------------------------------------
+  // Logs
 
   write(stream: 'stdout' | 'stderr', text: string | Uint8Array): void {
     if (this.#phase === 'exited') return
@@ -270,7 +271,7 @@ export class StandInContainer {
     if (reader.pump(this.#phase === 'exited')) this.#readers.push(reader)
   }
 
-  /** A reader takes more, or has gone. */
+  /** Called when a log reader can accept more data or has closed its stream. */
   heardOfReader(sink: unknown, isClosed: boolean): void {
     const reader = this.#readers.find(one => one.sink === sink)
     if (reader === undefined) return
@@ -281,9 +282,9 @@ export class StandInContainer {
     if (this.#readers.length > 0) this.#readers = this.#readers.filter(reader => reader.pump(this.#phase === 'exited'))
   }
 
-  // Ending -------------------------------------------------------------------------------------------------
+  // Stopping
 
-  /** Undefined means the stop signal of its pod's spec, or else of its image. */
+  /** Sends a signal. The default is the stop signal from the pod's spec, or else from the image. */
   stop(asked: SignalName | undefined): void {
     if (this.#phase === 'exited') return
     const signal = asked ?? signalOf(this.args.config.stopSignal ?? this.#image.stopSignal)
@@ -337,7 +338,7 @@ export class StandInContainer {
   }
 }
 
-/** A container gets no more processor time than its limit. Undefined: it takes more memory than its limit, and is killed for it. */
+/** Caps the CPU usage at the container's limit. Returns undefined if the memory usage exceeds its limit, which means an OOM kill. */
 export function allowed(taken: Usage, { milliCpu = Infinity, memoryBytes = Infinity }: ContainerConfig['limits'] = {}): Usage | undefined {
   return taken.memoryBytes > memoryBytes ? undefined : { ...taken, milliCpu: Math.min(taken.milliCpu, milliCpu) }
 }

@@ -1,13 +1,13 @@
-// Holds back the work of a paused stand-in's program: its flows, and the requests and signals that arrive for it. The container's actor
-// keeps running, so its log can be read and it can be killed.
+// Suspends the program of a paused stand-in container, including its flows and any incoming requests and signals. The
+// container's actor keeps running, so its log can be read and it can be killed.
 
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 
-const backlogMax = 4_096 // As Linux's default for the connections that wait to be accepted.
+const backlogMax = 4_096 // This is Linux's default limit for connections that wait to be accepted.
 const pollMs = 50
 
 export class Freezer {
-  #backlog: (() => void)[] | undefined // It exists while the container is frozen.
+  #backlog: (() => void)[] | undefined // Set only while the container is frozen.
 
   get isFrozen(): boolean {
     return this.#backlog !== undefined

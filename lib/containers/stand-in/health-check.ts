@@ -1,10 +1,10 @@
-// HealthCheck: the two messages of grpc.health.v1, in protobuf, that a health check sends and gets. Pure.
+// Decodes the request and encodes the response of the grpc.health.v1 health check.
 
 import { frameOf } from '../../io/grpc/index.js'
 
 export const healthMethod = '/grpc.health.v1.Health/Check'
 
-/** HealthCheckRequest: `string service = 1`. */
+/** Reads the field `string service = 1` from a HealthCheckRequest. */
 export function serviceOf(message: Uint8Array): string {
   let at = 0
   const varint = (): number => {
@@ -25,5 +25,5 @@ export function serviceOf(message: Uint8Array): string {
   return ''
 }
 
-/** HealthCheckResponse: `ServingStatus status = 1`, 1 for SERVING and 2 for NOT_SERVING. */
+/** Encodes a HealthCheckResponse. Its field `ServingStatus status = 1` is 1 for SERVING and 2 for NOT_SERVING. */
 export const healthFrame = (isServing: boolean): Uint8Array => frameOf([8, isServing ? 1 : 2])

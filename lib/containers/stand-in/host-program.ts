@@ -1,11 +1,11 @@
-// HostProgram: what a container does with a program of the host that is its image.
+// Starts and controls the program of a container whose image is a program on the host.
 
 import type { ContainerConfig, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { type ProgramProtocol, type ProgramRun, programPort } from '../program/index.js'
 import type { ContainerPorts } from './ports.js'
 
-/** The image, and what the node has made ready for it. */
+/** The program's image, together with the resources that the node has prepared for it. */
 export type GivenProgram = Omit<ProgramRun, 'config'>
 
 const startTimeoutMs = 20_000
@@ -21,12 +21,12 @@ export class HostProgram {
     this.#run = { ...given, config }
   }
 
-  /** Who runs commands on the host. Undefined: the container's simulated shell runs them. */
+  /** The port that runs exec commands on the host. If it is undefined, they run in the container's simulated shell. */
   get commands(): Ref<ProgramProtocol> | undefined {
     return this.#run.program.trustPods ? this.#port : undefined
   }
 
-  /** Why it did not start; undefined: it runs. */
+  /** Starts the program. Returns undefined on success, or an error message. */
   *start(ports: ContainerPorts): Flow<string | undefined> {
     const started = yield* ask(this.#port, startTimeoutMs, 'run', this.#run)
     if (!started.ok) return started.error.detail
@@ -48,7 +48,7 @@ export class HostProgram {
   }
 }
 
-/** Says what the pod asks for in vain. */
+/** Returns a note that lists the fields of the pod's spec that have no effect on a host program. */
 function unheld({ name, cwd, runAs, limits = {}, readOnlyRootFilesystem, stdin, mounts, volumes }: ContainerConfig): readonly string[] {
   const isWritten = (volume: string): boolean => volumes.some(one => one.name === volume && one.kept && one.filesystem !== 'cgroup2')
   const asked = {

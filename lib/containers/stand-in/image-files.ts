@@ -1,4 +1,4 @@
-// ImageFiles: what is at a path of an image's own files. Pure.
+// Looks up a file or directory among the static files of a stand-in image.
 
 import type { ShellEntry, ShellFiles } from '../shell/index.js'
 

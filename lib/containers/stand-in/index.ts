@@ -1,4 +1,4 @@
-// stand-in: the runtime whose containers are actors that play stand-in images.
+// The container runtime whose containers are actors that run stand-in images.
 
 export { type ContainerArgs, StandInContainer } from './container.js'
 export { attachToLog } from './log-attachment.js'

@@ -1,11 +1,11 @@
-// LogAttachment: what somebody hears who is attached to a program that is no shell: all that it writes from now on, until it ends.
+// Implements attach for a program that is not a shell. The client receives all new log output until the program exits.
 
 import type { ContainerTalk } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref, type Source } from '../../runtime/actor/index.js'
 import type { ContainerProtocol } from './protocol.js'
 
 const openTimeoutMs = 10_000
-const sayTimeoutMs = 3_600_000 // Whoever does not read for an hour is gone.
+const sayTimeoutMs = 3_600_000 // A client that does not read for an hour is considered disconnected.
 const windowItems = 16
 
 export function* attachToLog(container: Ref<ContainerProtocol>, { with: { port, id }, stdout }: ContainerTalk): Flow<void> {

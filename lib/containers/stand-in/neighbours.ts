@@ -1,12 +1,16 @@
-// Neighbours: processes of other containers that a container sees: of its whole pod (`shareProcessNamespace`), of the node (`hostPID`), or of the one
-// that an ephemeral container was started for (`kubectl debug --target`). Pure.
+// Computes which processes of other containers a container can see. These are the processes of its pod with
+// `shareProcessNamespace`, of its node with `hostPID`, or of the target of an ephemeral container
+// (`kubectl debug --target`).
 
 import type { ContainerReport, Sight } from '../../kubernetes/kubelet/index.js'
 import type { ContainerNeighbour } from '../shell/index.js'
 
 const pidsMax = 4_000
 const pidFirst = 10
-/** A container's process has the same number for all who see it, but for whom it was started for. */
+/**
+ * Derives a PID from the container ID, so that all viewers see the same number. Only an ephemeral container sees its
+ * target as PID 1.
+ */
 const pidOf = (id: string): number => pidFirst + (Number.parseInt(id.replace(/^.*\/\//, '').slice(0, 6), 16) % pidsMax)
 
 export interface Neighbour extends ContainerNeighbour {

@@ -1,9 +1,9 @@
-// OwnFiles: what a container finds of its own pod, whatever its image holds: names, kernel parameters. Pure.
+// Generates the files in /etc and /proc that every stand-in container has, regardless of its image.
 
 import { type ContainerConfig, capabilityNames, usualCapabilities } from '../../kubernetes/kubelet/index.js'
 import { crc32c } from '../../runtime/std/index.js'
 
-/** Kernel parameters that scripts read, or set in a privileged container, as Linux has them at first. */
+/** The initial values of the kernel parameters that scripts commonly read, or set in a privileged container. */
 const parameters: Readonly<Record<string, string>> = {
   'fs.file-max': '9223372036854775807',
   'fs.inotify.max_user_instances': '128',
@@ -37,13 +37,16 @@ export function ownFiles(config: ContainerConfig): Record<string, string> {
   return files
 }
 
-/** The first id in the container, which one of the node's it is, and how many follow. A pod with users of its own has 65,536 that no other has. */
+/**
+ * Returns the content of uid_map or gid_map: the first ID in the container, the corresponding ID on the node, and the
+ * length of the range. A pod with its own user namespace gets 65,536 IDs, chosen by a hash of its UID.
+ */
 function idMap({ pod, hasOwnUsers = false }: ContainerConfig): string {
   const first = hasOwnUsers ? (1 + (crc32c(new TextEncoder().encode(pod.uid)) % (idsOfPod - 2))) * idsOfPod : 0
   return `${[0, first, hasOwnUsers ? idsOfPod : 2 ** 32 - 1].map(id => String(id).padStart(10)).join(' ')}\n`
 }
 
-/** The file /proc/1/status, as proc(5) has it. Only root has its capabilities in effect. */
+/** Returns the content of /proc/1/status, as described in proc(5). Only root has effective capabilities. */
 function statusFile({ runAs: { uid = 0, gid = 0, groups = [] }, mayEscalate, privileges }: ContainerConfig): string {
   const { capabilities = usualCapabilities, isFiltered = false } = privileges ?? {}
   const bits = capabilities.reduce((sum, name) => sum | (1n << BigInt(capabilityNames.indexOf(name))), 0n)

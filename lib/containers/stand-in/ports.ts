@@ -1,7 +1,7 @@
-// ContainerPorts: what one container listens on, on the address of its pod. lib/io/sockets/host-port.ts says where that stands on the
-// host; where it is not the port itself, a note says so to whoever looks at the pod.
+// Manages the ports on which one container listens, at its pod's address. lib/io/sockets/host-port.ts decides where
+// each port is bound on the host. If a port has to be bound elsewhere, a note on the pod tells the user.
 //
-// Guarantee: after `close` nobody listens, and the table of addresses names nobody.
+// After `close`, no listeners remain and their entries are removed from the address table.
 
 import type { GrpcProtocol } from '../../io/grpc/index.js'
 import type { HttpProtocol } from '../../io/http/index.js'
@@ -25,7 +25,7 @@ const listenTimeoutMs = 10_000
 const bodyBytesMax = 1 << 20
 const messageBytesMax = 64 << 10
 const methods = { [healthMethod]: { requestStream: false } }
-const triesMax = 3 // A place that was found may be taken before it is used.
+const triesMax = 3 // A free port may be taken by another process before it is bound.
 
 type ExposedPort = ContainerConfig['ports'][number]
 
@@ -38,10 +38,10 @@ export class ContainerPorts {
   readonly #sockets: Ref<SocketsProtocol>
   readonly #address: string
   readonly #container: string
-  readonly #changed: () => void // `moved` is longer.
+  readonly #changed: () => void // Called when an entry is added to `moved`.
   readonly #servers: { readonly kind: 'http' | 'grpc'; readonly asked: Listener; readonly at: SocketAddress }[] = []
   readonly #listeners: Listener[] = []
-  readonly #behind = new Map<string, SocketAddress>() // By transport and host port.
+  readonly #behind = new Map<string, SocketAddress>() // The container address for each host port, keyed by transport and port.
   readonly #responses = new Map<string, Uint8Array>() // Fixed responses, by transport and port.
   #closed = false
 
@@ -61,17 +61,17 @@ export class ContainerPorts {
     this.#changed = changed
   }
 
-  /** `8080 at 127.9.2.5:58080, …` */
+  /** Describes the ports that are bound elsewhere, such as `8080 at 127.9.2.5:58080`. */
   get movedText(): string {
     return this.moved.map(({ port, at }) => `${port} at ${joinHostPort(at.address, at.port)}`).join(', ')
   }
 
-  /** The port that was asked for, by where it is served. */
+  /** Maps a port that is bound on the host back to the port that the program requested. */
   askedFor(port: number): number | undefined {
     return this.#servers.find(({ at }) => at.port === port)?.asked.port
   }
 
-  /** Why it cannot be served; undefined: it is. */
+  /** Starts an HTTP or gRPC server. Returns undefined on success, or an error message. */
   *serve(kind: 'http' | 'grpc', port: number, tls?: Parameters<Process['listenHttp']>[1]): Flow<string | undefined> {
     const asked = { transport: 'TCP', address: this.#address, port } as const
     let fault = ''
@@ -95,16 +95,19 @@ export class ContainerPorts {
     return fault
   }
 
-  /** From now on that port shows this certificate. */
+  /** Replaces the TLS certificate that a port presents. */
   identify(port: number, { certPem, keyPem }: Certificate): void {
     const server = this.#servers.find(({ kind, asked }) => kind === 'http' && asked.port === port)
     if (server !== undefined) this.#ctx.tell(this.#http, 'identify', { ...server.at, certPem, keyPem })
   }
 
-  /** Answers every connection, or datagram, with these bytes, or as the container says. */
+  /**
+   * Listens on a raw TCP or UDP port. Every connection or datagram gets the given bytes as its response. With
+   * `'owner'`, the container's program responds instead.
+   */
   *say(transport: Transport, port: number, serves: Uint8Array | 'owner'): Flow<void> {
     const asked = { transport, address: this.#address, port }
-    // Fixed responses pass through the container too, so that a paused one sends none.
+    // Fixed responses also go through the container's actor, so that a paused container does not respond.
     if (serves !== 'owner') this.#responses.set(`${transport} ${port}`, serves)
     const listening = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...asked, serves: 'owner' })
     if (!listening.ok) {
@@ -121,7 +124,7 @@ export class ContainerPorts {
     return bytes && { bytes, hangsUp: true }
   }
 
-  /** `hostPort` of a container: at its node's address, and at 127.0.0.1 if no other node has it there. */
+  /** Binds a `hostPort` at the node's address, and also at 127.0.0.1 unless another node has bound it there. */
   *expose({ containerPort, hostPort = 0, hostIP = '', protocol }: ExposedPort): Flow<void> {
     const node = nodeAddressOf(this.#address)
     if (hostPort === 0 || protocol === 'SCTP' || node === this.#address) return
@@ -137,7 +140,7 @@ export class ContainerPorts {
     }
   }
 
-  /** Where a connection to a host port goes. */
+  /** Returns the address to which a connection to a host port is forwarded. */
   behind(transport: Transport, { port }: SocketAddress): readonly SocketAddress[] {
     const to = this.#behind.get(`${transport} ${port}`)
     return to === undefined ? [] : [to]
@@ -161,6 +164,6 @@ export class ContainerPorts {
   }
 }
 
-// As programs tell of it: `(98: Address already in use)`.
+// Formats the error as servers print it, such as `98: Address already in use`.
 const faultOf = ({ code, detail }: { readonly code: string; readonly detail: string }): string =>
   code === 'EADDRINUSE' ? '98: Address already in use' : `${code}: ${detail}`

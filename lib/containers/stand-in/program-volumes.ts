@@ -1,4 +1,5 @@
-// ProgramVolumes: the volumes that a program of the host writes to. They are directories of the host, which stand-ins of its pod see too.
+// Provides the writable volumes of a host program. They are directories on the host, which the stand-in containers of
+// the same pod can also access.
 
 import type { ContainerConfig, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
@@ -9,7 +10,7 @@ import { shellVolume } from './runs.js'
 
 const timeoutMs = 20_000
 
-/** Their directories by name, or why the program cannot have them. */
+/** Returns the host directory of each writable volume by name, or an error message. */
 export function* programFolders(
   shell: Ref<ShellProtocol>,
   { volumes, image }: ContainerConfig,
@@ -26,7 +27,7 @@ export function* programFolders(
   return folders
 }
 
-/** For a stand-in in the pod of a program: its emptyDirs are on disk from the start, so that both see the same. */
+/** Puts a stand-in's emptyDirs on disk from the start, so that a host program in the same pod sees the same files. */
 export function* shareWithProgram(shell: Ref<ShellProtocol>, { volumes }: ContainerConfig): Flow<void> {
   for (const volume of volumes.filter(one => isWritten(one) && isPlain(one) && one.lasts !== true))
     yield* ask(shell, timeoutMs, 'directoryOf', { volume: shellVolume(volume, false), confinesLinks: false })

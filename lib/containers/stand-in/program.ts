@@ -1,7 +1,8 @@
-// ContainerProgram: one program of an image in its container: the container's own, or one that its shell calls by name, as in
-// `sh -c "echo hello > index.html; nginx -g 'daemon off;'"`.
+// Runs an image's program in a container. It is either the container's main program, or one that the shell calls by
+// name, as in `sh -c "echo hello > index.html; nginx -g 'daemon off;'"`.
 //
-// It gathers what the program asks for while it begins, and does it before the program counts as started.
+// The listeners that the program requests during startup are collected, and are bound before the program counts as
+// started.
 
 import { type GrpcCall, type GrpcStatus, grpcCodes } from '../../io/grpc/index.js'
 import type { HttpRequest } from '../../io/http/index.js'
@@ -22,13 +23,13 @@ export interface Surroundings extends Pick<Process, 'isSigned' | 'certificate' |
   write(stream: 'stdout' | 'stderr', text: string): void
   readonly client: ContainerClient
   run(flow: Flow<void>): void
-  /** To the container's own program. */
+  /** Sends a signal to the container's main program. */
   signal(signal: string): void
 }
 
 export class ContainerProgram {
   running: Running = {}
-  /** What it goes on as, if it is no program of its own. */
+  /** The shell command to run, if the program hands over to the shell. */
   shell: readonly string[] | undefined
   module: string | undefined
   over = false
@@ -39,7 +40,7 @@ export class ContainerProgram {
   readonly #servers: { readonly kind: 'http' | 'grpc'; readonly port: number; readonly tls?: Parameters<Process['listenHttp']>[1] }[] = []
   readonly #says: (readonly ['TCP' | 'UDP', number, Uint8Array | 'owner'])[] = []
 
-  /** `exit` is called once at most. */
+  /** `exit` is called at most once. */
   constructor(image: Image, argv: readonly string[], surroundings: Surroundings, exit: (code: number) => void) {
     this.#image = image
     this.#argv = argv
@@ -47,7 +48,7 @@ export class ContainerProgram {
     this.#exit = exit
   }
 
-  /** Once it is through, the program serves, unless it is over. */
+  /** Starts the program. When this returns, the program is either serving or has exited. */
   *begin(): Flow<void> {
     const begun = this.#image.program.begin(this.#process())
     this.running = isFlow(begun) ? yield* begun : begun
@@ -71,7 +72,7 @@ export class ContainerProgram {
     )
   }
 
-  /** What a call of gRPC is answered with: a frame, or a status. */
+  /** Returns the response to a gRPC health check, which is a message frame or an error status. */
   grpc({ id, message }: GrpcCall): { readonly id: number; readonly frame: Uint8Array } | ({ readonly id: number } & GrpcStatus) {
     const isServing = this.running.health?.(serviceOf(message ?? new Uint8Array()))
     return isServing === undefined ? { id, code: grpcCodes.notFound, text: 'unknown service' } : { id, frame: healthFrame(isServing) }

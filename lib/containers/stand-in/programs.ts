@@ -1,4 +1,5 @@
-// ContainerPrograms: the programs of one container, of which one answers its network: its own, or the last that its shell has called.
+// Tracks the programs of one container. Network requests go to the main program, or to the program that the shell
+// started most recently.
 
 import type { GrpcCall, GrpcProtocol } from '../../io/grpc/index.js'
 import type { HttpProtocol, HttpRequest } from '../../io/http/index.js'
@@ -31,7 +32,7 @@ export class ContainerPrograms {
     this.#in = surroundings
   }
 
-  /** The container's own. */
+  /** Starts the container's main program. */
   *begin(argv: readonly string[], exit: (code: number) => void): Flow<ContainerProgram> {
     const program = new ContainerProgram(this.#image, argv, this.#in, exit)
     this.#current = program
@@ -40,8 +41,9 @@ export class ContainerPrograms {
   }
 
   /**
-   * The container's shell calls the image's program by its name. What it says is the shell's, which may pass it on: `x=$(redis-cli ping)`. Of one that
-   * goes on, as a server does, it is the container's, unless somebody waits for it.
+   * Runs the image's program when the container's shell calls it by name. Its output is returned to the shell, as
+   * `x=$(redis-cli ping)` requires. If the program keeps running, like a server, its output goes to the container's log
+   * instead, unless it was started by an exec.
    */
   call({ id, call, argv, cwd, env, isExec }: Parameters<ShellOwner['shellProgram']>[0]): void {
     const said = { stdout: '', stderr: '' }
@@ -72,13 +74,13 @@ export class ContainerPrograms {
     this.#called.get(call)?.running.signal?.('SIGTERM')
   }
 
-  /** What is mounted has changed. */
+  /** Notifies the program that the contents of its volumes have changed. */
   refreshed(): void {
     const refreshed = this.#current?.running.refreshed?.()
     if (refreshed !== undefined) this.#ctx.run(refreshed)
   }
 
-  /** False: it does not handle it. */
+  /** Returns false if the program has no signal handler. */
   signal(signal: string): boolean {
     const handler = this.#current?.running.signal
     if (handler !== undefined) this.#current?.running.signal?.(signal)

@@ -1,4 +1,4 @@
-// Protocol: the messages and addresses of the actors `containers` and `container`.
+// The messages and addresses of the `containers` and `container` actors.
 
 import type { ContainerReport, Sight, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
@@ -7,28 +7,31 @@ import type { Neighbour } from './neighbours.js'
 
 export type { ContainerEvents } from '../runtime/index.js'
 
-/** What one container accepts. */
+/** The messages that a container's actor accepts. */
 export interface ContainerProtocol extends RunningContainer {
-  /** Answered once it runs, or has exited at once. */
+  /** Replies once the container is running, or has exited during startup. */
   started(): ContainerReport
   setPaused(state: { readonly isPaused: boolean }): void
-  /** Files of these volumes have changed. */
+  /** Notifies the container that the files of these volumes have changed. */
   refresh(volumes: readonly VolumeFiles[]): void
 }
 
-/** A signal to a process by its number. */
+/** A signal and the PID to send it to. */
 export interface Told {
   readonly pid: number
   readonly signal: SignalName
 }
 
-/** What the runtime of a machine accepts: `worker-1/containers`. */
+/** The messages that a machine's stand-in runtime accepts, at an address such as `worker-1/containers`. */
 export interface ContainersProtocol extends ContainerService, VolumeService {
-  /** Processes of other containers that a container sees. `told`: only the one that is sent that signal. */
+  /**
+   * Lists the processes of other containers that a container can see. With `told`, it signals one of them and returns
+   * only that process.
+   */
   neighbours(of: { readonly config: ContainerReport['config']; readonly sight: Sight; readonly told?: Told }): readonly Neighbour[]
   /** Lets the thread of a paused module run again, so that it can handle a kill. */
   resumeThread(container: { readonly id: string }): void
-  /** From a container that is over. */
+  /** Sent by a container when it has exited. */
   exited(report: ContainerReport): void
 }
 
@@ -43,7 +46,7 @@ export const signalNumbers: Readonly<Record<SignalName, number>> = {
   SIGWINCH: 28
 }
 
-/** One that nothing here knows ends a program as SIGTERM does. */
+/** An unknown signal is treated as SIGTERM. */
 export const signalOf = (name: string): SignalName => (Object.hasOwn(signalNumbers, name) ? (name as SignalName) : 'SIGTERM')
 
 export const containerAddress = addressOf<ContainerProtocol>

@@ -1,4 +1,4 @@
-// Runs: what the shell and module ports are told of a container: its command, its surroundings, its volumes.
+// Builds the requests that describe a container's command, environment and volumes to the shell and module ports.
 
 import type { ContainerConfig, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../../runtime/actor/index.js'
@@ -9,7 +9,10 @@ import { mainRun } from './shell.js'
 
 const shellTimeoutMs = 20_000
 
-/** Gives the shell the volumes of a container. `hasOwnThread`: the volumes that last are open in that of the node's containers. */
+/**
+ * Registers a container's volumes with the shell. If the container has its own thread, its persistent volumes are
+ * already open on the node's containers thread.
+ */
 export function* setVolumes(shell: Ref<ShellProtocol>, volumes: readonly VolumeFiles[], hasOwnThread: boolean): Flow<Outcome<void>> {
   for (const volume of volumes) {
     const set = yield* ask(shell, shellTimeoutMs, 'volume', { ...shellVolume(volume, false), isOfOtherThread: hasOwnThread })
@@ -18,7 +21,10 @@ export function* setVolumes(shell: Ref<ShellProtocol>, volumes: readonly VolumeF
   return { ok: true, value: undefined }
 }
 
-/** `isNews`: its content replaces what is there; otherwise it is left alone, unless it is made anew for each container. */
+/**
+ * With `isNews`, the content replaces that of an existing volume. Otherwise an existing volume is left unchanged,
+ * unless it is recreated for each container.
+ */
 export function shellVolume(files: VolumeFiles, isNews: boolean): ShellVolume {
   const { of: _of, at, kept, isFrozen = false, nodePath, ...volume } = files
   return {
@@ -52,7 +58,7 @@ export function shellRun(config: ContainerConfig, image: Image, files: ShellFile
   }
 }
 
-/** A module is given only the volumes that show objects of the API. */
+/** A module only gets the volumes that are projected from API objects. */
 export function moduleRun(config: ContainerConfig, url: string, args: readonly string[]): ModuleRun {
   const { image, env, pod, resolvConf } = config
   const volumes = config.volumes.filter(({ kept }) => !kept)

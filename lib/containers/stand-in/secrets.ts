@@ -1,11 +1,11 @@
-// ContainerSecrets: what programs ask of the secrets port: a certificate of their own, and whether something is signed.
+// Gives a container's programs access to the crypto port, for certificates, tokens and signature checks.
 
 import type { CryptoProtocol } from '../../io/crypto/index.js'
 import { ask, type Ref } from '../../runtime/actor/index.js'
 import type { Process } from '../images/index.js'
 
 const timeoutMs = 5_000
-const issueTimeoutMs = 60_000 // A long key of RSA takes seconds.
+const issueTimeoutMs = 60_000 // Generating a large RSA key takes seconds.
 
 export const containerSecrets = (
   secrets: Ref<CryptoProtocol>,

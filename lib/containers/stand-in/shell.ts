@@ -1,7 +1,8 @@
-// ContainerShell: the shell of one container: what it runs if its image is one, otherwise a companion beside the program, begun when
-// somebody needs the container's files or runs a command in it.
+// The simulated shell of one container. If the container's command is a shell command, it is the main run. Otherwise a
+// companion run is started on demand, when a file is accessed or a command is executed in the container.
 //
-// Without it a container has the files of its image and no others, so that the thousands that nobody looks into cost no filesystem.
+// Until then, the container has only its image's static files, so thousands of containers can run without a filesystem
+// each.
 
 import type { ExecResult } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
@@ -11,13 +12,13 @@ import { entryOf } from './image-files.js'
 const lookTimeoutMs = 20_000
 const startingMs = 10
 const talkTimeoutMs = 20_000
-const writtenTimeoutMs = 500 // Whoever asks what a container uses waits for it.
+const writtenTimeoutMs = 500 // This is short because requests for the container's resource usage wait for it.
 export const mainRun = 1
 const companionRun = 2
 const companionArgv = ['sleep', 'infinity']
 
 export class ContainerShell {
-  /** The image's own program is a shell, and runs. */
+  /** True while the container's main command is running in the shell. */
   mainRuns = false
   readonly #shell: Ref<ShellProtocol>
   readonly #files: ShellFiles
@@ -25,7 +26,7 @@ export class ContainerShell {
   readonly #start: (argv: readonly string[], id: number) => Flow<boolean>
   #companion: 'none' | 'starting' | 'runs' = 'none'
 
-  /** `files`: the image's. `start`: starts a run of that id in the container's surroundings. */
+  /** `files` are the image's files. `start` starts a run with the given ID in the container's environment. */
   constructor(
     shell: Ref<ShellProtocol>,
     files: ShellFiles,
@@ -38,7 +39,7 @@ export class ContainerShell {
     this.#start = start
   }
 
-  /** Ids of what runs. */
+  /** The IDs of the active runs. */
   get runs(): readonly number[] {
     return [...(this.mainRuns ? [mainRun] : []), ...(this.#companion === 'none' ? [] : [companionRun])]
   }
@@ -56,13 +57,13 @@ export class ContainerShell {
     return yield* open(this.#shell, talkTimeoutMs, 'converse', { ...talk, id: yield* this.#run() })
   }
 
-  /** What is at that path at this moment; null: nothing, or nothing that the container may read. */
+  /** Reads a file or directory. Returns null if it does not exist or the container may not read it. */
   *look(path: string): Flow<ShellEntry | null> {
     const found = yield* this.open(path)
     return typeof found === 'string' ? null : found
   }
 
-  /** As `look`, or why not, in Go's words. */
+  /** Reads a file or directory. On failure, it returns the error message that Go would give. */
   *open(path: string): Flow<ShellEntry | string> {
     const mounted = this.#mounts.some(mount => `${path}/`.startsWith(`${mount.path}/`) || mount.path.startsWith(`${path}/`))
     const entry = mounted || this.runs.length > 0 ? null : entryOf(this.#files, path)
@@ -72,13 +73,13 @@ export class ContainerShell {
     return found.ok ? found.value : found.error.detail
   }
 
-  /** Why not; undefined: it is written. */
+  /** Writes a file. Returns undefined on success, or an error message. */
   *write(path: string, bytes: Uint8Array, mode: number): Flow<string | undefined> {
     const written = yield* ask(this.#shell, lookTimeoutMs, 'write', { id: yield* this.#run(), path, bytes, mode })
     return written.ok ? undefined : written.error.detail
   }
 
-  /** How many bytes are written outside of its volumes. */
+  /** Returns how many bytes the container has written outside its volumes. */
   *written(): Flow<number> {
     const [id] = this.runs
     if (id === undefined) return 0
@@ -86,7 +87,7 @@ export class ContainerShell {
     return written.ok ? written.value : 0
   }
 
-  /** A run to ask. */
+  /** Returns the ID of a run that can serve requests, and starts the companion if necessary. */
   *#run(): Flow<number> {
     if (this.mainRuns) return mainRun
     while (this.#companion === 'starting') yield* sleep('real', startingMs)

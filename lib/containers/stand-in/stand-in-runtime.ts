@@ -1,6 +1,7 @@
-// StandInRuntime: the kubelet's `ContainerRuntime` for stand-ins, which are actors of the thread `worker-1/containers`.
+// The kubelet's `ContainerRuntime` for stand-ins, which are actors on a thread such as `worker-1/containers`.
 //
-// Its images are built in, so a pull never waits. A pod needs no sandbox: each container binds the pod's address itself.
+// Its images are built in, so a pull never waits. A pod needs no sandbox, because each container binds the pod's
+// address itself.
 
 import {
   type ContainerConfig,
@@ -55,7 +56,7 @@ export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
     return done({ ok: true, value: undefined })
   }
 
-  removeSandbox(): void {} // A pod's volumes go with its last container.
+  removeSandbox(): void {} // A pod's volumes are removed with its last container.
 
   standInFor(image: string): PulledImage | undefined {
     const pulled = this.#pull(image)

@@ -1,4 +1,4 @@
-// WorkMeter: how much processor time a program took of late, by what each thing that it did costs. Pure.
+// Estimates a program's recent CPU usage by adding up the cost of its operations over a sliding window.
 
 import { usageWindowMs } from '../../kubernetes/client/index.js'
 
@@ -15,7 +15,7 @@ export class WorkMeter {
     this.#msOf[at] = (this.#msOf[at] as number) + cpuMs
   }
 
-  /** On average, over the window. */
+  /** Returns the average number of cores used during the window. */
   cores(nowMs: number): number {
     this.#advance(nowMs)
     return this.#msOf.reduce((sum, ms) => sum + ms, 0) / usageWindowMs

@@ -15,7 +15,7 @@ export const isFault = (action: Action): action is Fault => !isObjectActionName(
 
 export const isActionName = (name: unknown): boolean => isObjectActionName(name) || isRaftActionName(name) || kindNamed(name) !== undefined
 
-/** What came from elsewhere as an action, or why it is none. */
+/** Validates untrusted input. Returns the action or an error message. */
 export function readAction(value: unknown): Action | string {
   if (typeof value !== 'object' || value === null) return 'an action must be an object'
   const fields: Fields = 'deed' in value ? fromDeed(value) : (value as Fields)
@@ -36,7 +36,7 @@ function objectActionIn(action: ObjectAction['action'], { text, key, replicas }:
   return text.length > textLengthMax ? `the text is too large: the limit is ${textLengthMax / 1024} KiB` : { action, text }
 }
 
-/** The route was released with this form: `{ deed: 'cut', target: 'worker-1', other: 'control-0' }`. */
+/** Converts the released request format of the dashboard's route, such as `{ deed: 'cut', target: 'worker-1', other: 'control-0' }`. */
 const fromDeed = ({ deed, target, other, ...rest }: Fields): Fields => ({
   ...rest,
   action: deed,
@@ -52,7 +52,7 @@ function faultIn(fields: Fields): Fault | string {
   }
 }
 
-/** What was done, as a sentence to somebody who did it. */
+/** Describes the action in a sentence addressed to the user, such as "You apply objects". */
 export function sentenceOf(action: Action): string {
   if (isFault(action)) return faultSentence(action)
   if (isRaftAction(action)) return raftSentence(action)

@@ -14,7 +14,7 @@ export interface Choice {
 export interface Subject {
   readonly target: string
   readonly isMachine: boolean
-  /** What it is to the faults that have no button; absent: none of them hits it. */
+  /** The kind of target, which selects the additional faults that have no button of their own. If it is absent, none are offered. */
   readonly victim?: Victim
   readonly state: 'running' | 'paused' | 'down'
   readonly leads: boolean
@@ -24,7 +24,7 @@ export interface Subject {
 
 export interface Manner {
   readonly stayDown: boolean
-  /** The other end of the link; undefined: all others. */
+  /** The machine at the other end of the link, or undefined for all other machines. */
   readonly other: string | undefined
   readonly delayMs: number
 }

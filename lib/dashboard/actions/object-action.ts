@@ -1,6 +1,6 @@
 // The actions on API objects: apply, delete, restart and scale.
 
-/** An object is named by where the store keeps it: `deployments/default/web`. */
+/** An object is identified by its store key, such as `deployments/default/web`. */
 export type ObjectAction =
   /** Objects as YAML or JSON, applied one after the other. */
   | { readonly action: 'apply'; readonly text: string }
@@ -8,7 +8,7 @@ export type ObjectAction =
   | { readonly action: 'scale'; readonly key: string; readonly replicas: number }
 
 export const textLengthMax = 256 * 1024
-/** The field is an int32. */
+/** The `replicas` field is an int32. */
 export const replicasMax = 2 ** 31 - 1
 
 export const isObjectActionName = (name: unknown): name is ObjectAction['action'] =>

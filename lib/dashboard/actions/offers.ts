@@ -2,7 +2,10 @@
 
 import { catalogue, type FaultKind } from '../../faults/index.js'
 
-/** Where the page offers faults: at a machine of the control plane, one that keeps a member of the store, a node, a pod, or an apiserver. */
+/**
+ * The targets for which the dashboard offers faults: a control plane machine, a machine that runs a store member, a
+ * node, a pod or an apiserver.
+ */
 export type Victim = 'machine' | 'member' | 'node' | 'pod' | 'api'
 
 function canHit({ takes, draws }: FaultKind, victim: Victim): boolean {

@@ -1,9 +1,12 @@
 // Actions on the store's Raft group. Only the playground supports them, because it can pause time while a message is in flight.
 
 export type RaftAction =
-  /** Loses one message from the first member to the second: that of this number, or else the first that is under way. */
+  /**
+   * Drops one message from the first member to the second. `message` selects it by number, and defaults to the first
+   * message in flight.
+   */
   | { readonly action: 'drop'; readonly targets: readonly string[]; readonly message?: number }
-  /** The election timeouts of these members end now, all at the same moment. */
+  /** Makes the election timeouts of these members expire immediately and simultaneously. */
   | { readonly action: 'timeout'; readonly targets: readonly string[] }
 
 const targetsMax = 9
@@ -15,7 +18,7 @@ export const isRaftAction = (action: { readonly action: string }): action is Raf
 
 const isTarget = (name: unknown): name is string => typeof name === 'string' && name !== '' && name.length <= targetLengthMax
 
-/** The action, or why it is none. A machine's name stands for its store. */
+/** Returns the validated action or an error message. A machine's name refers to the store member on that machine. */
 export function readRaftAction(action: RaftAction['action'], fields: Readonly<Record<string, unknown>>): RaftAction | string {
   const { targets: names, message } = fields
   const known = action === 'drop' ? ['action', 'targets', 'message'] : ['action', 'targets']

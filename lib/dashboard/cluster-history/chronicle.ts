@@ -1,8 +1,8 @@
-// A chronicle holds a cluster's trace records. Every view queries it for one moment or one time range.
+// The cluster history holds a cluster's trace records. Every view queries it for one moment or one time range.
 //
-// Records may arrive in any order; queries behave as if they had arrived in time order. The chronicle keeps at most `messagesMax` messages,
-// `eventsMax` events and `statesMax` past states, and drops the oldest first. Everything except messages is complete from `sinceUs` on.
-// Dropped messages are replaced by a gap record that counts them.
+// Records may arrive in any order, and queries behave as if they had arrived in time order. The history keeps at most
+// `messagesMax` messages, `eventsMax` events and `statesMax` past states, and drops the oldest first. Everything except
+// messages is complete from `sinceUs` on. Dropped messages are replaced by a gap record that counts them.
 
 import type {
   ActionRecord,
@@ -25,27 +25,30 @@ import { after, Versions } from './versions.js'
 export const messagesMax = 400_000
 export const eventsMax = 50_000
 export const statesMax = 200_000
-/** Older details are forgotten by themselves: views do without them. */
+/** Old detail records are evicted independently of other records, because the views work without them. */
 const detailsMax = 100_000
-const forgottenShare = 0.25 // At a time.
-/** Longer under way are few: those to somebody who is paused, or far away. They are found apart, so that nobody looks through all others for them. */
+const forgottenShare = 0.25 // The fraction that is evicted when a limit is exceeded.
+/**
+ * Few messages are in flight for longer than this, such as those to a paused or distant actor. They are indexed
+ * separately, so that a range query does not have to scan all later messages.
+ */
 const flightUsMax = 200_000
 const vote = /vote/i
 const streamKinds: ReadonlySet<string> = new Set(['open', 'opened', 'items', 'end', 'failure', 'cancel'])
 const streamTypes: ReadonlySet<string> = new Set(['httpRequest', 'httpClosed', 'write', 'end', 'abort'])
 
-/** What happened at one moment and has no state. */
+/** A record of a momentary event, as opposed to a state. */
 export type EventRecord = NoteRecord | ActionRecord | VerdictRecord | WatchRecord
 
 export class Chronicle {
-  /** Since when it knows everything, and until when. */
+  /** The history is complete from `sinceUs` to `untilUs`. */
   sinceUs = 0
   untilUs = 0
-  /** Grows with everything that is added or taken back. */
+  /** Incremented whenever the history is extended or truncated. */
   changes = 0
-  /** Grows whenever the past is replaced. */
+  /** Incremented whenever the whole history is replaced. */
   rewrites = 0
-  /** In the order of their handling. */
+  /** Sorted by the time at which each message was handled. */
   messages: MessageRecord[] = []
   events: EventRecord[] = []
   gaps: GapRecord[] = []
@@ -73,20 +76,20 @@ export class Chronicle {
     if (this.#details.size > detailsMax) this.#forgetDetails()
   }
 
-  /** It is that time by now, though nothing may have happened. */
+  /** Extends the history to this time, even if there are no new records. */
   reach(us: number): void {
     if (us <= this.untilUs) return
     this.untilUs = us
     this.changes++
   }
 
-  /** It knows only the state at that moment, and nothing of how it came about. */
+  /** Marks the history as starting with a snapshot at this time, with no record of earlier changes. */
   startAt(us: number): void {
     this.sinceUs = us
     this.reach(us)
   }
 
-  /** Replaces its contents with those of a chronicle that was built aside. The other must not be used afterwards. */
+  /** Takes over the contents of a history that was built separately. `other` must not be used afterwards. */
   adopt(other: Chronicle): void {
     this.sinceUs = other.sinceUs
     this.messages = other.messages
@@ -109,7 +112,7 @@ export class Chronicle {
     this.rewrites++
   }
 
-  /** What happened after that did not: somebody goes on from there. */
+  /** Discards everything after this time, so that a rewound run can continue from there. */
   truncate(us: number): void {
     for (const message of this.messages.splice(after(this.messages, us))) this.#byId.delete(message.id)
     this.#late.length = after(this.#late, us)
@@ -129,12 +132,12 @@ export class Chronicle {
     return this.#byId.get(id)
   }
 
-  /** How many messages were handled by then. */
+  /** Returns the number of messages that were handled at or before this time. */
   placeOf(us: number): number {
     return after(this.messages, us)
   }
 
-  /** Those that were under way at any time between. */
+  /** Returns the messages that were in flight at any time in the range. */
   messagesBetween(fromUs: number, toUs: number): MessageRecord[] {
     const isSent = ({ sentUs }: MessageRecord): boolean => sentUs <= toUs
     const lastUs = toUs + flightUsMax
@@ -142,13 +145,16 @@ export class Chronicle {
     return found.concat(this.#late.slice(after(this.#late, Math.max(lastUs, fromUs - 1))).filter(isSent))
   }
 
-  /** The last of those by which leaders were elected by then, however long ago; those that were asked and not yet heard are among them. */
+  /**
+   * Returns up to `max` of the latest Raft vote messages sent by this time, however old they are. This includes
+   * messages that were still in flight.
+   */
   votesBefore(us: number, max: number): readonly MessageRecord[] {
     const until = after(this.#votes, us + flightUsMax)
     return this.#votes.slice(Math.max(0, until - max), until).filter(({ sentUs }) => sentUs <= us)
   }
 
-  /** All by then that open, feed or close a stream, between actors and over HTTP. */
+  /** Returns all messages up to this time that open, feed or close a stream, whether between actors or over HTTP. */
   streamMessages(us: number): readonly MessageRecord[] {
     return this.#streams.slice(0, after(this.#streams, us))
   }
@@ -157,7 +163,7 @@ export class Chronicle {
     return this.events.slice(after(this.events, fromUs - 1), after(this.events, toUs))
   }
 
-  /** Also those that are down: who ran once stays until it is forgotten. */
+  /** Includes actors that are down, until their records are evicted. */
   actorsAt(us: number): ActorRecord[] {
     return this.#actors.allAt(us)
   }
@@ -170,7 +176,7 @@ export class Chronicle {
     return this.#actors.of(address)
   }
 
-  /** Undefined: the source tells none, or they are forgotten. */
+  /** Returns undefined if the source does not report details, or if they have been evicted. */
   detailAt(address: string, us: number): DetailRecord | undefined {
     return us < this.#detailsSinceUs ? undefined : this.#details.at(address, us)
   }
@@ -180,17 +186,17 @@ export class Chronicle {
     return details.slice(after(details, fromUs - 1), after(details, toUs))
   }
 
-  /** Those whose key begins so: `pods/`, `pods/default/`. */
+  /** Returns the objects whose key starts with `prefix`, such as `pods/` or `pods/default/`. */
   objectsAt(us: number, prefix = ''): TracedObject[] {
     return this.#objects.allAt(us, prefix).flatMap(({ object }) => (object === null ? [] : [object]))
   }
 
-  /** The same with their keys, and with those that were deleted by then. */
+  /** Like `objectsAt`, but returns the records with their keys, and includes deleted objects. */
   objectRecordsAt(us: number, prefix = ''): ObjectRecord[] {
     return this.#objects.allAt(us, prefix)
   }
 
-  /** Null: it was deleted. Undefined: it was never there. */
+  /** Returns null if the object had been deleted by this time, and undefined if it had not existed yet. */
   objectAt(key: string, us: number): TracedObject | null | undefined {
     return this.#objects.at(key, us)?.object
   }
@@ -207,7 +213,7 @@ export class Chronicle {
     return this.#clock.at('', us)
   }
 
-  /** What each thread last told of itself by then. */
+  /** Returns each thread's latest load report at this time. */
   loadsAt(us: number): LoadRecord[] {
     return this.#loads.allAt(us)
   }

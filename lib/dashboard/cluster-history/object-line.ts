@@ -5,14 +5,20 @@ import { endOfJsonString, unpacked } from '../../runtime/std/index.js'
 import type { StoreKeyValue } from '../../store/storage/index.js'
 
 const decoder = new TextDecoder()
-/** So begins what an apiserver writes, which itself passes on as it is what begins so. */
+/**
+ * Matches the start of the JSON that an apiserver stores. The apiserver itself also passes on text with this prefix
+ * without parsing it.
+ */
 const beginning = /^\{"kind":"([^"\\]+)","apiVersion":"[^"\\]+","metadata":\{(?=")/
 const managedFields = '"managedFields":['
 const quoteMark = 0x22
 const isOpening = (code: number): boolean => code === 0x7b || code === 0x5b
 const isClosing = (code: number): boolean => code === 0x7d || code === 0x5d
 
-/** An ObjectRecord as text. `key`: as a trace names it. Undefined: the object has to be read, since no apiserver wrote it or it has secrets. */
+/**
+ * Returns a serialized `ObjectRecord`. `key` is the object's key in the trace. Returns undefined if the object must be
+ * parsed, because it is a Secret or was not written by an apiserver.
+ */
 export function objectLine(atUs: number, key: string, { value, modRevision }: StoreKeyValue): string | undefined {
   const text = decoder.decode(unpacked(value))
   const [{ length: start } = '', kind = 'Secret'] = beginning.exec(text) ?? []
@@ -23,7 +29,10 @@ export function objectLine(atUs: number, key: string, { value, modRevision }: St
   return `${head}${text.slice(0, start)}"resourceVersion":"${modRevision}",${rest}}\n`
 }
 
-/** Where managedFields stand in the metadata that begins there, with one comma. They are never its only member. */
+/**
+ * Returns the range of `managedFields` and one adjacent comma in the metadata that starts at `start`. It is never the
+ * only field of the metadata.
+ */
 function managedIn(text: string, start: number): { readonly from: number; readonly to: number } | undefined {
   for (let at = start, depth = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
@@ -39,7 +48,7 @@ function managedIn(text: string, start: number): { readonly from: number; readon
 const withComma = (text: string, from: number, to: number): { readonly from: number; readonly to: number } =>
   text[from - 1] === ',' ? { from: from - 1, to } : { from, to: to + 1 }
 
-/** After the bracket that ends the list in which that place is. */
+/** Returns the index after the closing bracket of the list that contains `start`. */
 function endOfList(text: string, start: number): number {
   let at = start
   for (let depth = 1; at < text.length && depth > 0; at++) {

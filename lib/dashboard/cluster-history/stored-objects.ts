@@ -7,7 +7,7 @@ import type { StoreEvent, StoreKeyValue } from '../../store/storage/index.js'
 const root = '/registry/'
 const decoder = new TextDecoder()
 
-/** Undefined: no object of the API, or none that can be read. */
+/** Returns undefined if the key does not belong to an API object or the value cannot be decoded. */
 export function storedObject(atUs: number, { type, kv }: StoreEvent): ObjectRecord | undefined {
   if (!kv.key.startsWith(root)) return undefined
   const outline = { what: 'object', atUs, revision: kv.modRevision, key: kv.key.slice(root.length) } as const
@@ -21,7 +21,8 @@ function objectIn({ value, modRevision }: StoreKeyValue): TracedObject | undefin
     const object = JSON.parse(decoder.decode(unpacked(value)))
     const { kind, metadata } = object
     if (typeof metadata?.name !== 'string' || typeof kind !== 'string') return undefined
-    delete metadata.managedFields // Nobody else has it yet: to copy it takes as long as to read it.
+    // The object is not shared yet, so it is changed in place. Copying it would take as long as parsing it.
+    delete metadata.managedFields
     metadata.resourceVersion = String(modRevision)
     return object
   } catch {
@@ -34,8 +35,8 @@ type Fields = Readonly<Record<string, unknown>>
 const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null
 
 /**
- * The objects in a message that a store sent to an apiserver: the batches of its watch, and the ranges that it loaded before. `known`: the newest
- * revision told so far, for each key: each is told once, though several apiservers hear of it.
+ * Extracts the objects from a watch batch or range response that a store sent to an apiserver. `known` holds the latest
+ * reported revision of each key, so that each revision is reported once even though several apiservers receive it.
  */
 export function objectsTold(atUs: number, body: unknown, known: Map<string, number>): ObjectRecord[] {
   const events: StoreEvent[] = []
@@ -45,7 +46,7 @@ export function objectsTold(atUs: number, body: unknown, known: Map<string, numb
   return events.flatMap(event => {
     const { key, modRevision } = event.kv
     if (typeof key !== 'string' || modRevision <= (known.get(key) ?? 0)) return []
-    known.delete(key) // So that those that change stand last.
+    known.delete(key) // Reinserting moves the key to the end, so that recently changed keys are evicted last.
     known.set(key, modRevision)
     const record = storedObject(atUs, event)
     return record === undefined ? [] : [record]
@@ -56,7 +57,7 @@ const knownMax = 100_000
 
 type Reference = Pick<TracedObject, 'apiVersion' | 'kind' | 'metadata'>
 
-/** Hears what stores tell apiservers, and tells of the objects in it. */
+/** Observes the messages from stores to apiservers, and emits a record for each object change in them. */
 export class ObjectTeller {
   readonly #tell: (record: ObjectRecord) => void
   readonly #known = new Map<string, number>()

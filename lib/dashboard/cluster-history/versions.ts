@@ -30,13 +30,13 @@ export class Versions<T extends Timed> {
     this.#size++
   }
 
-  /** Undefined: it was not there yet. */
+  /** Returns the version that was valid at this time, or undefined if the key did not exist yet. */
   at(key: string, us: number): T | undefined {
     const versions = this.#all.get(key)
     return versions?.[after(versions, us) - 1]
   }
 
-  /** Everything that was there at that time, in the order in which it came. */
+  /** Returns the version of each key at this time, in the order in which the keys were added. */
   allAt(us: number, prefix = ''): T[] {
     const found: T[] = []
     for (const [key, versions] of this.#groupOf(prefix)) {
@@ -47,7 +47,7 @@ export class Versions<T extends Timed> {
     return found
   }
 
-  /** All versions of one thing, the oldest first. */
+  /** Returns all versions of a key, oldest first. */
   of(key: string): readonly T[] {
     return this.#all.get(key) ?? []
   }
@@ -56,7 +56,7 @@ export class Versions<T extends Timed> {
     return this.#all.keys()
   }
 
-  /** Everything after that time did not happen. */
+  /** Discards all versions after this time. */
   truncate(us: number): void {
     for (const [key, versions] of this.#all) {
       this.#size -= versions.length - after(versions, us)
@@ -66,7 +66,10 @@ export class Versions<T extends Timed> {
     this.#lastUs = Math.min(this.#lastUs, us)
   }
 
-  /** Nobody looks further back than that: of what was before only the last version stays, and nothing of what `isOver` by then. */
+  /**
+   * Discards the versions that were superseded by this time. A key is removed entirely if its last version is no later
+   * than this time and satisfies `isOver`.
+   */
   forget(us: number, isOver: (version: T) => boolean): void {
     for (const [key, versions] of this.#all) {
       this.#size -= versions.splice(0, after(versions, us) - 1).length
@@ -100,7 +103,7 @@ export class Versions<T extends Timed> {
 
 const groupIn = (key: string): string => key.slice(0, key.indexOf('/') + 1)
 
-/** How many of them were by that time. */
+/** Returns the number of items at or before this time, which is also the index of the first later item. */
 export function after(sorted: readonly Timed[], us: number): number {
   const { length } = sorted
   return length === 0 || (sorted[length - 1] as Timed).atUs <= us ? length : firstPlace(length, at => (sorted[at] as Timed).atUs > us)

@@ -8,15 +8,15 @@ import type { HttpRequest, HttpResponse } from '../../io/http/index.js'
 export type Reply = Omit<HttpResponse, 'id'>
 
 export type Access =
-  /** Below the token, without its query: `deed`. */
+  /** `path` is the part between the token and the query, such as "stream". */
   { readonly path: string; readonly query: string; readonly reply?: never } | { readonly reply: Reply }
 
-/** As any port that leads here: of a tunnel it is another one. */
+/** Any port is allowed, because a tunnel may expose the server on a different one. */
 const hostForm = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/
 
 const encoder = new TextEncoder()
 
-/** Nothing but the page's own files; no frame shows it, no address tells of it. */
+/** These headers let the dashboard load only its own files, forbid framing, and keep its URL out of referrers. */
 const guards: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
   'content-security-policy':
@@ -44,19 +44,19 @@ export function accessOf({ path: asked, headers }: Pick<HttpRequest, 'path' | 'h
   const { host = '', origin } = headers
   if (!hostForm.test(host)) return { reply: sentence(403, 'the dashboard is only served at 127.0.0.1 and localhost') }
   if (origin !== undefined && origin !== `http://${host}`) return { reply: sentence(403, 'cross-origin requests are not allowed') }
-  // The page's files are named relative to it.
+  // Redirect to the URL with a trailing slash, because the dashboard loads its files by relative paths.
   if (rest.length === 0) return { reply: sentence(308, 'redirecting to the dashboard', { location: `/${token}/` }) }
   return { path: rest.join('/'), query: queries.join('?') }
 }
 
-/** Its time tells nothing of where they differ. */
+/** Compares in constant time, so that timing does not reveal where the strings differ. */
 function isSame(given: string, token: string): boolean {
   let difference = given.length ^ token.length
   for (let at = 0; at < token.length; at++) difference |= (given.charCodeAt(at % (given.length || 1)) || 0) ^ token.charCodeAt(at)
   return difference === 0 && token !== ''
 }
 
-/** The value of that name in a query; empty: there is none. */
+/** Returns the value of a query parameter, or '' if it is absent. */
 export function queryValue(query: string, name: string): string {
   const pair = query.split('&').find(one => one.startsWith(`${name}=`))
   return pair?.slice(name.length + 1) ?? ''

@@ -21,14 +21,14 @@ type Told = ObjectRecord | ObjectText
 export interface ObjectListener {
   readonly nowMs: number
   run(flow: Flow<void>): void
-  /** The present moment of the trace. */
+  /** Returns the current trace time. */
   nowUs(): number
-  /** The moment of the trace at which the cluster's clock showed that. */
+  /** Converts a time on the cluster's clock to trace time. */
   usAt(clusterMs: number): number
   objects(records: readonly Told[]): void
-  /** Objects that were there at the start and have not been told. */
+  /** Receives objects that existed when the feed started and have not been reported yet. */
   unchanged(records: readonly Told[]): void
-  /** The versions before those of the start, in order. */
+  /** Receives the object versions that precede the initial snapshot, in order. */
   earlier(records: readonly Told[]): void
 }
 
@@ -38,18 +38,21 @@ const allButEvents = [
   { key: objects.key, end: eventKeys.key },
   { key: eventKeys.end, end: objects.end }
 ]
-/** Not only objects: so every revision shows itself, and a member that is behind shows by its silence. */
+/**
+ * The feed watches all keys, not only objects. Every revision then produces an event, so a lagging member can be
+ * detected by its silence.
+ */
 const everyKey = { key: '\0', end: '\0' }
-const revisionsMax = 4096 // How far back the past is loaded.
+const revisionsMax = 4096 // The number of past revisions to load.
 const earlierBytesMax = 16 << 20
-const behindMsMax = 10_000 // Then it skips to the present.
+const behindMsMax = 10_000 // If the feed lags by more than this, it skips to the current state.
 const checkMs = 500
 const loadDeadlineMs = 10_000
 const openTimeoutMs = 2_000
 const idleMs = 1_000
 const reopenDelayMs = 50
 const watchWindow = 1024
-const restMs = 100 // Nobody sees more than ten pictures a second of what happens; a sentence a tenth of a second later is no worse.
+const restMs = 100 // The minimum interval between watch batches. Users would not notice more than ten updates per second.
 const decoder = new TextDecoder()
 
 export interface Named {
@@ -59,18 +62,18 @@ export interface Named {
 }
 
 export class ObjectFeed {
-  /** What it is loading. `store`: the store has not responded yet. */
+  /** The data that the feed is still loading. 'store' means that the store has not responded yet. */
   awaits: 'store' | 'present' | 'past' | 'nothing' = 'store'
   readonly #store: StoreClient
   readonly #listener: ObjectListener
   readonly #known = new Set<string>()
   #revision = 0
-  /** The keys that have been told, until the Events are loaded. */
+  /** The keys that have been reported. They are tracked only until the Events are loaded. */
   #touched: Set<string> | undefined = new Set()
-  /** When each object of the start was last written, until the past is loaded. */
+  /** The last write time of each object in the initial snapshot. It is cleared once the older versions are loaded. */
   readonly #startUs = new Map<string, number>()
   #lastUs = 0
-  /** The store had that revision at that moment. */
+  /** The store's revision at the last poll, and the time of that poll. */
   #checked = { revision: 0, atUs: 0 }
 
   constructor(store: StoreClient, listener: ObjectListener) {
@@ -78,13 +81,13 @@ export class ObjectFeed {
     this.#listener = listener
   }
 
-  /** The moment since which changes are missing. Undefined: the store has reported none that the feed lacks. */
+  /** The time since which the feed is missing changes, or undefined if it has reached the last polled revision. */
   get behindSinceUs(): number | undefined {
     if (this.awaits === 'present') return 0
     return this.#revision < this.#checked.revision ? this.#checked.atUs : undefined
   }
 
-  /** Keeps asking the store for its revision, to learn whether the feed lags. */
+  /** Polls the store's revision to detect whether the feed lags. */
   *check(): Flow<void> {
     for (; ; yield* sleep('real', checkMs)) {
       if (this.#revision < this.#checked.revision) continue
@@ -93,7 +96,7 @@ export class ObjectFeed {
     }
   }
 
-  /** The object at that key, if there is one: `deployments/default/web`. */
+  /** Returns the kind and name of the object at a key such as `deployments/default/web`, if it exists. */
   *named(key: string): Flow<Named | undefined> {
     if (!this.#known.has(key)) return undefined
     const at = objects.key + key
@@ -112,7 +115,7 @@ export class ObjectFeed {
     }
   }
 
-  /** True: it has told how everything was at the revision it goes on from. */
+  /** Reports a snapshot at the store's current revision, from which the watch then continues. Returns whether it succeeded. */
   *#load(): Flow<boolean> {
     const deadlineMs = this.#listener.nowMs + loadDeadlineMs
     const current = yield* this.#store.revision(deadlineMs)
@@ -140,7 +143,7 @@ export class ObjectFeed {
     return all
   }
 
-  /** `told`: the revision of each object at the start. */
+  /** Loads the Events and the older object versions. `told` has the revision of each object in the initial snapshot. */
   *#loadPast(startRevision: number, told: ReadonlyMap<string, number>): Flow<void> {
     const startUs = this.#listener.nowUs()
     const takeEvents = (page: readonly StoreKeyValue[]): void => this.#tellUnchanged(page, startUs)
@@ -174,7 +177,7 @@ export class ObjectFeed {
     this.#listener.unchanged(records)
   }
 
-  /** Without those of Events. Undefined: they cannot be read, or are too large. */
+  /** Returns the changes between two revisions, except those to Events. Returns undefined if they cannot be read or are too large. */
   *#changesBetween(from: number, to: number): Flow<StoreEvent[] | undefined> {
     const wanted = { ...everyKey, startRevision: from + 1, packed: true }
     const opened = yield* open(this.#store.current, openTimeoutMs, 'watch', wanted, watchWindow)
@@ -195,7 +198,10 @@ export class ObjectFeed {
     return reached < to ? undefined : changes
   }
 
-  /** Until its member fails, or says nothing while others know more. False: it has to load the present again. */
+  /**
+   * Watches one store member until it fails, or stays silent although newer revisions exist. Returns false if the feed
+   * must load a new snapshot.
+   */
   *#watch(): Flow<boolean> {
     const store = this.#store.current
     const wanted = { ...everyKey, startRevision: this.#revision + 1, packed: true, restMs }
@@ -255,7 +261,7 @@ export class ObjectFeed {
     return told
   }
 
-  /** The newest time at which somebody set a field of it. */
+  /** Estimates when the object was last written from the latest timestamp in its managed fields. */
   #writtenUs({ value }: StoreKeyValue, nowUs: number): number | undefined {
     const times = decoder.decode(unpacked(value)).matchAll(/"time":"([\dTZ:-]{20})"/g)
     const newest = [...times].reduce((last, [, time = '']) => (time > last ? time : last), '')

@@ -18,17 +18,17 @@ export type PageContext = WitnessContext & Pick<Context<HttpOwner, 'look'>, 'lif
 
 export interface PageOptions {
   readonly token: string
-  /** What is shown, in a few words. */
+  /** A short title for the cluster. */
   readonly title: string
-  /** Where the cluster takes requests. */
+  /** The path of the cluster's control socket. */
   readonly controlSocket: string
-  /** Absent: it has no logs and no terminal. */
+  /** The API server's endpoint. Without it, the dashboard offers no logs or terminal. */
   readonly api?: ApiPlace
 }
 
 /** Large enough for the text of `apply` with every character escaped. */
 export const bodyBytesMax = 2 << 20
-const passedBytesMax = 768 << 10 // The control socket takes 1 MiB.
+const passedBytesMax = 768 << 10 // The control socket accepts requests of up to 1 MiB.
 const tellingsMax = 16
 const ticketsMax = 16
 const ticketMs = 60_000
@@ -45,7 +45,7 @@ const types: Readonly<Record<string, string>> = {
   json: 'application/json'
 }
 
-/** What the page may ask of the control socket beside faults to inject. The body is the method's parameters. */
+/** The routes that are forwarded to the control socket, apart from fault injection. The request body holds the method's parameters. */
 const controlRoutes: ReadonlyMap<string, { readonly verb: string; readonly method: string }> = new Map([
   ['faults', { verb: 'GET', method: 'faults' }],
   ['experiment', { verb: 'GET', method: 'experiment' }],
@@ -60,8 +60,8 @@ export class PageServer {
   readonly #api: ApiClient
   readonly #podStreams: PodStreams
   readonly #tellings = new Map<number, Running>()
-  readonly #tickets = new Map<string, number>() // Until when each is good.
-  /** No other life of a page server has it. */
+  readonly #tickets = new Map<string, number>() // The expiry time of each ticket.
+  /** Uniquely identifies this incarnation of the server. */
   readonly #name: string
 
   constructor(ctx: PageContext, options: PageOptions, witness: Witness, api: ApiClient) {
@@ -74,7 +74,8 @@ export class PageServer {
   }
 
   /**
-   * A word that leads to the page once, of late. It goes to a browser by its command line, which all users of the machine may read: the token must not.
+   * Registers a short-lived, single-use ticket that redirects to the dashboard. The browser is launched with a ticket
+   * instead of the token, because every user of the machine can read its command line.
    */
   expect(ticket: string): void {
     const { nowMs } = this.#ctx
@@ -137,7 +138,7 @@ export class PageServer {
     return { status: 200, headers: headsOf(type), body }
   }
 
-  // Telling --------------------------------------------------------------------------------------------
+  // Trace streams
 
   #stream(id: number, query: string): void {
     const [before, since] = [queryValue(query, 'before'), queryValue(query, 'since')]

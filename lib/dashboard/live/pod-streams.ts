@@ -8,7 +8,7 @@ import { ask, type Flow } from '../../runtime/actor/index.js'
 import { headsOf, queryValue, type Reply, sentence } from './access.js'
 import type { WitnessContext } from './witness.js'
 
-/** Where the API server listens, and the certificate to show there. */
+/** The API server's address and the TLS credentials for connecting to it. */
 export type ApiPlace = Pick<HttpRelay, 'address' | 'port' | 'trust'>
 
 export type PodRoute = 'logs' | 'terminal'
@@ -32,7 +32,7 @@ export class PodStreams {
     this.#api = api
   }
 
-  /** Returns the reply if the API server does not give one. */
+  /** Returns an error response if the request cannot be relayed, or undefined if the API server responds to it. */
   *relay(route: PodRoute, query: string, { id, headers }: HttpRequest): Flow<Reply | undefined> {
     const path = apiPathOf(route, query)
     if (typeof path !== 'string') return path

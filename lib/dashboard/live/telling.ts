@@ -1,9 +1,10 @@
-// One streaming response: the cluster's recorded history, followed by live records until the client disconnects.
+// Streams the cluster's recorded history in one HTTP response, followed by live records until the client disconnects.
 //
-// The next piece is sent only after the client has read the last one. A client that falls behind gets every state change, but only a count
-// of the messages. A client that reconnects resumes after its last mark, if the history still has it.
+// The next chunk is sent only after the client has read the last one. A client that falls behind gets every state
+// change, but only a count of the messages. The stream contains marks, which are resume points that also say how
+// current it is. A client that reconnects resumes after its last mark, if the history still has it.
 //
-// A client can also start with a snapshot of the present and fetch the past in a second request. Each mark says how current the stream is.
+// A client can also start with a snapshot of the present and fetch the past in a second request.
 
 import { httpPort } from '../../io/http/index.js'
 import { ask, type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
@@ -13,11 +14,14 @@ import { headsOf } from './access.js'
 import type { Witness, WitnessContext } from './witness.js'
 
 export type Extent =
-  /** If it cannot resume at that mark, it starts with a snapshot at `sinceUs` or the present, whichever is earlier; by default, with all history. */
+  /**
+   * Resumes after the given mark. If that is not possible, the stream starts with a snapshot at `sinceUs` or the
+   * present, whichever is earlier. Without `sinceUs`, it starts with the whole history.
+   */
   | { readonly after: string; readonly sinceUs: number | undefined }
-  /** All history before that mark. It ends with the mark. */
+  /** Sends the history before the given mark, and ends with that mark. */
   | { readonly before: string }
-  /** To be saved: without marks, and it ends. */
+  /** Records for this duration and then ends. The output is meant for a trace file, and has no marks. */
   | { readonly forMs: number }
 
 export type Wish = Extent & {
@@ -28,17 +32,17 @@ export type Wish = Extent & {
 
 const pieceLength = 1 << 20
 const waitMs = 100
-const heartbeatMs = 500 // So that a reader can tell a quiet cluster from a stream that lags.
-/** A reader that has missed more starts again at the present. */
+const heartbeatMs = 500 // Heartbeats let a reader distinguish an idle cluster from a lagging stream.
+/** A reader that has missed more characters than this gets a new snapshot instead. */
 const missedLengthMax = 4 << 20
-/** A store without a quorum serves no objects, and that must not keep anybody from healing it. */
+/** A store without a quorum serves no objects. The wait is short, so that the user can still open the dashboard and heal the store. */
 const storeMsMax = 3_000
 const loadMsMax = 30_000
 const writeTimeoutMs = 60_000
-/** All that is known is much at the beginning: until then nobody is behind. */
+/** The initial history is large, so a new reader is not considered to be behind during this period. */
 const patienceMs = 20_000
 const behindMax = 20
-/** What happens in the last moments is known a little later. */
+/** A recording runs this much longer, because records arrive with some delay. */
 const settleMs = 1_000
 const encoder = new TextEncoder()
 
@@ -61,7 +65,7 @@ export class Telling {
     this.#ctx.tell(http, isWhole ? 'end' : 'abort', { ids: [id] })
   }
 
-  /** False: it must not be taken for all there was. */
+  /** Returns false if the stream is incomplete and must be aborted. */
   *#tell(): Flow<boolean> {
     const { history, clock } = this.#witness
     const wish = this.#wish
@@ -85,7 +89,7 @@ export class Telling {
     return yield* this.#follow(next, endMs, 'forMs' in wish ? Number.POSITIVE_INFINITY : patienceMs)
   }
 
-  /** Waits for the objects while the server is starting. False: the reader is gone. */
+  /** Waits for the objects to load while the server is starting. Returns false if the reader has disconnected. */
   *#untilLoaded(needsPast: boolean): Flow<boolean> {
     const limitsMs = { store: storeMsMax, present: loadMsMax, past: needsPast ? loadMsMax : 0, nothing: 0 }
     for (const beganMs = this.#ctx.nowMs; this.#ctx.nowMs - beganMs < limitsMs[this.#witness.awaits]; yield* sleep('real', waitMs))
@@ -93,7 +97,7 @@ export class Telling {
     return true
   }
 
-  /** Returns the batch that follows it, or undefined if the reader is gone. */
+  /** Sends a snapshot. Returns the number of the next batch, or undefined if the reader has disconnected. */
   *#snapshot(wantedUs: number): Flow<number | undefined> {
     const { history } = this.#witness
     const { next } = history
@@ -101,7 +105,7 @@ export class Telling {
     return (yield* this.#begin(history.snapshot(sinceUs), next, { sinceUs })) ? next : undefined
   }
 
-  /** For `wholeMs`, a reader gets all messages even if it is behind. */
+  /** Sends the batches as they arrive. During the first `wholeMs`, the reader gets all messages even if it is behind. */
   *#follow(from: number, endMs: number, wholeMs: number): Flow<boolean> {
     const { history } = this.#witness
     const patientUntilMs = this.#ctx.nowMs + wholeMs
@@ -123,7 +127,10 @@ export class Telling {
     }
   }
 
-  /** Sends what stands for all before that batch. It is shown as it comes; a reader that is interrupted in it starts again. */
+  /**
+   * Sends the lines that represent everything before batch `next`. The reader displays them as they arrive, but must
+   * start over if it is interrupted.
+   */
   *#begin(lines: readonly string[], next: number, times: MarkTimes = {}): Flow<boolean> {
     const isMarked = !('forMs' in this.#wish)
     if (isMarked && !(yield* this.#write(markLine('', true, { ...times, sentUs: this.#witness.clock.nowUs() })))) return false
@@ -143,7 +150,7 @@ export class Telling {
     return markLine(`${this.#wish.name}.${next}`, false, { sentUs: clock.nowUs(), untilUs: history.knownUsBefore(next) })
   }
 
-  /** Undefined: the mark is too old, or from another life of the server. */
+  /** Returns the batch number in a mark, or undefined if the mark is too old or from another incarnation of the server. */
   #batchAt(mark: string): number | undefined {
     const { name } = this.#wish
     const { history } = this.#witness
@@ -151,7 +158,7 @@ export class Telling {
     return next >= history.first && next <= history.next ? next : undefined
   }
 
-  /** Whether it was taken. */
+  /** Returns whether the write succeeded. */
   *#write(text: string): Flow<boolean> {
     if (text === '') return true
     const body = { ids: [this.#wish.id], bytes: encoder.encode(text) }

@@ -14,7 +14,7 @@ export class TraceClock {
   #last: ClockRecord
   #offsetUs: number
 
-  /** Until a record says better, the trace begins now. */
+  /** Until the first clock record arrives, the trace is assumed to start now. */
   constructor(clocks: Clocks) {
     const { nowMs, clusterMs } = clocks
     this.#clocks = clocks
@@ -22,7 +22,7 @@ export class TraceClock {
     this.#offsetUs = -nowMs * 1000
   }
 
-  /** When the trace began, by the cluster's clock as it was then: who sets it forward later does not move the beginning. */
+  /** The cluster time at which the trace started. Advancing the cluster's clock later does not change it. */
   get beganMs(): number {
     const { clusterMs, atUs, scale } = this.#first ?? this.#last
     return Math.round(clusterMs - (atUs / 1000) * scale)
@@ -37,7 +37,10 @@ export class TraceClock {
     return Math.round(atUs + ((clusterMs - thenMs) * 1000) / scale)
   }
 
-  /** In the order in which they are told. Real time has no steps: the first record says enough of it. */
+  /**
+   * Applies the clock records, which must be passed in order. The offset from real time is computed only once, because
+   * real time does not jump.
+   */
   learn(records: readonly TraceRecord[]): void {
     const isFirst = this.#last.atUs === 0
     const clocks = records.filter(record => record.what === 'clock')

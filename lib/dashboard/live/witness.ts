@@ -20,7 +20,7 @@ const lookUnwatchedMs = 1_000
 const recordsMax = 10_000 // Per poll, except the first. Any excess stays in the threads' buffers, which may drop it.
 const traceTimeoutMs = 5_000
 const watchesTimeoutMs = 5_000
-/** Whoever reads the threads' memory reads far less on average, but now and then a whole piece of what many said at once. */
+/** The average rate from the threads' buffers is far lower, but a single read can return a burst from many threads. */
 const messagesPerSecondMax = 60_000
 const limits = { lengthMax: 32 << 20, ageMsMax: 10 * 60_000, messagesPerSecondMax }
 
@@ -34,13 +34,16 @@ export class Witness {
   #pending: (TraceRecord | ObjectText)[] = []
   #isWatched = false
   #isLooking = false
-  #tracedUs = 0 // The threads' records are read up to this moment.
-  #tracingUs: number | undefined // They will be up to this one, when the trace port has no more.
-  /** Somebody looks again: what watchers asked for meanwhile was not kept. */
+  #tracedUs = 0 // The threads' records have been read up to this time.
+  #tracingUs: number | undefined // The next value of `#tracedUs`, once the trace port is drained.
+  /**
+   * Set when a viewer connects. Watch requests are not retained while there is no viewer, so the open watches must be
+   * fetched from the apiservers.
+   */
   #asksWatches = false
   /** Which objects the history still lacks. */
   awaits: ObjectFeed['awaits'] = 'store'
-  /** Before, it knows neither the time nor anything else. */
+  /** Whether the first poll has finished. Until then, the recorder has neither the trace time nor any records. */
   hasLooked = false
 
   constructor(ctx: WitnessContext, store: StoreClient, apiservers: readonly Ref<ServerProtocol>[]) {
@@ -72,7 +75,7 @@ export class Witness {
     for (const record of records) this.#pending.push(record)
   }
 
-  /** While somebody watches, more is told, and sooner. */
+  /** Sets whether a dashboard is connected. While one is, the threads record more detail and are polled more often. */
   watch(isWatched: boolean): void {
     if (this.#isWatched === isWatched) return
     this.#isWatched = isWatched
@@ -82,7 +85,7 @@ export class Witness {
     this.#ctx.timer('look', 'real', 0)
   }
 
-  /** When the timer `look` is due. */
+  /** Handles the polling timer. */
   look(): void {
     if (!this.#isLooking) this.#ctx.run(this.#look())
   }
@@ -91,7 +94,7 @@ export class Witness {
     this.#isLooking = true
     while ((yield* this.#read()) && !this.hasLooked);
     this.#isLooking = false
-    // Objects have their times by the clock of the trace, which is known now.
+    // The object feed starts after the first poll, because it needs the trace clock for its timestamps.
     if (!this.hasLooked) for (const flow of [this.#feed.follow(), this.#feed.check()]) this.#ctx.run(flow)
     this.hasLooked = true
     if (this.#asksWatches) for (const apiserver of this.#apiservers) this.#ctx.run(this.#meetWatchers(apiserver))
@@ -101,7 +104,7 @@ export class Witness {
 
   *#meetWatchers(to: Ref<ServerProtocol>): Flow<void> {
     const answer = yield* ask(to, watchesTimeoutMs, 'watches')
-    if (!answer.ok) return // Who begins to watch another is seen.
+    if (!answer.ok) return // Clients that reconnect to another apiserver will appear in the trace.
     const { revision, watches } = answer.value
     const atUs = this.clock.nowUs()
     for (const { from, text: asked, isTied, stream = 0 } of watches) {
@@ -110,7 +113,7 @@ export class Witness {
     }
   }
 
-  /** Whether the threads remember more. */
+  /** Returns whether the threads' buffers hold more records. */
   *#read(): Flow<boolean> {
     this.#tracingUs ??= this.clock.nowUs()
     const answer = yield* ask(this.#ctx.port(tracePort), traceTimeoutMs, 'next', { recordsMax })
@@ -142,5 +145,5 @@ export class Witness {
 
 const isWarning = (record: TraceRecord | ObjectText): boolean => record.what === 'object text' && saysWarning(record.text)
 
-/** Who makes tokens, compares passwords and encrypts; who has keys encrypted; and who reads keys and writes the audit log. */
+/** The text of messages to and from these ports is removed. They handle tokens, passwords, encryption keys and the audit log. */
 const silent = [':secrets', ':named-files', ':local-grpc']

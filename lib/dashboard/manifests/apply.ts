@@ -8,7 +8,7 @@ import { isManifest, objectsIn, readDocuments } from '../../kubernetes/yaml/inde
 import type { Flow } from '../../runtime/actor/index.js'
 import { firstNames } from '../../runtime/std/index.js'
 
-/** What came of it, as a sentence to whoever asked for it. */
+/** The outcome of an action, with a message for the user. */
 export interface Answer {
   readonly ok: boolean
   readonly text: string
@@ -41,7 +41,7 @@ export function* applyText(api: ApiClient, text: string): Flow<Answer> {
   return { ok: true, text: `${listed(applied)}.` }
 }
 
-/** Asks for its deletion, and of what it owns: something may hold it for a while. */
+/** Requests the deletion of the object and its dependents. The object may continue to exist for a while. */
 export function* removeObject(api: ApiClient, object: Reference): Flow<Answer> {
   const found = yield* resourceOf(api, object)
   if (typeof found === 'string') return { ok: false, text: found }
@@ -57,9 +57,9 @@ function listed(names: readonly string[]): string {
   return `${shown} ${names.length === 1 ? 'was' : 'were'} applied`
 }
 
-// Reading --------------------------------------------------------------------------------------------
+// Parsing
 
-/** The objects of all documents and lists in it, or what is wrong. */
+/** Returns the objects from all documents and lists in the text, or an error message. */
 export function readObjects(text: string): readonly Reference[] | string {
   let objects: readonly unknown[]
   try {
@@ -73,13 +73,13 @@ export function readObjects(text: string): readonly Reference[] | string {
   return objects.length === 0 ? 'The text contains no objects.' : (objects as readonly Reference[])
 }
 
-// Finding --------------------------------------------------------------------------------------------
+// Discovery
 
 interface Discovered {
   readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean }[]
 }
 
-/** As the cluster says: kinds come and go. */
+/** Looks up the kind through API discovery on every call, because kinds can be added and removed. */
 export function* resourceOf(api: ApiClient, { apiVersion, kind }: Reference): Flow<Resource | string> {
   const [version = '', group = ''] = apiVersion.split('/').reverse()
   const unknown = `this cluster has no kind ${kind} in ${apiVersion}`

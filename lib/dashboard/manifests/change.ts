@@ -16,7 +16,7 @@ interface Workload extends ApiObject {
 const restartedAt = 'kubectl.kubernetes.io/restartedAt'
 const refused = (text: string): Answer => ({ ok: false, text })
 
-/** `object` is what the action's key stands for, and `clusterMs` the cluster's time of day. */
+/** `object` is the object that the action's key refers to, and `clusterMs` is the cluster's current time. */
 export function* changeObjects(api: ApiClient, action: ObjectAction, object: Reference | undefined, clusterMs: number): Flow<Answer> {
   if (action.action === 'apply') return yield* applyText(api, action.text)
   if (object === undefined) return refused(`${action.key} does not exist.`)
@@ -24,7 +24,7 @@ export function* changeObjects(api: ApiClient, action: ObjectAction, object: Ref
   return yield* action.action === 'remove' ? removeObject(api, object) : restart(api, object, formatTime(clusterMs))
 }
 
-/** As `kubectl scale`: a merge patch of the subresource, so admission sees a Scale. */
+/** Sends a merge patch to the scale subresource, as `kubectl scale` does, so admission sees a Scale object. */
 function* scale(api: ApiClient, object: Reference, replicas: number): Flow<Answer> {
   const name = nameOf(object)
   if (!scaledKinds.includes(object.kind)) return refused(`${name} cannot be scaled here. Supported kinds: ${scaledKinds.join(', ')}.`)
@@ -34,7 +34,10 @@ function* scale(api: ApiClient, object: Reference, replicas: number): Flow<Answe
   return answer.ok ? { ok: true, text: `${name} was scaled to ${replicas}.` } : refused(`${name}: ${answer.error.message}.`)
 }
 
-/** As `kubectl rollout restart`: the template gets the time as an annotation, and the workload's own strategy replaces the pods. */
+/**
+ * Annotates the pod template with the time, as `kubectl rollout restart` does. The workload's update strategy then
+ * replaces the pods.
+ */
 function* restart(api: ApiClient, object: Reference, time: string): Flow<Answer> {
   const name = nameOf(object)
   if (!restartedKinds.includes(object.kind)) return refused(`${name} cannot be restarted. Supported kinds: ${restartedKinds.join(', ')}.`)

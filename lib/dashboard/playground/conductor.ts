@@ -1,7 +1,7 @@
 // Advances a playground frame by frame at a given speed, and reports its records in batches.
 //
-// At most `untakenMax` batches of bounded size are outstanding, so a slow listener slows the cluster down instead of being flooded. The
-// conductor has no clock: the caller of `advance` says how much time has passed and when to stop.
+// At most `untakenMax` batches of bounded size are outstanding, so a slow listener slows the cluster down instead of
+// being flooded. The player has no clock. The caller of `advance` says how much time has passed and when to stop.
 
 import type { FaultList } from '../../faults/index.js'
 import type { Pending } from '../../runtime/sim/index.js'
@@ -13,25 +13,28 @@ import { frameMs, Pacing } from './pacing.js'
 import type { PlannedAction, ScriptedWorld, ScriptOptions } from './scripted-world.js'
 
 export interface Audience {
-  /** What happened, and what time it is now. */
+  /** Receives the new records and the current virtual time. */
   batch(records: readonly TraceRecord[], nowUs: number): void
   paced(speed: number): void
   told(text: string): void
-  /** All that was done, and all that is to come by itself. It is first told when the moment is there that was asked for. */
+  /** Receives all performed and scheduled actions. It is first called when the run reaches its requested starting point. */
   did(deeds: readonly PlannedAction[]): void
   answered(id: number, answer: Answer): void
 }
 
-/** What is played: a seed, what is done, and up to where at once; without the last it begins with its opening. */
+/**
+ * Describes a run by its seed, its actions and the point to fast-forward to. Without `at`, the run starts by showing
+ * the cluster's startup.
+ */
 export interface Piece {
   readonly seed: number
   readonly deeds: readonly PlannedAction[]
   readonly at?: Cue
-  /** Only for a user's system, as in its link. */
+  /** The `steps` field of the link. It applies only to a user's system. */
   readonly steps?: string
 }
 
-/** What the audience was told for one picture of a piece in which nobody does anything. */
+/** The output of one frame of a run without user actions. */
 export interface Frame {
   readonly speed?: number
   readonly records: readonly TraceRecord[]
@@ -43,7 +46,7 @@ interface Question {
   readonly pending: Pending<Answer>
 }
 
-/** To be done when the moment is there. */
+/** An action that is performed once fast-forwarding has finished. */
 interface Wish {
   readonly id: number
   readonly deed: Action
@@ -52,7 +55,7 @@ interface Wish {
 const batchMax = 10_000
 const untakenMax = 2
 const sliceUs = 20_000
-const fineSliceUs = 200 // While nothing is to be missed.
+const fineSliceUs = 200 // The step at unlimited speed. It is small so that the moment to slow down is not missed.
 const tellEveryUs = 500_000
 
 export class Conductor {
@@ -65,18 +68,18 @@ export class Conductor {
   #wishes: Wish[] = []
   #untaken = 0
   #dueUs = 0
-  /** It plays up to there as fast as it can; undefined: it is there. */
+  /** The point to fast-forward to, or undefined once it is reached. */
   #goal: Cue | undefined
-  /** What was told already: up to there nothing is told again. */
+  /** Records up to this time were reported before a rewind, and are not reported again. */
   #knownUs = -1
-  /** It plays up to there at once, though time stands still. */
+  /** The time to fast-forward to even though playback is paused. */
   #aheadUs = 0
   /** The time of the newest record. A turn takes time, so this may be slightly after now. */
   #recordedUs = 0
   #toldUs = 0
-  #speed = -1 // As it was last told.
+  #speed = -1 // The speed that the listener last knew of.
 
-  /** `open` makes what is played, at first and whenever somebody goes back. */
+  /** `open` creates the simulation. It is called at the start and on every rewind. */
   constructor(open: (options: ScriptOptions) => ScriptedWorld, piece: Piece, audience: Audience) {
     this.#open = open
     this.#audience = audience
@@ -109,13 +112,13 @@ export class Conductor {
     this.#dueUs = this.nowUs
   }
 
-  /** Plays up to there as fast as it can, and stands still: for an audience that looks at a moment a little behind. */
+  /** Fast-forwards to this time and pauses. This serves a viewer that displays a moment slightly behind the simulation. */
   playUntil(us: number): void {
     this.setSpeed(0)
     this.#aheadUs = Math.floor(us)
   }
 
-  /** Plays it again up to there; what was done later did not happen. */
+  /** Replays the run up to this time, and discards all later actions. */
   goOnFrom(us: number): void {
     this.#aheadUs = 0
     if (us >= Math.max(this.nowUs, this.#recordedUs)) return
@@ -145,7 +148,7 @@ export class Conductor {
     else this.#questions.push({ id, pending })
   }
 
-  /** So much time has passed; it plays until that is made up for, or until it is late. */
+  /** Advances the simulation to match `passedMs` of real time, stopping early if `isLate` returns true. */
   advance(passedMs: number, isLate: () => boolean): void {
     if (this.#untaken >= untakenMax) return
     const isCatchingUp = this.#goal !== undefined
@@ -160,7 +163,10 @@ export class Conductor {
     this.#tell(isCatchingUp, isAhead)
   }
 
-  /** Plays so many frames at once, the same on every machine: the build records them, and a browser that has shown those goes on from there. */
+  /**
+   * Plays this many frames at once, with the same result on every machine. The build records these frames, and a
+   * browser that has shown the recording continues from its end.
+   */
   skip(frames: number): void {
     for (let frame = 0; frame < frames; frame++) {
       this.advance(frameMs, () => false)
@@ -194,7 +200,7 @@ export class Conductor {
     this.#dueUs = this.nowUs
   }
 
-  // Time that cannot be made up for is dropped: the cluster is slower then than it was asked to be.
+  // If the simulation cannot keep up, the backlog is dropped and the cluster runs slower than the requested speed.
   #play(passedMs: number, isLate: () => boolean): void {
     const { speed } = this.#pacing
     const stepUs = Number.isFinite(speed) ? sliceUs : fineSliceUs
@@ -215,7 +221,7 @@ export class Conductor {
       this.#speed = speed
       this.#audience.paced(speed)
     }
-    // The moment it was to reach is told, though nothing may have happened right before it.
+    // An empty batch is still sent on reaching the target, so that the listener learns the new time.
     if (this.#records.length === 0 && (isCatchingUp ? this.#goal !== undefined : speed === 0 && !isAhead)) return
     this.#untaken++
     this.#audience.batch(this.#records, this.nowUs)
@@ -238,7 +244,10 @@ export class Conductor {
 
 const seconds = (us: number): string => (us / 1_000_000).toFixed(1)
 
-/** The catalogue of faults advises commands, and no command reaches a cluster in a tab. */
+/**
+ * Removes the CLI suggestions from the fault catalogue's messages, because no command can reach a cluster that runs in
+ * a browser tab.
+ */
 const inPageWords = ({ ok, text }: Answer): Answer => ({
   ok,
   text: text

@@ -7,9 +7,9 @@ export type Cue = { readonly atUs: number } | { readonly words: string }
 
 export class Prompter {
   readonly words: string
-  /** After that nobody waits any longer. */
+  /** The time at which to stop waiting for a match. */
   readonly untilUs: number
-  /** When they were said; undefined: not yet. */
+  /** The time of the first matching record, or undefined if none has matched yet. */
   heardUs: number | undefined
   readonly #words: readonly string[]
 

@@ -14,7 +14,7 @@ import type { PlannedAction } from './scripted-world.js'
 import { seedDefault } from './setting.js'
 
 interface Shown {
-  /** How much time before it the diagrams show. */
+  /** The length of time that the diagrams show before the selected moment. */
   readonly spanUs?: number
   readonly view?: string
 }
@@ -22,9 +22,9 @@ interface Shown {
 export interface PlaygroundLink extends Shown {
   readonly seed: number
   readonly deeds: readonly PlannedAction[]
-  /** For a user's system: faults that are aimed at its events, as in `kabuki sim --steps`. */
+  /** Faults that are triggered by the events of a user's system, as in `kabuki sim --steps`. */
   readonly steps?: string
-  /** The moment that is looked at; absent: from the beginning. */
+  /** The moment to show. If it is absent, the run plays from the start. */
   readonly at?: Cue
 }
 
@@ -43,23 +43,26 @@ export interface SimOptions {
   readonly operations?: number
 }
 
-/** An action as the parts of a link: its targets, and its flags, each with its value. */
+/** An action's positional arguments and its flag-value pairs, as they appear in a link. */
 export interface Words {
   readonly words: readonly string[]
   readonly options: readonly (readonly string[])[]
 }
 
-/** How actions are written. It is passed in, since it takes the catalogue of faults, which a page without actions need not load. */
+/**
+ * Encodes and decodes actions. It is passed in because it needs the fault catalogue, which does not have to be loaded
+ * for a link without actions.
+ */
 export interface Spelling {
   write(action: Action): Words
-  /** A string says what is wrong. Undefined: there is no such action. */
+  /** Returns the action, an error message, or undefined if there is no action with this name. */
   read(name: string, words: Words): Action | string | undefined
 }
 
 const seedMax = 2 ** 32 - 1
 const actionsMax = 200
-const lengthMax = 16 * 1024 // What mail programs and chats leave whole.
-const atMsMax = 3_600_000 // An hour takes a minute to be played again.
+const lengthMax = 16 * 1024 // Mail and chat programs may truncate longer links.
+const atMsMax = 3_600_000 // Replaying an hour takes about a minute.
 const countMax = 1_000_000
 
 class Damage extends Error {}
@@ -73,7 +76,7 @@ const later = (what: string): never => {
 
 // Writing --------------------------------------------------------------------------------------------
 
-/** Undefined: too much was done for a link, or too late. */
+/** Returns undefined if the run exceeds a link's limits on actions, length or time. */
 export function writeLink(link: PlaygroundLink | SimLink, spelling: Spelling): string | undefined {
   const { spanUs, view } = link
   const at = 'sim' in link ? (link.atUs === undefined ? undefined : { atUs: link.atUs }) : link.at
@@ -104,7 +107,7 @@ function actionText({ deed: action, ...cue }: PlannedAction, spelling: Spelling)
   return [cueText(cue), action.action, ...words.map(escaped), ...options.map(pair => pair.map(escaped).join('='))].join(':')
 }
 
-/** Spaces as `+` and line ends as `~`: YAML stays short, and can still be read. */
+/** Percent-encodes the text, but writes spaces as `+` and newlines as `~`, so that YAML stays short and readable. */
 const escaped = (text: string): string =>
   encodeURIComponent(text.replaceAll('~', '\0')).replace(
     /%(?:2F|20|0A|00)/g,
@@ -116,7 +119,7 @@ const unescaped = (text: string): string =>
 
 // Reading --------------------------------------------------------------------------------------------
 
-/** What it says, or why it cannot be opened. Nothing behind the `#` is the seed that everybody sees first. */
+/** Returns the parsed link or an error message. An empty fragment selects the default seed. */
 export function parseLink(text: string, spelling: Spelling): PlaygroundLink | SimLink | string {
   try {
     if (text.length > lengthMax) damaged(`it is longer than ${lengthMax} characters`)
@@ -203,7 +206,7 @@ function timeOf(text: string): number {
   return ms <= atMsMax ? Math.round(ms * 1000) : damaged('times must be in milliseconds, up to one hour')
 }
 
-/** Words begin with a letter. */
+/** A cue that starts with a letter is a set of words. Anything else is a time. */
 const cueOf = (text: string): Cue => (/^[a-z]/i.test(text) ? { words: unescaped(text) } : { atUs: timeOf(text) })
 
 function actionsOf(text: string, spelling: Spelling): readonly PlannedAction[] {
@@ -219,7 +222,7 @@ function plannedOf(text: string, spelling: Spelling): PlannedAction {
   const [time = '', name = '', ...parts] = text.split(':')
   if (name === '') damaged('each action needs a time and a name')
   const cue = cueOf(time)
-  const isOption = (part: string): boolean => name !== 'apply' && part.includes('=') // Whoever writes YAML by hand may not escape that sign.
+  const isOption = (part: string): boolean => name !== 'apply' && part.includes('=') // Handwritten YAML may contain an unescaped `=`.
   const words = parts.filter(part => !isOption(part)).map(unescaped)
   const options = parts.filter(isOption).map(part => part.split(/=(.*)/, 2).map(unescaped))
   const action = spelling.read(name, { words, options }) ?? later(`the action "${name.slice(0, 40)}"`)

@@ -1,5 +1,6 @@
-// Converts actions to and from the words of a link (see link-format.ts): first the targets, then options named like the command's flags
-// (`for=10s`). A few released short forms are also supported: `kill:A:power:down`, `slow:A:200:B`, and a bare `heal` for all faults.
+// Converts actions to and from their arguments in a link (see `link-format.ts`). The targets come first, followed by
+// options that are named like the command's flags (`for=10s`). A few released short forms are also supported:
+// `kill:A:power:down`, `slow:A:200:B`, and a bare `heal` for all faults.
 
 import { camelCase, formatOption, kindNamed, kindOf, optionsOf } from '../../faults/index.js'
 import { type Action, isActionName, isFault, isRaftAction, readAction } from '../actions/index.js'
@@ -10,10 +11,10 @@ export const spelling: Spelling = {
   read: (name, words) => (isActionName(name) ? readAction(fieldsOf(name, words)) : undefined)
 }
 
-/** Undefined: too much was done for a link, or too late. */
+/** Returns undefined if the run exceeds a link's limits on actions, length or time. */
 export const linkText = (link: PlaygroundLink | SimLink): string | undefined => writeLink(link, spelling)
 
-/** What it says, or why it cannot be opened. */
+/** Returns the parsed link or an error message. */
 export const readLink = (text: string): PlaygroundLink | SimLink | string => parseLink(text, spelling)
 
 function wordsOf(action: Action): Words {
@@ -35,7 +36,7 @@ function wordsOf(action: Action): Words {
   return { words, options: action.id === undefined ? options : [...options, ['id', action.id]] }
 }
 
-/** What `readAction` takes. */
+/** Converts a link's arguments to the input of `readAction`. */
 function fieldsOf(action: string, { words, options }: Words): object {
   const [first, second, ...rest] = words
   if (action === 'apply') return { action, text: first }

@@ -7,20 +7,20 @@ import type { Action } from '../actions/index.js'
 
 export const frameMs = 16
 
-/** Between two store members being up and one of them leading lie four milliseconds. */
+/** The first election ends only 4 ms after two store members have started. */
 const firstElection = 0.001
 const laterElection = 0.002
-/** While the components come up. */
+/** The speed while the components start. */
 const start = 0.005
 const usual = 0.05
-const slowMax = 0.25 // Who goes faster does not want to look closely.
-const shownAfterUs = 1500 // How long one sees who leads before time is faster again.
+const slowMax = 0.25 // Above this speed, the user is not watching details, so elections are not slowed down.
+const shownAfterUs = 1500 // How long the new leader is shown before playback speeds up again.
 const electionUsMax = 100_000
-/** Until a member misses a leader that has fallen silent: some tenths of a second. */
+/** The speed while the members wait for a silent leader to time out, which takes a few tenths of a second. */
 const silence = 0.1
 const silenceUsMax = 1_000_000
 
-/** Nothing to see yet: time is not told before the first store is up. */
+/** There is nothing to show before the first store member is up, so that period is skipped. */
 const hidden = Number.POSITIVE_INFINITY
 
 export class Pacing {
@@ -32,13 +32,13 @@ export class Pacing {
   #isOpening: boolean
   #awaitsTimeout = false
 
-  /** Without an opening it stands still. */
+  /** If `opens` is false, playback starts paused. */
   constructor(opens: boolean) {
     this.#isOpening = opens
     this.speed = opens ? hidden : 0
   }
 
-  /** Somebody chose it. Who only stops for a while goes on as before. */
+  /** Applies the user's choice and cancels automatic speed changes, unless the user only pauses and resumes. */
   choose(speed: number): void {
     if (speed === this.speed) return
     if (speed === 0) this.#stopped = this.speed
@@ -65,7 +65,7 @@ export class Pacing {
     }
   }
 
-  /** Whoever takes the store's leader away sees who comes after it. */
+  /** If the action kills the store's leader, slows down so that the user can see the next election. */
   did(atUs: number, action: Action): void {
     if (this.speed === 0 || this.speed > slowMax || this.#leader === '') return
     const names = [this.#leader, machineOf(this.#leader), 'store:leader', 'leader']

@@ -1,6 +1,7 @@
-// Performs Raft actions in a playground: it drops a message in flight, or expires a member's election timeout.
+// Performs Raft actions in a playground. It can drop a message in flight, or expire a member's election timeout.
 //
-// A rejected action does not affect the run. Members that are told to time out together do so before either hears from the other.
+// A rejected action does not affect the run. Members that time out together do so before any of them receives a message
+// from another.
 
 import type { SimulatedCluster } from '../../faults/sim/index.js'
 import type { Envelope } from '../../runtime/actor/index.js'
@@ -13,15 +14,18 @@ interface Flight {
   readonly drop: () => boolean
 }
 
-/** A flight is forgotten when its message is recorded. Of one that dies in a mailbox nobody tells. */
+/**
+ * An entry is removed when its message is recorded. A message that is lost in a mailbox is never recorded, so the map
+ * needs a limit.
+ */
 const flightsMax = 10_000
 
 export class RaftHand {
-  readonly #flights = new Map<number, Flight>() // By the number of the message, in the order of sending.
+  readonly #flights = new Map<number, Flight>() // Keyed by message number, in sending order.
   readonly #members = new Map<string, ActorRecord>()
   readonly #details = new Map<string, DetailRecord>()
 
-  /** For the world's onlooker. */
+  /** The observer callback that the simulator calls when a message is sent. */
   readonly leaves = (envelope: Envelope, drop: () => boolean): void => {
     if (envelope.type !== 'raft') return
     const [oldest = 0] = this.#flights.keys()

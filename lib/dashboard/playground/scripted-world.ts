@@ -10,7 +10,7 @@ import { type Action, sentenceOf } from '../actions/index.js'
 import type { Answer } from '../manifests/index.js'
 import { type Cue, Prompter } from './cue.js'
 
-/** What was done, and when: at the end of that microsecond. */
+/** An action that was performed at the end of the microsecond `atUs`. */
 export interface DoneAction {
   readonly atUs: number
   readonly deed: Action
@@ -20,19 +20,19 @@ export type PlannedAction = Cue & { readonly deed: Action }
 
 export interface ScriptOptions {
   readonly seed: number
-  /** In the order of time: words are listened for once what stands before them is done. */
+  /** The actions in time order. Matching of a word cue starts only after the previous action has been performed. */
   readonly script?: readonly PlannedAction[]
   readonly record: (record: TraceRecord) => void
-  /** Something of the script came to nothing. */
+  /** Called if a scripted action is rejected or a cue times out. */
   readonly refused?: (what: string, reason: string) => void
 }
 
-const patienceUs = 60_000_000 // So long words are listened for.
-const actionsMax = 1000 // All of them are kept, to be played again.
+const patienceUs = 60_000_000 // How long to wait for a word cue to match.
+const actionsMax = 1000 // The number is limited because all actions are retained for replay.
 
 export abstract class ScriptedWorld {
   readonly seed: number
-  /** So far, but for those that came to nothing. */
+  /** The actions performed so far, except those that were rejected immediately. */
   readonly deeds: DoneAction[] = []
   protected abstract readonly world: World
   readonly #options: ScriptOptions
@@ -50,7 +50,7 @@ export abstract class ScriptedWorld {
   /** Present if the dashboard lists this world's faults. Calling it does not affect the run. */
   listFaults?(): FaultList
 
-  /** For the world's onlooker. */
+  /** The callback that subclasses pass to the simulator to receive its trace records. */
   protected readonly record = (record: TraceRecord): void => {
     this.#options.record(record)
     this.#prompter?.hear(record)
@@ -64,18 +64,21 @@ export abstract class ScriptedWorld {
     return this.world.trace.hash
   }
 
-  /** Actions that are to come by themselves. */
+  /** The scripted actions that have not been performed yet. */
   get script(): readonly PlannedAction[] {
     return this.#script
   }
 
-  /** Plays until then, with what the script has on the way. */
+  /** Runs until this time, performing the scripted actions that become due. */
   run(untilUs: number): void {
     this.#playScript(untilUs)
     if (untilUs > this.nowUs) this.world.run(untilUs / 1000)
   }
 
-  /** Plays up to the cue, if it comes by then: whether it is there. Words are listened for once the script is over. */
+  /**
+   * Runs until the cue or `untilUs`, whichever comes first, and returns whether the wait for the cue is over. Matching
+   * of a word cue starts only after the script has finished.
+   */
   reach(cue: Cue, untilUs: number): boolean {
     if ('atUs' in cue) {
       this.run(Math.min(cue.atUs, untilUs))
@@ -84,7 +87,7 @@ export abstract class ScriptedWorld {
     return this.#playScript(untilUs) && this.#await(cue, untilUs, `Waiting for “${cue.words}”`) !== 'waits'
   }
 
-  /** Whether all of it is over. Time then stands where the last of it was. */
+  /** Returns whether the script has finished. If so, the clock stays at the time of its last action. */
   #playScript(untilUs: number): boolean {
     for (let [next] = this.#script; next !== undefined; [next] = this.#script) {
       const cued = this.#await(next, untilUs, sentenceOf(next.deed))
@@ -97,7 +100,7 @@ export abstract class ScriptedWorld {
     return true
   }
 
-  /** Plays up to the cue, and that microsecond to its end: who does the same at that time finds the same. */
+  /** Runs to the end of the cue's microsecond, so that replaying an action at the recorded time finds the same state. */
   #await(cue: Cue, untilUs: number, what: string): 'is there' | 'waits' | 'in vain' {
     if ('atUs' in cue) {
       this.world.run(Math.max(Math.min(cue.atUs, untilUs), this.nowUs) / 1000)
@@ -113,7 +116,10 @@ export abstract class ScriptedWorld {
     return isHeard ? 'is there' : 'in vain'
   }
 
-  /** Does it now; the rest of the script does not happen. What came of it may take a while, in which time has to go on. */
+  /**
+   * Performs the action immediately and discards the rest of the script. The simulation may have to advance before the
+   * result is available.
+   */
   perform(action: Action): Pending<Answer> {
     this.#script = []
     this.#prompter = undefined
@@ -124,7 +130,7 @@ export abstract class ScriptedWorld {
     if (this.deeds.length >= actionsMax) return refusal(`A run is limited to ${actionsMax} actions. Rewind, or start a new run.`)
     const atUs = this.nowUs
     const pending = this.act(action)
-    // What is refused later has sent messages meanwhile, and so belongs to the run.
+    // An action that is rejected later has already sent messages by then, so it must be part of the replay.
     if (pending.value?.ok !== false) this.deeds.push({ atUs, deed: action })
     return pending
   }

@@ -2,5 +2,5 @@
 
 export const seedDefault = 7
 
-/** What the plan of a cluster is asked for. Nodes are given up soon, so that one sees it. */
+/** The options for the cluster's topology. The node grace period is short, so that users can see a node failure being detected. */
 export const playgroundShape = { runtime: 'simulated', unknownImages: 'simulate', nodeGraceMs: 4_000 } as const

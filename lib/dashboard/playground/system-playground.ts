@@ -18,7 +18,7 @@ export interface SystemPlaygroundOptions extends ScriptOptions {
   readonly steps?: string | undefined
 }
 
-/** A verdict searches all operations so far. So the more there are, the longer until the next. */
+/** Each check searches all operations so far, so the interval between checks grows with their number. */
 const pauseUsMin = 100_000
 const pauseUsPerOperation = 1_000
 

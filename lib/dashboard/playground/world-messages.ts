@@ -1,4 +1,4 @@
-// The messages between the page and the workers that run simulations.
+// The messages between the dashboard and the workers that run simulations.
 
 import type { GivenExperiment, Progress } from '../../chaos/experiment/index.js'
 import type { FaultList } from '../../faults/index.js'
@@ -11,15 +11,15 @@ import type { PlannedAction } from './scripted-world.js'
 
 export type ToWorld =
   | { readonly type: 'play'; readonly piece: Piece }
-  /** Somebody has begun to click or type: what a recording stood in for is needed soon. */
+  /** The user has started to click or type, so the real simulation will soon be needed in place of the recording. */
   | { readonly type: 'load' }
   | { readonly type: 'setSpeed'; readonly speed: number }
   | { readonly type: 'playUntil'; readonly us: number }
   | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
-  /** What is told from then on belongs to that branch of events. */
+  /** Rewinds the run to `us`. All later batches carry this `branch` number. */
   | { readonly type: 'goOnFrom'; readonly us: number; readonly branch: number }
   | { readonly type: 'listFaults' }
-  /** A batch was taken in. */
+  /** Acknowledges a batch. */
   | { readonly type: 'taken' }
 
 export type FromWorld =
@@ -29,22 +29,22 @@ export type FromWorld =
   | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }
   | { readonly type: 'answered'; readonly id: number; readonly answer: Answer }
   | { readonly type: 'faults'; readonly list: FaultList; readonly nowMs: number }
-  /** Each second, from a worker that runs a user's code. */
+  /** A heartbeat that a worker sends every second while it runs a user's code. */
   | { readonly type: 'alive' }
   | { readonly type: 'failed'; readonly reason: string }
-  /** A run of `kabuki sim` is over. */
+  /** A `kabuki sim` run has finished. */
   | { readonly type: 'over'; readonly hash: string; readonly text: string }
 
-/** To the worker that runs `kabuki sim`. */
+/** The message to the worker that runs `kabuki sim`. */
 export interface ToSim {
   readonly type: 'sim'
   readonly sim: SimLink['sim']
 }
 
-/** To the worker that runs an experiment in the simulator. */
+/** The message to the worker that runs an experiment in the simulator. */
 export interface ToExperiment {
   readonly given: GivenExperiment
-  /** Somebody looks at the run itself. */
+  /** Whether to send the trace records, so that the user can view the run. */
   readonly isRecorded: boolean
 }
 
@@ -52,7 +52,7 @@ export type FromExperiment =
   | { readonly type: 'progress'; readonly progress: Progress; readonly records: readonly TraceRecord[] }
   | { readonly type: 'failed'; readonly reason: string }
 
-/** What a worker's global scope is to it: the types of browsers know only that of pages. */
+/** The type of a worker's global scope. The DOM typings only describe that of a window. */
 export interface WorkerScope<In, Out> {
   onmessage: ((event: { readonly data: In }) => void) | null
   postMessage(message: Out): void

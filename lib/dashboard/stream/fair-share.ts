@@ -8,10 +8,10 @@ import type { MessageRecord } from '../../runtime/trace/index.js'
 
 type Family = MessageRecord[]
 
-/** Some go on for ever, one message causing the next: they are kept in parts. */
+/** Some chains of messages never end, so a family is split at this size. */
 const familyMax = 32
 
-/** At most `max` of them, in their order. */
+/** Returns at most `max` of the messages, in their original order. */
 export function fairShare(messages: readonly MessageRecord[], max: number): readonly MessageRecord[] {
   if (messages.length <= max) return messages
   const sorts = [...sortsOf(messages)].map(families => spread(families))
@@ -29,9 +29,9 @@ export function fairShare(messages: readonly MessageRecord[], max: number): read
   return messages.filter(message => kept.has(message))
 }
 
-/** Families by what began them: who said what to whom. */
+/** Groups the families by the sender, receiver and type of their first message. */
 function sortsOf(messages: readonly MessageRecord[]): Iterable<Family[]> {
-  const families = new Map<number, Family>() // By each of their messages.
+  const families = new Map<number, Family>() // Maps each message id to its family.
   const sorts = new Map<string, Family[]>()
   for (const message of messages) {
     const { id, cause, from, to, type } = message
@@ -49,7 +49,7 @@ function sortsOf(messages: readonly MessageRecord[]): Iterable<Family[]> {
 
 const golden = 0.618
 
-/** In an order in which the first few are from all over the time, as later ones are. */
+/** Reorders the families so that any prefix of the result is spread evenly over the time range. */
 function spread(families: readonly Family[]): readonly Family[] {
   return families
     .map((family, index) => ({ family, place: (index * golden) % 1 }))

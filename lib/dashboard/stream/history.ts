@@ -7,15 +7,15 @@ import { type MessageRecord, messagesText, type ObjectRecord, type TraceRecord, 
 import { fairShare } from './fair-share.js'
 
 export interface HistoryLimits {
-  readonly lengthMax: number // Characters of its lines.
+  readonly lengthMax: number // The total number of characters in the buffered lines.
   readonly ageMsMax: number
-  readonly messagesPerSecondMax: number // By the time of the trace.
+  readonly messagesPerSecondMax: number // Measured in trace time.
 }
 
 const eventNames = 'object events/'
-const shortestSeconds = 0.15 // A batch of few moments may hold as much as one of that time.
+const shortestSeconds = 0.15 // A batch that spans less time than this still gets the message budget for this duration.
 
-/** An object that is there, as a line already. */
+/** An existing object whose record is already serialized as a trace line. */
 export interface ObjectText {
   readonly what: 'object text'
   readonly atUs: number
@@ -25,10 +25,13 @@ export interface ObjectText {
 
 interface Line {
   readonly atUs: number
-  /** Whose state it is; the next of that name replaces it. Empty: it is no state, but happened. */
+  /**
+   * Identifies the state that the line describes. A later line with the same name replaces it. The name is empty for
+   * one-off events.
+   */
   readonly name: string
   readonly text: string
-  /** Nobody needs to know later. */
+  /** Whether later snapshots can omit the line, as for a deleted object. */
   readonly isOver: boolean
 }
 
@@ -49,14 +52,14 @@ interface Batch extends Span {
 
 export interface Piece {
   readonly text: string
-  /** The number of the batch after it. */
+  /** The number of the next batch to read. */
   readonly next: number
 }
 
 export class History {
   readonly #limits: HistoryLimits
   readonly #base = new Map<string, string>()
-  #earlier: readonly string[] = [] // They are forgotten with the first batch.
+  #earlier: readonly string[] = [] // Object versions from before the first batch. They are evicted together with it.
   #batches: Batch[] = []
   #forgotten: Span | undefined
   #length = 0
@@ -67,7 +70,7 @@ export class History {
     this.#limits = limits
   }
 
-  /** The number of the oldest batch it has, or will have. */
+  /** The number of the oldest buffered batch, or of the next batch if the buffer is empty. */
   get first(): number {
     return this.#batches[0]?.number ?? this.#next
   }
@@ -77,7 +80,7 @@ export class History {
     return this.#next
   }
 
-  /** `knownUs`: with these records, every state up to that moment is known. */
+  /** Appends a batch and evicts old ones. `knownUs` is the time up to which the state is complete once these records are added. */
   add(nowMs: number, records: readonly (TraceRecord | ObjectText)[], knownUs = 0): void {
     this.#knownUs = knownUs
     if (records.length > 0) this.#append(nowMs, records)
@@ -91,32 +94,32 @@ export class History {
     for (const batch of this.#batches.splice(0, count)) this.#settle(batch)
   }
 
-  /** States from before the first batch that no batch has changed. */
+  /** Adds objects that existed before the first batch and have not changed since. */
   addUnchanged(records: readonly (ObjectRecord | ObjectText)[]): void {
     for (const record of records) apply(this.#base, lineOf(record))
   }
 
-  /** Versions that the batches have replaced, in order. */
+  /** Sets the older object versions that the batches have superseded. They must be in order. */
   addEarlier(records: readonly (ObjectRecord | ObjectText)[]): void {
     if (this.first === 1) this.#earlier = records.map(record => lineOf(record).text)
   }
 
-  /** The moment up to which a reader knows every state, if it has all batches before that one. */
+  /** Returns the time up to which a reader's state is complete if it has all batches before `next`. */
   knownUsBefore(next: number): number {
     return next >= this.#next ? this.#knownUs : (this.#batches[Math.max(0, next - 1 - this.first)]?.knownUs ?? 0)
   }
 
-  /** The characters of all batches from that one on. */
+  /** Returns the total number of characters in batch `from` and all later batches. */
   lengthFrom(from: number): number {
     return this.#batches.slice(from - this.first).reduce((sum, { length }) => sum + length, 0)
   }
 
-  /** What was so before the oldest batch, as lines. */
+  /** Returns the lines that describe the state before the oldest batch. */
   base(): string[] {
     return (this.#forgotten === undefined ? [] : [gapLine(this.#forgotten)]).concat(this.#earlier, eventsLast(this.#base))
   }
 
-  /** The state at that moment and all later changes, without messages. Of earlier Events it has only the warnings. */
+  /** Returns the state at `sinceUs` and all later changes, without messages. Earlier Events are included only if they are warnings. */
   snapshot(sinceUs: number): string[] {
     const states = new Map(this.#base)
     const later: string[] = []
@@ -130,13 +133,13 @@ export class History {
     return eventsLast(states).concat(later)
   }
 
-  /** The base and all batches before that one. */
+  /** Returns the base state and all batches before `next`. */
   before(next: number): string[] {
     const batches = this.#batches.slice(0, next - this.first)
     return this.base().concat(batches.flatMap(({ lines, messageLines }) => [...lines.map(({ text }) => text), messageLines]))
   }
 
-  /** The batches from that one on, about `lengthMax` characters of them; without their messages if so wished. */
+  /** Reads about `lengthMax` characters, starting at batch `from`. If `isBrief` is set, a gap record replaces the messages. */
   read(from: number, lengthMax: number, isBrief: boolean): Piece {
     const parts: string[] = []
     let length = 0
@@ -182,15 +185,15 @@ export class History {
   }
 }
 
-/** Whether that line of an Event is a warning, which may explain a present problem. */
+/** Whether a serialized Event is a warning. Old warnings may explain a current problem. */
 export const saysWarning = (text: string): boolean => text.includes('"type":"Warning"')
 
 function apply(states: Map<string, string>, { name, text, isOver }: Omit<Line, 'atUs'>): void {
-  states.delete(name) // So that they stand in the order of their times.
+  states.delete(name) // Deleting first keeps the map in time order.
   if (!isOver) states.set(name, text)
 }
 
-/** Events are most of a large cluster's objects, and only explain the rest. */
+/** Orders the Events last, because they make up most of a large cluster's objects but only explain the other ones. */
 function eventsLast(states: ReadonlyMap<string, string>): string[] {
   const [lines, events]: [string[], string[]] = [[], []]
   for (const [name, text] of states) (name.startsWith(eventNames) ? events : lines).push(text)
@@ -227,7 +230,7 @@ function lineOf(record: Exclude<TraceRecord, MessageRecord> | ObjectText): Omit<
   const text = traceLine(record)
   switch (record.what) {
     case 'actor':
-      // A component that is down is a part of the present. A container never comes back under its address.
+      // A component that is down remains part of the state. A container is dropped, because it never restarts at the same address.
       return { name: `actor ${record.address}`, text, isOver: record.state === 'down' && record.actor === 'container' }
     case 'object':
       return { name: objectName(record.key), text, isOver: record.object === null }
@@ -235,6 +238,6 @@ function lineOf(record: Exclude<TraceRecord, MessageRecord> | ObjectText): Omit<
     case 'clock':
       return { name: record.what, text, isOver: false }
     default:
-      return { name: '', text, isOver: true } // Loads are told anew each second.
+      return { name: '', text, isOver: true } // Load records need not be retained either, because they are sent every second.
   }
 }

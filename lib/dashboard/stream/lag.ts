@@ -4,7 +4,7 @@
 
 import type { MarkTimes } from './stream-reader.js'
 
-/** A view that is further behind says so. */
+/** The dashboard shows a warning if it lags by more than this. */
 export const lagMsMax = 3_000
 
 export class Lag {
@@ -12,7 +12,7 @@ export class Lag {
   untilUs: number | undefined
   #originMs = Number.POSITIVE_INFINITY // When the trace began, on the reader's clock.
 
-  /** Call it when the records before that mark have been processed. */
+  /** Call this after the records before the mark have been processed. */
   take({ sentUs, untilUs, isAnew }: MarkTimes & { readonly isAnew: boolean }, nowMs: number): void {
     if (isAnew) this.untilUs = undefined
     if (isAnew) this.#originMs = Number.POSITIVE_INFINITY

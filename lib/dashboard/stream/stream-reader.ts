@@ -1,16 +1,17 @@
-// Parses the stream of a running cluster, which is a trace with marks in it.
+// Parses the stream of a running cluster, which is a trace with resume points (marks) in it.
 //
-// The records before a mark are delivered together or not at all. A client that resumes after its last mark gets each record exactly once.
+// The records before a mark are delivered together or not at all. A client that resumes after its last mark gets each
+// record exactly once.
 
 import { type TraceHead, TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
 
-/** All are moments of the trace. */
+/** All fields are in trace time. */
 export interface MarkTimes {
   /** When the mark was sent. */
   readonly sentUs?: number
   /** The reader now has every state up to this moment. It is absent within a snapshot. */
   readonly untilUs?: number
-  /** With `isAnew`: the snapshot that follows says nothing about earlier moments. */
+  /** Set together with `isAnew`. The snapshot that follows has no data from before this time. */
   readonly sinceUs?: number
 }
 
@@ -22,14 +23,14 @@ interface Mark extends MarkTimes {
 
 const markStart = '{"what":"mark"'
 
-/** `isAnew`: what follows does not go on from anything; what was told before may lack what happened since. */
+/** Serializes a mark. `isAnew` means that the stream starts over, so the records that the reader already has may be out of date. */
 export const markLine = (at: string, isAnew = false, times: MarkTimes = {}): string =>
   `${JSON.stringify({ what: 'mark', at, ...(isAnew ? { isAnew } : {}), ...times } satisfies Mark)}\n`
 
-/** All that stood between two marks. */
+/** The records between two marks. */
 export interface Whole extends MarkTimes {
   readonly records: readonly TraceRecord[]
-  /** To go on from there. */
+  /** The mark at which the client can resume after this segment. */
   readonly mark: string
   readonly isAnew: boolean
 }
@@ -44,14 +45,14 @@ export class StreamReader {
     return this.#trace.head
   }
 
-  /** What is whole by now. Throws a TraceError. */
+  /** Consumes a chunk of text and returns the segments that it completes. Throws a `TraceError` for invalid input. */
   take(text: string): Whole[] {
     const lines = (this.#rest + text).split('\n')
     this.#rest = lines.pop() ?? ''
     const wholes: Whole[] = []
     for (const line of lines) {
       if (!line.startsWith(markStart)) {
-        // At once: all that is known of a large cluster would take seconds when its mark comes.
+        // Parse each line as it arrives. Parsing a large cluster's whole snapshot at its mark would block for seconds.
         for (const record of this.#trace.take(`${line}\n`)) this.#records.push(record)
         continue
       }

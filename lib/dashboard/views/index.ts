@@ -1,4 +1,4 @@
-// The models behind the dashboard's views, as pure functions of a chronicle. The code that draws them is in `web`.
+// The models behind the dashboard's views, as pure functions of the cluster history. The code that draws them is in `web`.
 
 export type { Problem } from '../../kubernetes/health/index.js'
 export { Aftermath, type FaultAccount, isSettled } from './faults/aftermath.js'

@@ -14,7 +14,7 @@ const leases: Readonly<Record<string, string>> = {
 export const saysItLeads = ({ state, facts }: ActorRecord): boolean =>
   state !== 'down' && (facts.role === 'leader' || facts.leader === true)
 
-/** By address, of those that lead or believe it. */
+/** Returns the status of each actor that claims leadership, by address. A stale leader has the status 'believes'. */
 export function leadersAt(chronicle: Chronicle, us: number, actors: readonly ActorRecord[] = chronicle.actorsAt(us)): Map<string, Leading> {
   const leaders = new Map<string, Leading>()
   const claims = actors.filter(saysItLeads)
@@ -22,7 +22,7 @@ export function leadersAt(chronicle: Chronicle, us: number, actors: readonly Act
   return leaders
 }
 
-/** Another has a later term, or holds the lease. */
+/** Whether another actor of the same kind has a later term or holds the lease. */
 function isOutdated({ address, actor, facts }: ActorRecord, claims: readonly ActorRecord[], chronicle: Chronicle, us: number): boolean {
   const rivals = claims.filter(other => other.actor === actor && other.address !== address)
   if (typeof facts.term === 'number') return rivals.some(other => Number(other.facts.term) > Number(facts.term))
@@ -31,5 +31,5 @@ function isOutdated({ address, actor, facts }: ActorRecord, claims: readonly Act
   return rivals.some(other => other.address === chronicle.objectAt(lease, us)?.spec?.holderIdentity?.split('_')[0])
 }
 
-/** It is down because it is no member of the store any more, or its machine was removed: nobody misses it. */
+/** Whether an actor is down because its store member or machine was removed, which is not a failure. */
 export const hasLeft = (reason: string): boolean => /was removed from the (store|cluster)/.test(reason)

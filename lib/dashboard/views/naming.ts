@@ -6,15 +6,17 @@ const clockUs = 600 * second
 const dayUs = 86_400 * second
 
 /**
- * `4.006 s`, after ten minutes `12:34.006`; as many digits as tell moments apart in a span of that length.
- * With `originUs`, the local time at moment 0 in microseconds since some midnight, it is the time of day: `14:03:07.250`.
+ * Formats a trace time as `4.006 s`, or as `12:34.006` after ten minutes. A shorter `spanUs` gives more decimal places.
+ *
+ * If `originUs` is set, the result is a time of day such as `14:03:07.250`. `originUs` is the local time at trace time
+ * 0, in microseconds since a midnight.
  */
 export function momentText(us: number, spanUs = second, originUs?: number): string {
   const digits = spanUs < 20_000 ? 6 : spanUs < 20 * second ? 3 : 1
   return clockText(us, digits, originUs) + (originUs === undefined && us < clockUs ? ' s' : '')
 }
 
-/** A moment without its unit: `4.006`, after ten minutes `12:34.006`, or the time of day. */
+/** Formats a trace time without a unit, as `4.006`, as `12:34.006` after ten minutes, or as the time of day. */
 export function clockText(us: number, digits: number, originUs?: number): string {
   const seconds = Number(((originUs === undefined ? us : (us + originUs) % dayUs) / second).toFixed(digits))
   if (originUs === undefined && us < clockUs) return seconds.toFixed(digits)
@@ -27,7 +29,7 @@ export function clockText(us: number, digits: number, originUs?: number): string
 
 const twoDigits = (value: number): string => String(value).padStart(2, '0')
 
-/** `6 ms`, `1.2 s`, `450 µs`: how long something took. */
+/** Formats a duration, such as `6 ms`, `1.2 s` or `450 µs`. */
 export function duration(us: number): string {
   if (us < 1000) return `${Math.round(us)} µs`
   if (us < second) return us < 10_000 ? `${short(us / 1000)} ms` : `${Math.round(us / 1000)} ms`
@@ -43,18 +45,18 @@ export const machineOf = (address: string): string => address.slice(0, Math.max(
 /** The part of an address after the machine, including any port: `apiserver:http`. */
 export const actorIn = (address: string): string => address.slice(address.indexOf('/') + 1)
 
-/** `control-2's store`: an actor in a sentence. A machine is its name. */
+/** Formats an address for use in a sentence, such as "control-2's store". A machine name is returned unchanged. */
 export const spoken = (address: string): string => (address.includes('/') ? `${machineOf(address)}'s ${actorIn(address)}` : address)
 
 const wordMax = 60
 
-/** Names may have 253 characters: in a sentence their beginning and their end stand for them. */
+/** Replaces the middle of each long word with an ellipsis, because names can have up to 253 characters. */
 export const brief = (text: string): string =>
   text.length <= wordMax ? text : text.replace(/\S{61,}/g, word => `${word.slice(0, wordMax - 16)}…${word.slice(-12)}`)
 
 const namesMax = 3
 
-/** `a, b and c`; of more than a few, how many: `a, b and 5 more`. */
+/** Formats a list as "a, b and c", or a long one as "a, b and 5 more". */
 export function listed(names: readonly string[]): string {
   const isShort = names.length <= namesMax + 1
   const shown = isShort ? names.slice(0, -1) : names.slice(0, namesMax - 1)
@@ -64,7 +66,7 @@ export function listed(names: readonly string[]): string {
 
 const numbered = /^(.*?)(\d*)$/
 
-/** `worker-2` stands before `worker-10`. */
+/** Compares numeric suffixes by value, so that `worker-2` sorts before `worker-10`. */
 export function byNumber(a: string, b: string): number {
   const [, nameA = '', numberA = ''] = numbered.exec(a) ?? []
   const [, nameB = '', numberB = ''] = numbered.exec(b) ?? []
@@ -72,5 +74,5 @@ export function byNumber(a: string, b: string): number {
   return Number(numberA) - Number(numberB)
 }
 
-/** From there the cluster is watched and driven. */
+/** Whether the machine only observes and drives the cluster, and is not part of it. */
 export const isOutside = (machine: string): boolean => /^(root|client(-\d+)?)$/.test(machine)

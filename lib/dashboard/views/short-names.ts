@@ -3,12 +3,12 @@
 import type { Chronicle } from '../cluster-history/index.js'
 import { actorIn } from './naming.js'
 
-/** Clients from outside the cluster, such as `kubectl`, speak through a port of their server. */
+/** External clients, such as `kubectl`, appear in the trace as the HTTP or gRPC port of the server that they call. */
 export const isClients = (address: string): boolean => address.endsWith(':http') || address.endsWith(':grpc')
 
 const dashboard = /^root\/dashboard(:|$)/
 
-/** What the page asks and hears is no part of what it shows. */
+/** Identifies the dashboard's own messages, which the views leave out. */
 export const isOfPage = ({ from, to }: { readonly from: string; readonly to: string }): boolean =>
   dashboard.test(from) || dashboard.test(to)
 

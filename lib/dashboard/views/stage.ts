@@ -20,7 +20,7 @@ export interface StageModel {
   readonly waiting: readonly Pod[]
 }
 
-/** Requests wait for an apiserver: all that are known are down. */
+/** Whether there is at least one apiserver and all of them are down, so that requests have to wait. */
 export function isUnserved(chronicle: Chronicle, us: number): boolean {
   const servers = chronicle.actorsAt(us).filter(({ actor }) => actor === 'apiserver')
   return servers.length > 0 && servers.every(({ state }) => state === 'down')
@@ -30,12 +30,12 @@ export interface Machine {
   readonly name: string
   readonly state: State
   readonly parts: readonly Part[]
-  /** Also whoever else runs for one of the parts. */
+  /** The controllers, and any other actors that work for one of the components. */
   readonly controllers: readonly Part[]
-  /** What is wrong with it, in a few words each: `cut off`, `NotReady`. */
+  /** Short descriptions of the machine's problems, such as "cut off" or "NotReady". */
   readonly troubles: readonly string[]
   readonly pods: readonly Pod[]
-  /** A node of the API whose kubelet is none of this cluster's actors. */
+  /** Whether this is an external node, whose kubelet is not an actor of this cluster. */
   readonly isElsewhere: boolean
 }
 
@@ -46,7 +46,7 @@ export interface Part {
   readonly name: string
   readonly state: State
   readonly leading: Leading
-  /** What a user's actor shows of itself. Ours have none here. */
+  /** The facts that a user's actor publishes. This is absent for built-in components. */
   readonly facts?: string
 }
 
@@ -55,7 +55,7 @@ export interface Pod {
   readonly state: 'ready' | 'starting' | 'terminating' | 'failed'
 }
 
-/** In this order; who else runs there stands among the controllers. */
+/** The components in display order. All other actors on a machine are listed with its controllers. */
 const parts = [
   'store',
   'etcd-storage',
@@ -119,7 +119,7 @@ function partOf(record: ActorRecord, leaders: ReadonlyMap<string, Leading>): Par
   return parts.includes(actor) ? [part] : []
 }
 
-/** Those that run, and those that their manager misses: these may never have started. */
+/** Returns the controllers that are up, and those that the controller manager reports as down. The latter may never have started. */
 function controllersOf(actors: readonly ActorRecord[]): Part[] {
   const up = actors.filter(({ state }) => state !== 'down')
   const missed = up.flatMap(({ actor, facts }) => (actor === 'controller-manager' && facts.down ? String(facts.down).split(' ') : []))
@@ -130,7 +130,7 @@ function controllersOf(actors: readonly ActorRecord[]): Part[] {
     .sort((a, b) => byNumber(a.name, b.name))
 }
 
-/** Containers are left out: their pods stand for them. */
+/** Containers are left out, because their pods are shown instead. */
 const isController = (record: ActorRecord): boolean => !parts.includes(record.actor) && record.actor !== 'container' && !isOwn(record)
 
 function stateOf(shown: readonly { readonly state: State }[]): State {
@@ -158,21 +158,21 @@ function podsAt(chronicle: Chronicle, us: number): Map<string, Pod[]> {
   return pods
 }
 
-/** Undefined: it has finished. */
+/** Returns undefined if the pod has finished. */
 function podState(pod: TracedObject): Pod['state'] | undefined {
   if (pod.metadata.deletionTimestamp !== undefined) return 'terminating'
   const { level } = healthOf(pod)
   return level === 'over' ? undefined : level === 'good' ? 'ready' : level === 'bad' ? 'failed' : 'starting'
 }
 
-/** For each machine from whom it is cut off, and which of its links are slow. */
+/** Describes the cut and slow links of each machine. */
 function networkTroubles(chronicle: Chronicle, us: number, machines: ReadonlySet<string>): Map<string, string[]> {
   const { cuts, slowMs } = chronicle.networkAt(us)
   const troubles = new Map<string, string[]>()
   const tell = (ways: readonly string[], text: (name: string, others: readonly string[]) => string): void => {
     for (const [name, others] of troubledBy(ways, machines.size)) troubles.set(name, [...(troubles.get(name) ?? []), text(name, others)])
   }
-  // A node that runs elsewhere has only its link to the API.
+  // An external node has only one link, which is to the API.
   const elsewhere = (way: string): string | undefined =>
     way.split('>').find(name => !machines.has(name) && chronicle.objectAt(`minions/${name}`, us))
   for (const name of cuts.flatMap(way => elsewhere(way) ?? [])) troubles.set(name, ['cut off from the API'])
@@ -190,7 +190,10 @@ function networkTroubles(chronicle: Chronicle, us: number, machines: ReadonlySet
   return troubles
 }
 
-/** Whose links these ways are, and to whom; nobody: to all others. Who has such links only to machines of which all are so says nothing: they do. */
+/**
+ * Returns each machine with the peers at the other end of its faulty links. An empty list means all other machines. A
+ * machine whose links are all faulty is not repeated in the lists of its peers.
+ */
 function troubledBy(ways: readonly string[], machines: number): [name: string, others: readonly string[]][] {
   const ends = new Map<string, Set<string>>()
   for (const way of ways) {
@@ -206,7 +209,7 @@ function troubledBy(ways: readonly string[], machines: number): [name: string, o
   })
 }
 
-/** `4 ready, 1 starting`; empty: none. */
+/** Returns a summary such as "4 ready, 1 starting", or '' if there are no pods. */
 export function podsInWords(pods: readonly Pod[]): string {
   const states = ['ready', 'starting', 'terminating', 'failed'] as const
   const counts = states.map(state => [pods.filter(pod => pod.state === state).length, state] as const).filter(([count]) => count > 0)
@@ -215,6 +218,6 @@ export function podsInWords(pods: readonly Pod[]): string {
     : counts.map(([count, state]) => `${count} ${state}`).join(', ')
 }
 
-/** Something is to be seen there that the others do not have. */
+/** Whether the machine, one of its components or one of its pods is unhealthy. */
 export const isRemarkable = ({ state, troubles, parts: those, pods }: Machine): boolean =>
   state !== 'running' || troubles.length > 0 || those.some(part => part.state !== 'running') || pods.some(pod => pod.state === 'failed')

@@ -56,7 +56,10 @@ export function App({ play, openFile }: { readonly play: Play; readonly openFile
 const isSideOpen = ({ draft, selection, isHelpOpen }: Play): boolean =>
   isHelpOpen.value || draft.value !== undefined || selection.value?.what === 'machine' || selection.value?.what === 'actor'
 
-/** What is chosen has the focus, so that it is read and its buttons are near; who closes it is back where he was. */
+/**
+ * The side panel takes the focus, so that screen readers announce it and its buttons are easy to reach. Closing it
+ * restores the previous focus.
+ */
 function Side({ play }: { readonly play: Play }) {
   const box = useRef<HTMLElement>(null)
   const before = useRef(document.activeElement)
@@ -68,7 +71,7 @@ function Side({ play }: { readonly play: Play }) {
     if (activeElement !== document.body) before.current = activeElement
     box.current?.focus({ preventScroll: true })
   }, [chosen])
-  // On a phone the panel takes room from the stage: what is chosen there stays in sight.
+  // On a phone the panel shrinks the machine list, so we keep the selected item scrolled into view.
   useEffect(() => {
     const observer = new ResizeObserver(() => document.querySelector('#stage [aria-pressed="true"]')?.scrollIntoView({ block: 'nearest' }))
     observer.observe(document.querySelector('#stage') as Element)
@@ -85,7 +88,7 @@ function Side({ play }: { readonly play: Play }) {
   )
 }
 
-/** Arrow keys go from tab to tab, as in every list of tabs. On a phone the stage is the first of them. */
+/** The view tabs, with the usual arrow key navigation. On a phone the machine list is the first tab. */
 function Tabs({ play, chosen }: { readonly play: Play; readonly chosen: string | undefined }) {
   const views = viewsOf(play.source)
   const switchTab = (event: KeyboardEvent): void => {
@@ -97,7 +100,7 @@ function Tabs({ play, chosen }: { readonly play: Play; readonly chosen: string |
     play.show(next.name)
     document.getElementById(`tab-${next.name}`)?.focus()
   }
-  // On a phone there is no room for all of them.
+  // Scroll to the selected tab, because a phone cannot display all of them.
   useEffect(
     () => document.getElementById(`tab-${play.view.value}`)?.scrollIntoView({ block: 'nearest', inline: 'center' }),
     [play.view.value]

@@ -6,7 +6,7 @@ import type { TraceRecord } from '../../runtime/trace/index.js'
 import { Chronicle } from '../cluster-history/index.js'
 import { Story } from '../views/index.js'
 
-/** If more live records wait, the browser is too slow to load the past. */
+/** If more live records than this are buffered, the browser is too slow and the backfill is cancelled. */
 const waitingMax = 500_000
 
 export class Backfill {

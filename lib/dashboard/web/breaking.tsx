@@ -61,7 +61,7 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
   )
 }
 
-/** What can be done to a node whose kubelet is no actor of this cluster. */
+/** The fault buttons for an external node, whose kubelet is not an actor of this cluster. */
 export function Elsewhere({ play, machine }: { readonly play: Play; readonly machine: Machine }) {
   const choice = apiLinkChoice(machineSubject(machine))
   if (choice === undefined)
@@ -95,7 +95,10 @@ function othersOf({ chronicle, momentUs }: Play, machine: string): string[] {
   return [...new Set(actors.map(({ address }) => machineOf(address)))].filter(name => name !== machine).sort(byNumber)
 }
 
-/** A cluster whose time is its own cannot be broken in its past: what can be done follows from how it is now. */
+/**
+ * Returns the target's latest state. A live cluster cannot be rewound, so the available faults depend on its present
+ * state and not on the displayed time.
+ */
 function subjectNow({ chronicle }: Play, { target, isMachine }: Subject): Subject | undefined {
   const us = chronicle.untilUs
   const actor = isMachine ? undefined : chronicle.actorAt(target, us)

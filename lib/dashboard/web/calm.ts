@@ -4,9 +4,12 @@ import { effect, type ReadonlySignal, type Signal, signal, untracked } from '@pr
 import { useEffect, useMemo } from 'preact/hooks'
 
 const shareMax = 0.1
-const restMsMax = 400 // Longer one would take what stands there for what is.
+const restMsMax = 400 // With a longer delay, the user could mistake a stale value for the current one.
 
-/** `changes` reads the signals that it follows; the first value is there at once, the last change is never missed. */
+/**
+ * Returns a signal with the throttled result of `make`. `changes` must read the signals that the result depends on. The
+ * first value is computed immediately, and the last change is never missed.
+ */
 export function useCalm<T>(changes: () => unknown, make: () => T): ReadonlySignal<T> {
   const calm = useMemo(() => new Calm(changes, make), [])
   useEffect(() => () => calm.stop(), [])

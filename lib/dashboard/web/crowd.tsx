@@ -8,11 +8,11 @@ import { colouring } from './theme.js'
 
 export const crowdMin = 25
 const cardsMax = 8
-const gap = 2 // Pixels.
-const failedHeight = 2 // A line above it: one pod of many would not be seen.
-/** The more there are, the smaller they are drawn: a thousand fit without scrolling. */
+const gap = 2
+const failedHeight = 2 // A failed pod is marked by a line at the top of its node, because one pod among many would be too small to see.
+/** Squares get smaller as the cluster grows, so that a thousand nodes fit without scrolling. */
 const cellOf = (count: number): number => (count > 500 ? 9 : count > 150 ? 12 : 18)
-const headroom = 1.3 // A full node looks like one that is almost full.
+const headroom = 1.3 // The scale leaves free space, so that even the fullest node does not fill its square.
 
 /** In a large cluster, only the selected nodes and those with problems get a card. */
 export function remarkable(workers: readonly Machine[], chosen: string | undefined): Machine[] {
@@ -74,7 +74,7 @@ export function Crowd({ play, workers }: { readonly play: Play; readonly workers
   )
 }
 
-/** As many as the place of the canvas has room for. */
+/** Returns the number of columns that fit into the canvas's parent element. */
 function useColumns(canvas: RefObject<HTMLCanvasElement | null>, cell: number): number {
   const [columns, setColumns] = useState(20)
   useLayoutEffect(() => {
@@ -90,7 +90,7 @@ function useColumns(canvas: RefObject<HTMLCanvasElement | null>, cell: number): 
 type Inks = readonly [empty: string, full: string, bad: string, ink: string, starting: string]
 let known: { readonly colouring: string; readonly inks: Inks } | undefined
 
-/** As the style sheet has them: asked for once, and when the theme changes. */
+/** Returns the colours from the style sheet. They are cached until the theme changes. */
 function inksNow(canvas: HTMLCanvasElement, colouring: string): Inks {
   if (known?.colouring !== colouring) {
     const style = getComputedStyle(canvas)
@@ -100,7 +100,7 @@ function inksNow(canvas: HTMLCanvasElement, colouring: string): Inks {
   return known.inks
 }
 
-/** All of them at once: some thousand rectangles take a millisecond or two. */
+/** Redraws all nodes. This is cheap, because a few thousand rectangles take one or two milliseconds. */
 function draw(canvas: HTMLCanvasElement, workers: readonly Machine[], columns: number, inks: Inks, chosen: string | undefined): void {
   const ratio = devicePixelRatio
   const cell = cellOf(workers.length)
@@ -136,7 +136,7 @@ function draw(canvas: HTMLCanvasElement, workers: readonly Machine[], columns: n
   })
 }
 
-/** A canvas knows no `light-dark()`. */
+/** Resolves a CSS colour to its computed value, because a canvas does not support `light-dark()`. */
 function resolved(canvas: HTMLCanvasElement, value: string): string {
   canvas.style.color = value
   const { color } = getComputedStyle(canvas)

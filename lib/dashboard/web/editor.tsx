@@ -14,12 +14,12 @@ export function Editor({ play }: { readonly play: Play }) {
     setBusy(true)
     setResult(undefined)
     await play.perform({ action: 'apply', text })
-    // A phone has no room for this and what comes of it.
+    // Close the editor on a phone, which has no space for both the editor and the applied objects.
     if (play.notice.value?.isBad === false && matchMedia('(width < 640px)').matches) {
       play.draft.value = undefined
       return
     }
-    // It stays here, beside the text that it is about.
+    // Display the result next to the manifest instead of as a notice.
     setResult(play.notice.value)
     play.notice.value = undefined
     setBusy(false)
@@ -82,7 +82,7 @@ const Examples = ({ write }: { readonly write: (text: string) => void }) => (
   </p>
 )
 
-/** Where one is about to write; once. */
+/** Focuses the text area when it is mounted empty, because the user is about to type. */
 const focused = (element: HTMLTextAreaElement | null): void => {
   if (element !== null && element.value === '') element.focus()
 }

@@ -11,13 +11,16 @@ import type { Play } from './play.js'
 export interface FaultFormProps {
   readonly play: Play
   readonly victim: Victim
-  /** Absent: the faults take none. */
+  /** The target of the fault. It is absent if the faults take no target. */
   readonly target?: string | undefined
   /** The other end of the link. If absent, all other machines. */
   readonly other?: string | undefined
 }
 
-/** The catalogue speaks of a cluster. */
+/**
+ * The faults for a user's system. The catalogue describes them in terms of a cluster, so cluster-specific options and
+ * words are removed.
+ */
 const systemFaults = faultNames.map((action): FaultKind => {
   const { options, summary, ...kind } = kindOf({ action })
   const own = Object.entries(options).filter(([field]) => field !== 'container')
@@ -47,13 +50,13 @@ export function FaultForm(props: FaultFormProps) {
 interface FormProps extends Omit<FaultFormProps, 'victim'> {
   readonly kind: FaultKind
   readonly victim?: Victim
-  /** Present: the targets are typed, these are suggested, and each field says what it is for. */
+  /** Returns suggested targets. If it is provided, the user types the targets and each field displays its help text. */
   readonly suggest?: () => readonly string[]
 }
 
 export function Form({ play, victim, target, other, kind, suggest }: FormProps) {
   const isFull = suggest !== undefined
-  // One target leaves nothing to draw from, and a pod has no power of its own.
+  // Random selection makes no sense for a single target, and a pod's power cannot be cut.
   const unfit = isFull ? [] : target === undefined ? ['pick'] : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
   const options = Object.entries(optionsOf(kind)).flatMap(([field, option]) => (unfit.includes(field) ? [] : [option]))
   const ends = [target, kind.takes === 'link' ? other : undefined].filter(name => name !== undefined)

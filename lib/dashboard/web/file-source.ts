@@ -8,7 +8,7 @@ import type { Source } from './source.js'
 const bytesMax = 512 << 20
 const gzipMagic = [0x1f, 0x8b]
 
-/** Throws a TraceError, or says how large it may be. */
+/** Throws a `TraceError` if the file is invalid, or an error that states the size limit if it is too large. */
 export async function openTrace(file: Blob): Promise<Source> {
   if (file.size > bytesMax) throw new Error(`the file is ${file.size >> 20} MiB, and the limit is ${bytesMax >> 20} MiB`)
   const head = new Uint8Array(await file.slice(0, 2).arrayBuffer())

@@ -68,7 +68,7 @@ export function Header({ play, openFile }: { readonly play: Play; readonly openF
   )
 }
 
-/** What clocks in the cluster show, as its logs have it. */
+/** Formats the time on the cluster's own clock, which is the time that appears in its logs. */
 function clockText(play: Play): string {
   const us = play.momentUs.value
   const clock = play.chronicle.clockAt(us)
@@ -81,9 +81,10 @@ const write = (play: Play): void => {
   play.draft.value = play.draft.value === undefined ? '' : undefined
 }
 
-/** A source may go at a pace of its own, which then stands among the others. Who presses the pace that it has holds time still. */
+/** The speed buttons. If the current speed is not a preset, it gets an extra button. Pressing the active button pauses playback. */
 function Pace({ play }: { readonly play: Play }) {
-  const speed = play.course.value === undefined ? play.speed.value : Number.NaN // A course has no one speed.
+  // No button is active while a view varies the playback speed.
+  const speed = play.course.value === undefined ? play.speed.value : Number.NaN
   const isUsual = paces.some(pace => pace.speed === speed)
   const own = { speed, label: speed < 1 ? `1/${Math.round(1 / speed)}` : `${Math.round(speed)}×`, hint: 'Current speed' }
   const all = isUsual || !Number.isFinite(speed) ? paces : [...paces, own].sort((a, b) => a.speed - b.speed)

@@ -19,7 +19,7 @@ const systemSigns: typeof signs = [
   ['part paused', 'actor ‖', 'is paused']
 ]
 
-/** At the side, so that one sees what it explains. */
+/** The help opens in the side panel, so that the elements it explains stay visible. */
 export function Help({ play }: { readonly play: Play }) {
   const isSystem = play.source.isSystem === true
   return (

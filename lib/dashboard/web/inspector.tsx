@@ -123,7 +123,7 @@ function AboutActor({ play, address }: { readonly play: Play; readonly address: 
   )
 }
 
-/** What it shows of itself; its kind and thread only if its name does not say them. */
+/** Lists the actor's published facts. Its kind and thread are included only if its address does not already imply them. */
 function Facts({ record: { address, actor, thread, facts } }: Pick<Acquaintance, 'record'>) {
   const shown = isOwn({ actor })
     ? facts

@@ -4,10 +4,10 @@ import type { Play } from './play.js'
 import { viewsOf } from './views/index.js'
 
 interface Key {
-  /** As the list of keys writes them. */
+  /** The key's name as it appears in the help panel. */
   readonly name: string
   readonly does: string
-  /** A user's system does without it. */
+  /** Whether the shortcut applies only to a cluster, and not to a user's system of actors. */
   readonly isOfCluster?: true
   readonly is: (event: KeyboardEvent) => boolean
   readonly press: (play: Play, event: KeyboardEvent) => void
@@ -70,12 +70,12 @@ export const keysFor = (isSystem: boolean): readonly Key[] =>
 const writes = (target: EventTarget | null): boolean =>
   target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName))
 
-/** Until what it answers is called. */
+/** Installs the keyboard shortcuts, and returns a function that removes them. */
 export function listenToKeys(play: Play): () => void {
   const press = (event: KeyboardEvent): void => {
     if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return
     if (writes(event.target) && event.key !== 'Escape') return
-    if (event.key === ' ' && event.target instanceof HTMLButtonElement) return // It presses the button.
+    if (event.key === ' ' && event.target instanceof HTMLButtonElement) return // The space bar activates the focused button.
     const found = keysFor(play.source.isSystem === true).find(({ is }) => is(event))
     if (found === undefined) return
     event.preventDefault()

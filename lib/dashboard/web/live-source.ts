@@ -10,20 +10,20 @@ import { Backfill } from './backfill.js'
 import { beganMsOf } from './clock.js'
 import type { FaultsNow, Source, SourceListener } from './source.js'
 
-const silenceMsMax = 10_000 // The dashboard says something twice a second.
+const silenceMsMax = 10_000 // A healthy server sends data twice a second.
 const lagCheckMs = 500
-/** A view that was live and has fallen so far behind starts again at the present. */
+/** If the dashboard was up to date and then falls this far behind, it reconnects and restarts from the present. */
 const behindMsMax = 30_000
 const hiddenMsMax = 30_000
 const retryMsMax = 3_000
 const retryMsFirst = 100
-const patienceMs = 1_500 // So long an interruption is nobody's business.
-const charactersAtOnce = 256 << 10 // Read, and then whoever wants to click may do so.
+const patienceMs = 1_500 // Interruptions shorter than this are not reported to the user.
+const charactersAtOnce = 256 << 10 // The browser gets a chance to handle input after each chunk of this many characters.
 const recordsAtOnce = 2_000
 
 const interrupted = 'The cluster is not responding. The dashboard will reconnect when it does.'
 
-/** What the server says will not change by asking again. */
+/** The server rejected the request, and a retry would not help. */
 class Refused extends Error {}
 
 export class LiveSource implements Source {
@@ -34,7 +34,7 @@ export class LiveSource implements Source {
   #mark = ''
   readonly #lag = new Lag()
   #lagTimer: ReturnType<typeof setInterval> | undefined
-  #wasLive = false // On this connection.
+  #wasLive = false // Whether the current connection has caught up with the cluster at least once.
   #backfill: Backfill | undefined
   #heardMs = performance.now()
   #isTold = false
@@ -76,7 +76,7 @@ export class LiveSource implements Source {
     }
   }
 
-  /** Until the connection ends, or says nothing for long, or nobody looks. */
+  /** Reads the stream until the connection closes, the server stays silent for too long, or the tab stays hidden for too long. */
   async #listen(listener: SourceListener): Promise<void> {
     const ending = new AbortController()
     this.#ending = ending
@@ -141,7 +141,7 @@ export class LiveSource implements Source {
         }
       }
     } catch {
-      // The time line then starts at the snapshot.
+      // If the past cannot be loaded, the timeline starts at the snapshot.
     } finally {
       if (this.#backfill === backfill) this.#backfill = undefined
     }
@@ -160,7 +160,7 @@ export class LiveSource implements Source {
   }
 }
 
-/** The text of a stream, in pieces between which the browser can handle input. */
+/** Yields the text of a stream in chunks, and lets the browser handle input between them. */
 async function* piecesOf(query: string, signal: AbortSignal): AsyncGenerator<string> {
   const answer = await fetch(`stream?${query}`, { signal })
   if (answer.status === 401 || answer.status === 403) throw new Refused(refusalOf(answer.status))
@@ -174,7 +174,10 @@ async function* piecesOf(query: string, signal: AbortSignal): AsyncGenerator<str
   }
 }
 
-/** The text of the answer. With a body it is a POST. Rejects with a reason. */
+/**
+ * Sends a request to the dashboard's server and returns the response text. It uses POST if there is a body. On failure
+ * it rejects with a message for the user.
+ */
 export async function askCluster(route: string, body?: object): Promise<string> {
   const answer = await fetch(route, body && { method: 'POST', body: JSON.stringify(body) }).catch(() => {
     throw new Error(body === undefined ? interrupted : 'The cluster is not responding. The action may or may not have been applied.')
@@ -187,7 +190,7 @@ export async function askCluster(route: string, body?: object): Promise<string> 
 const refusalOf = (status: number): string =>
   status === 401 ? 'This URL has expired. Run `kabuki dashboard` to open the current one.' : `The cluster rejected the request (${status}).`
 
-/** Also in a hidden tab, whose timers are slow. */
+/** Yields to the event loop. It uses a message channel because browsers throttle timers in hidden tabs. */
 const pause = (): Promise<void> =>
   new Promise(resolve => {
     const { port1, port2 } = new MessageChannel()

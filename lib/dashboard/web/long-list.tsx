@@ -5,17 +5,17 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 interface LongListProps<T> {
   readonly lines: readonly T[]
-  /** Pixels. */
+  /** The height of one row, in pixels. */
   readonly height: number
   readonly label: string
-  /** The line that the keyboard is at; it is scrolled to when it changes. */
+  /** The index of the row that has the keyboard focus. The list scrolls to it when it changes. */
   readonly current: number
   readonly idOf: (index: number) => string
   readonly onKey: (event: KeyboardEvent) => void
   readonly draw: (line: T, index: number) => ComponentChildren
 }
 
-const beyond = 8 // Lines drawn above and below what is seen.
+const beyond = 8 // The number of extra rows that are rendered above and below the visible area.
 
 export function LongList<T>({ lines, height, label, current, idOf, onKey, draw }: LongListProps<T>) {
   const box = useRef<HTMLDivElement>(null)

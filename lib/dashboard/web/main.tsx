@@ -13,11 +13,11 @@ import { Welcome } from './welcome.js'
 
 interface Shown {
   readonly play: Play
-  /** How many were shown before: each has a page of its own. */
+  /** A unique component key, so that the app is mounted afresh for each source. */
   readonly key: number
 }
 
-/** What is shown; before that, why nothing is. */
+/** The displayed session or, until there is one, a message that explains why. */
 const shown: Signal<Shown | string> = signal('')
 let playsShown = 0
 
@@ -28,7 +28,7 @@ function show(source: Source): void {
   play.start()
   play.successor.subscribe(next => {
     if (next === undefined) return
-    // The browser's Back leads to what the address names.
+    // Make the browser's Back button return to the source that the URL names.
     history.pushState(null, '')
     addEventListener('popstate', () => location.reload())
     show(next)
@@ -37,7 +37,7 @@ function show(source: Source): void {
 
 const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-/** What was shown stays if it cannot be read. */
+/** Opens a trace file. If it cannot be read, the current source stays on display. */
 async function openFile(file: Blob): Promise<void> {
   const { value: before } = shown
   const tell = (text: string, isBad: boolean): void => {
@@ -70,7 +70,7 @@ const root = document.querySelector('#page') as HTMLElement
 root.replaceChildren()
 render(<Page />, root)
 
-/** Who made this document says what it shows. */
+/** The HTML document specifies which source to open. */
 const { source = 'trace' } = document.documentElement.dataset
 const open = openers[source] ?? openTraceBeside
 open().then(show, (error: unknown) => {

@@ -12,9 +12,9 @@ export async function loadCatalogue(): Promise<void> {
   loaded.value ??= (await import('./with-catalogue.js')).withCatalogue
 }
 
-/** Without it the buttons still work. */
+/** A failure to load is ignored, because the basic fault buttons work without the catalogue. */
 const tryToLoad = (): void => void loadCatalogue().catch(() => {})
-setTimeout(tryToLoad, soonMs) // The server may be gone later.
+setTimeout(tryToLoad, soonMs) // Preload the code, because the server may have stopped by the time it is needed.
 
 export function MoreFaults(props: FaultFormProps) {
   const { value: parts } = loaded

@@ -5,7 +5,7 @@ import { LiveSource } from './live-source.js'
 import type { Source } from './source.js'
 import { openPlayground } from './world-source.js'
 
-/** `?trace=FILE`: a trace beside the page. */
+/** Opens the trace that `?trace=FILE` names, relative to the dashboard's URL. */
 export async function openTraceBeside(): Promise<Source> {
   const name = new URLSearchParams(location.search).get('trace')
   if (name === null) throw new Error('Drop a trace file here. To create one, run `kabuki trace save` or `kabuki sim --trace`.')

@@ -1,7 +1,8 @@
-// The dashboard's shared state: one source's chronicle, the displayed time and the selection.
+// The dashboard's shared state: the cluster history from one source, the displayed time and the selection.
 //
-// All views show the same time. If `heldUs` is undefined, they follow the present. Otherwise they are paused or replay the recording at
-// `speed`, and a simulated cluster waits meanwhile. A view can also drive the time with its own `course`.
+// All views show the same time. If `heldUs` is undefined, they follow the present. Otherwise they are paused or replay
+// the recording at `speed`, and a simulated cluster waits meanwhile. A view can also control the time with its own
+// `Course`.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import type { Action } from '../actions/index.js'
@@ -13,7 +14,7 @@ import { tourProgress } from './tour-state.js'
 
 export interface Selection {
   readonly what: 'machine' | 'actor' | 'object' | 'message'
-  /** A machine's name, an actor's address, an object's key, a message's id. */
+  /** A machine's name, an actor's address, an object's key or a message's ID, depending on `what`. */
   readonly name: string
 }
 
@@ -22,7 +23,10 @@ export interface Notice {
   readonly isBad: boolean
 }
 
-/** Where the moment is after so much of our time, and whether it stays there. */
+/**
+ * Advances the displayed time by one frame. Given the real time that has elapsed, it returns the new displayed time and
+ * whether playback stops there.
+ */
 export type Course = (us: number, passedMs: number) => { readonly us: number; readonly isOver: boolean }
 
 const spanUsDefault = 2_000_000
@@ -30,8 +34,11 @@ const seenMs = 8000 // By default, the diagrams cover what passes in this much r
 const linkMs = 1000
 const spanUsMin = 2000
 const roomy = 1.25
-const frameMsMax = 100 // A tab that was hidden goes on where it stood.
-/** A message is recorded when it arrives: who shows those that are under way needs a cluster that is so far ahead. */
+const frameMsMax = 100 // The time per frame is capped, so that a tab that was hidden resumes where it left off.
+/**
+ * A message is recorded only when it arrives. To display messages in flight, the simulation must run this far ahead of
+ * the displayed time.
+ */
 const leadUs = 50_000
 const leadUsMin = 2000
 const speedAfterCourseMin = 0.05
@@ -40,39 +47,42 @@ export class Play {
   readonly chronicle = new Chronicle()
   readonly story = new Story(this.chronicle)
   readonly source: Source
-  /** Grows when the chronicle has changed, once a frame at most: who reads it is drawn again. */
+  /** A counter that increases, at most once per frame, when the cluster history changes. Components read it in order to re-render. */
   readonly changes: Signal<number> = signal(0)
-  /** The moment that is looked at; undefined: the newest. */
+  /** The time at which playback is paused or replaying, or undefined while following the present. */
   readonly heldUs: Signal<number | undefined> = signal(undefined)
   readonly momentUs: ReadonlySignal<number>
-  /** How much time before the moment the diagrams show. */
+  /** The length of the period before the displayed time that the diagrams cover. */
   readonly spanUs: Signal<number> = signal(spanUsDefault)
   readonly selection: Signal<Selection | undefined> = signal(undefined)
-  /** Objects that somebody writes, to be applied; undefined: nobody does. */
+  /** The text in the manifest editor, or undefined if the editor is closed. */
   readonly draft: Signal<string | undefined> = signal(undefined)
   readonly isHelpOpen: Signal<boolean> = signal(false)
-  /** `stage`: a phone has room for that alone; others show the first view beside it. */
+  /**
+   * The name of the selected view. For the value "stage", a phone displays only the machine list, and a larger screen
+   * adds the first view beside it.
+   */
   readonly view: Signal<string> = signal('stage')
   /** How the diagram of a user's system spaces its messages. */
   readonly spacing: Signal<'time' | 'order'> = signal('time')
-  /** How much faster than ours the moment moves; 0: it stands. */
+  /** The playback speed as a multiple of real time. 0 means paused. */
   readonly speed: Signal<number> = signal(1)
-  /** What moves the moment in place of a speed. */
+  /** If set, this function advances the displayed time instead of `speed`. */
   readonly course: Signal<Course | undefined> = signal(undefined)
-  /** While the cluster plays ahead of the page: the last moment that was shown, which is now for whoever looks. */
+  /** The furthest time displayed so far, while the simulation runs ahead of the dashboard. The user sees this time as the present. */
   readonly frontUs: Signal<number | undefined> = signal(undefined)
-  /** The cluster plays again up to the moment looked at, to go on from there. */
+  /** Whether the simulation is replaying up to the displayed time in order to continue from there. */
   readonly isReplaying: Signal<boolean> = signal(false)
-  /** What the last action came to, or why nothing more comes. */
+  /** The result of the last action, or the reason why the source has ended. */
   readonly notice: Signal<Notice | undefined> = signal(undefined)
   readonly isOver: Signal<boolean> = signal(false)
   /** See `SourceListener.lagged`. */
   readonly lagMs: Signal<number | undefined> = signal(undefined)
-  /** Another source that is to be shown in this one's place. */
+  /** Setting this replaces the current source with another one. */
   readonly successor: Signal<Source | undefined> = signal(undefined)
   #isDue = false
-  #speedBefore = 1 // As the page last followed what happens.
-  #askedUs = 0 // The cluster was asked to play up to there.
+  #speedBefore = 1 // The speed at which the dashboard last followed the present.
+  #askedUs = 0 // The time up to which the simulation was last asked to run.
   #acting: Promise<unknown> = Promise.resolve()
   #frame = 0
   #frameMs = 0
@@ -147,7 +157,7 @@ export class Play {
     this.#changed()
   }
 
-  /** What is shorter than a diagram shows at first fills it: a history may take microseconds. */
+  /** Shrinks the span so that a short recording fills the diagrams. A run may last only microseconds. */
   #fit(): void {
     const { sinceUs, untilUs } = this.chronicle
     if (untilUs > sinceUs) this.spanUs.value = Math.min(this.spanUs.value, untilUs - sinceUs)
@@ -168,14 +178,17 @@ export class Play {
     this.selection.value = now?.what === what && now.name === name ? undefined : { what, name }
   }
 
-  /** Looks at that moment and stays there; at or after the newest: follows what happens again. `sinceUs`: all since then is to be seen. */
+  /**
+   * Pauses at the given time, or follows the present if that time is at or after the end of the recording. If `sinceUs`
+   * is provided, the span is adjusted to include it.
+   */
   lookAt(us: number, sinceUs?: number): void {
     if (sinceUs !== undefined) this.#show(Math.max(spanUsMin, (us - sinceUs) * roomy))
     if (us >= this.chronicle.untilUs) return this.follow()
     this.#hold(us)
   }
 
-  /** Stays at that moment, be it the newest, and learns what is under way then. */
+  /** Pauses at the given time, even if it is the present, and runs the simulation ahead to record the messages in flight. */
   hold(us = this.momentUs.value): void {
     if (this.heldUs.value === undefined && this.source.pace !== undefined) this.frontUs.value = us
     this.#hold(us)
@@ -183,7 +196,7 @@ export class Play {
     this.#lookAhead(us)
   }
 
-  /** Moves the moment by that course, until it is over or somebody does something else with time. */
+  /** Lets the driver control the displayed time, until it finishes or the user seeks or changes the speed. */
   steer(course: Course): void {
     this.hold()
     this.course.value = course
@@ -192,20 +205,23 @@ export class Play {
     this.#frame = requestAnimationFrame(this.#goOn)
   }
 
-  /** Nobody steers any more: time goes on as before, but not as slowly as it did for an election. */
+  /**
+   * Stops the time driver and resumes the previous speed. A minimum speed avoids returning to the extreme slow motion
+   * of an election.
+   */
   letGo(): void {
     if (this.course.value === undefined) return
     this.setSpeed(this.source.pace === undefined ? 1 : Math.max(speedAfterCourseMin, this.#speedBefore))
   }
 
-  /** To the next thing that happened, or to the one before. */
+  /** Moves to the next or previous event. */
   step(direction: 1 | -1): void {
     const next = sentenceBeside(this.story.sentences(), this.momentUs.value, direction)
     if (next !== undefined) this.lookAt(next.atUs, next.sinceUs)
     else if (direction > 0) this.follow()
   }
 
-  /** Back to now, which goes on as it did. */
+  /** Returns to the present and resumes the previous speed. */
   follow(): void {
     if (this.heldUs.value === undefined) return
     if (this.course.value !== undefined) this.#speedBefore = Math.max(speedAfterCourseMin, this.#speedBefore)
@@ -217,10 +233,13 @@ export class Play {
     this.source.pace?.setSpeed(this.speed.value)
   }
 
-  /** At the end of time it is the cluster that goes so fast, if its time is ours; else the page goes through what is known. */
+  /**
+   * Sets the speed of the simulation if the dashboard is following one. Otherwise it sets the speed at which the
+   * recording is replayed.
+   */
   setSpeed(wished: number): void {
     const isAtEnd = this.heldUs.value === undefined
-    const speed = isAtEnd && this.#isLive ? Math.min(1, wished) : wished // Nobody is ahead of a cluster that runs.
+    const speed = isAtEnd && this.#isLive ? Math.min(1, wished) : wished // Playback cannot run ahead of a live cluster.
     this.course.value = undefined
     this.speed.value = speed
     this.#look(speed)
@@ -240,7 +259,8 @@ export class Play {
     const { source } = this
     const { pace } = source
     if (source.perform === undefined) return
-    // What a fault does is worth following message by message; the writes that objects cause are too many.
+    // The Raft view stays paused after a fault, so that the user can step through its effects. Applying objects causes
+    // too many writes for that.
     const isInRing = this.view.value === 'raft' && this.heldUs.value !== undefined && this.speed.value === 0
     if (pace !== undefined && isInRing && 'targets' in action) return this.performHere([action])
     const { value: heldUs } = this.heldUs
@@ -249,7 +269,7 @@ export class Play {
     this.notice.value = await this.#answerTo(action)
   }
 
-  /** In a cluster whose time is ours: does them at the moment looked at, which stays. Only a refusal is told. */
+  /** Performs the actions in a simulation at the displayed time, and stays paused there. Only errors are reported to the user. */
   performHere(actions: readonly Action[]): Promise<void> {
     const us = this.momentUs.value
     if (this.heldUs.value === undefined) this.#hold(us)
@@ -286,7 +306,7 @@ export class Play {
     this.source.pace?.setSpeed(0)
   }
 
-  /** Whether enough is known of what follows that moment. */
+  /** Runs the simulation ahead if necessary, and returns whether enough has been recorded after the given time. */
   #lookAhead(us: number): boolean {
     const { pace } = this.source
     if (pace === undefined || this.isOver.value) return true
@@ -315,25 +335,25 @@ export class Play {
     if (heldUs === undefined || this.speed.value === 0) return
     const us = Math.round(heldUs + passedMs * 1000 * this.speed.value)
     const { untilUs } = this.chronicle
-    // Slower than a cluster that runs, one is never there for long.
+    // Slow motion does not switch to following a live cluster, because it would fall behind again immediately.
     const isSlower = this.#isLive && this.speed.value < 1
     if (us >= untilUs && !isSlower) return this.#arrived()
     this.heldUs.value = Math.min(us, untilUs)
     this.#frame = requestAnimationFrame(this.#goOn)
   }
 
-  /** Its time is its own. */
+  /** Whether the source is a running cluster, whose time the dashboard cannot control. */
   get #isLive(): boolean {
     return this.source.pace === undefined && !this.isOver.value
   }
 
-  /** The page has caught up: a cluster whose time is ours goes on at the speed at which one looked. */
+  /** Follows the present once the replay has caught up. A simulation continues at the speed of the replay. */
   #arrived(): void {
     this.#speedBefore = this.source.pace === undefined ? 1 : this.speed.value
     this.follow()
   }
 
-  /** In slow motion one looks at less time, unless somebody chose how much. */
+  /** Scales the span with the playback speed, unless the user has chosen a span. */
   #look(speed: number): void {
     if (speed > 0 && this.spanUs.value === this.#spanOfPaceUs) this.#show(Math.min(10, speed) * seenMs * 1000)
   }
@@ -343,10 +363,14 @@ export class Play {
     this.spanUs.value = this.#spanOfPaceUs
   }
 
-  /** The page's address brings back what it shows. Browsers allow few changes of it. */
+  /**
+   * Updates the URL so that it restores the current display. This runs on a timer, because browsers limit how often the
+   * URL may change.
+   */
   #link(): void {
     const link = this.source.linkTo?.(Math.round(this.momentUs.value), Math.round(this.spanUs.value), this.view.value)
-    if (tourProgress.value !== undefined && link?.includes('deeds=') !== true) return // So that a reload begins the tour again.
+    // Leave the URL unchanged, so that a reload restarts the tour.
+    if (tourProgress.value !== undefined && link?.includes('deeds=') !== true) return
     if (link !== undefined && `#${link}` !== location.hash) history.replaceState(null, '', `#${link}`)
   }
 
@@ -354,7 +378,7 @@ export class Play {
     return this.chronicle.untilUs
   }
 
-  // However many records come, what they change is drawn once.
+  // Triggers at most one redraw per frame, however many records arrive.
   #changed(): void {
     if (this.#isDue) return
     this.#isDue = true

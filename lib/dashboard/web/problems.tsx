@@ -27,7 +27,7 @@ export function Banner({ problems }: { readonly problems: Problems }) {
   )
 }
 
-/** What is on its way passes too fast to be read. */
+/** Lists only serious problems. Transitional states disappear too quickly to be read. */
 export function ProblemList({ problems }: { readonly problems: Problems }) {
   const bad = problems.value.filter(({ subject, level }: Problem) => level === 'bad' && subject !== quorum)
   if (bad.length === 0) return null

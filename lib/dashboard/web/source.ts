@@ -7,27 +7,36 @@ import type { Story } from '../views/index.js'
 
 export interface Source {
   readonly kind: 'playground' | 'live' | 'file'
-  /** It is of a user's own actors: there is no Kubernetes. */
+  /** Whether the source is a user's system of actors instead of a Kubernetes cluster. */
   readonly isSystem?: boolean
-  /** What is shown, in a few words. */
+  /** A short description of the source for the header. */
   readonly title: string
-  /** When it began, in milliseconds since 1970: moments are then times of day. Known with its first records. */
+  /**
+   * The start time in milliseconds since 1970, available once the first records arrive. If it is set, times are
+   * displayed as times of day.
+   */
   readonly beganMs?: number | undefined
   start(listener: SourceListener): void
-  /** Nobody looks any more: it ends what it keeps running. */
+  /** Stops the source's workers and connections when it is no longer displayed. */
   stop?(): void
-  /** Does it now, and answers what came of it in a sentence. Rejects with a reason. Absent: nothing can be done to a file. */
+  /**
+   * Performs an action and resolves to a sentence that describes the result, or rejects with the reason for a failure.
+   * A file source does not have this.
+   */
   readonly perform?: (action: Action) => Promise<string>
-  /** The faults as they are now, with the time on their clock. Rejects with a reason. Absent: a file has none in force. */
+  /**
+   * Returns the current faults and the time on the clock that they use, or rejects with the reason for a failure. A
+   * file source does not have this.
+   */
   faults?(): Promise<FaultsNow>
-  /** Absent: time goes by itself. */
+  /** This is absent if the dashboard cannot control the source's time. */
   readonly pace?: Pace
-  /** The view that its address names, and how much time the diagrams show there. */
+  /** The initial view and the initial time span of the diagrams, for example from the URL. */
   readonly view?: string | undefined
   readonly spanUs?: number | undefined
-  /** The moment to look at when all is told. */
+  /** The time to display once all records have been delivered. */
   readonly atUs?: number | undefined
-  /** What stands behind the `#` of an address that brings this back, at that moment; undefined: none does. */
+  /** Returns the URL fragment that restores this source at the given time, or undefined if there is none. */
   linkTo?(us: number, spanUs: number, view: string): string | undefined
 }
 
@@ -38,32 +47,35 @@ export interface FaultsNow {
 
 export interface SourceListener {
   records(records: readonly TraceRecord[]): void
-  /** It is that time by now, whatever happened since the last record. */
+  /** Reports that the source has advanced to the given time, even if there are no new records. */
   reached(us: number): void
-  /** What was told of after that time did not happen: it goes on from there. */
+  /** Reports that the source continues from an earlier time. All records after that time must be discarded. */
   rewound(us: number): void
-  /** A snapshot of that moment follows. It replaces all that is known. */
+  /** Reports that a snapshot of the given time follows, which replaces all earlier records. */
   restarted(us: number): void
-  /** The past has been loaded. That story has it, and all records since. */
+  /** Reports that the past has been loaded. The story contains both the past and all records received since. */
   backfilled(story: Story): void
-  /** How far the records are behind the cluster. 0: not noticeably. Undefined: the present is still loading. */
+  /**
+   * Reports how far the records lag behind the cluster. The value is 0 if the lag is not noticeable, and undefined
+   * while the present is still loading.
+   */
   lagged(ms: number | undefined): void
-  /** Its time goes so fast from now on, though nobody asked for it. */
+  /** Reports that the source changed its speed by itself. */
   paced(speed: number): void
-  /** What takes long, or is interrupted, in a sentence; an empty one: no longer. */
+  /** Reports a status message, for example about a slow operation or an interruption. An empty string clears it. */
   told(text: string): void
-  /** Nothing more comes, for that reason; an empty one: it is over. */
+  /** Reports that no more records will come. The reason is empty if the source ended normally. */
   ended(reason: string): void
 }
 
 /** Controls the time of a simulated cluster. */
 export interface Pace {
-  /** All was told up to the moment that its link names. */
+  /** Whether all records up to the time in the link have been delivered. */
   readonly isThere: boolean
-  /** How much faster than ours its time goes: 0.05 is slow motion, 0 holds it. */
+  /** Sets the speed as a multiple of real time. For example, 0.05 is slow motion and 0 pauses. */
   setSpeed(speed: number): void
-  /** Plays up to there at once, tells it, and holds time still. It never goes back. */
+  /** Runs up to the given time as fast as possible, delivers the records and pauses. It never rewinds. */
   playUntil(us: number): void
-  /** Goes on from that moment, in which everything is as it was; what was done later is forgotten. */
+  /** Restores the state at the given time and continues from there. Later actions are discarded. */
   goOnFrom(us: number): void
 }

@@ -7,7 +7,7 @@ import { useCalm } from './calm.js'
 import { Crowd, crowdMin, remarkable } from './crowd.js'
 import type { Play } from './play.js'
 
-const dotsMax = 60 // For each node: the rest is a number.
+const dotsMax = 60 // The most pods that are drawn for one node. The rest appear as a count.
 const crowdDotsMax = 8 // Limits the pending pods shown for a large cluster, so that the layout does not shift.
 
 export function Stage({ play, children }: { readonly play: Play; readonly children: ComponentChildren }) {
@@ -114,7 +114,7 @@ function Chip({ play, part }: { readonly play: Play; readonly part: Part }) {
   )
 }
 
-/** Each by its name, in small type: a manager has some thirty. */
+/** Lists the controllers by name. The type is small because a controller manager has about thirty of them. */
 const Controllers = ({ play, parts }: { readonly play: Play; readonly parts: readonly Part[] }) => (
   <details class="controllers" open>
     <summary>{counted(parts.length, 'controller')}</summary>
@@ -124,7 +124,7 @@ const Controllers = ({ play, parts }: { readonly play: Play; readonly parts: rea
   </details>
 )
 
-/** A square for each pod; who hears the page hears how many. */
+/** Draws a square for each pod. Screen readers get the pod counts instead. */
 function Dots({ play, pods, max = dotsMax }: { readonly play: Play; readonly pods: readonly Pod[]; readonly max?: number }) {
   const show = (key: string): void => {
     play.select('object', key)

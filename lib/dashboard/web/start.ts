@@ -1,6 +1,6 @@
 // Starts the simulation worker as early as possible, because it takes longest to load. This file imports nothing, so it runs first.
 
-/** Where the page finds it. */
+/** The global variable through which the dashboard receives the worker. */
 export interface Started {
   world?: Worker | undefined
 }

@@ -7,7 +7,7 @@ import { useCalm } from './calm.js'
 import { moment } from './clock.js'
 import type { Play } from './play.js'
 
-const drawnMax = 200 // Around the current one.
+const drawnMax = 200 // Only this many events around the current one are rendered.
 const linesLow = 5
 
 export function Story({ play }: { readonly play: Play }) {
@@ -64,7 +64,7 @@ export function Story({ play }: { readonly play: Play }) {
   )
 }
 
-/** The current sentence is seen, whatever changes; but whoever points at the list reads it. */
+/** Keeps the current event scrolled into view, except while the pointer is over the list, because the user is then reading it. */
 function useInSight(list: RefObject<HTMLOListElement | null>, changes: readonly unknown[]): void {
   const [height, setHeight] = useState(0)
   useLayoutEffect(() => {
@@ -89,7 +89,10 @@ interface LineProps {
   readonly isReached: boolean
 }
 
-/** Tab comes to the current one, up and down go on from there. `place`: above 0, it has not happened yet at the moment looked at. */
+/**
+ * One event of the list. Tab focuses the current event, and the arrow keys move from there. `place` is positive for
+ * events after the displayed time.
+ */
 function Line({ play, sentence, place, isReached }: LineProps) {
   const { atUs, sinceUs, text, after, tone } = sentence
   return (

@@ -13,7 +13,7 @@ const isDark = signal(dark.matches)
 dark.onchange = () => {
   isDark.value = dark.matches
 }
-/** Changes when the colours do: for who draws with them. */
+/** The effective theme, light or dark. Code that draws on a canvas reads it to notice when the colours change. */
 export const colouring: ReadonlySignal<string> = computed(() => (theme.value !== 'system' ? theme.value : isDark.value ? 'dark' : 'light'))
 apply(theme.value)
 

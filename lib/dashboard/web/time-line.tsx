@@ -21,7 +21,7 @@ const titlesMax = 6
 export function TimeLine({ play }: { readonly play: Play }) {
   const [lengthUs, setLength] = useState(Number.POSITIVE_INFINITY)
   const before = useRef<TimeWindow | undefined>(undefined)
-  play.changes.value // What is known may grow while one looks at the same moment.
+  play.changes.value // Subscribe to changes, because the recording can grow while the displayed time stays the same.
   const us = play.momentUs.value
   const known = { fromUs: play.chronicle.sinceUs, toUs: Math.max(play.chronicle.untilUs, play.chronicle.sinceUs + 1) }
   const shown = windowWith(lengthUs, us, known, before.current)
@@ -73,7 +73,7 @@ interface LengthProps {
   readonly choose: (lengthUs: number) => void
 }
 
-/** How much time the line shows; of little there is nothing to choose. */
+/** Selects how much time the timeline covers. It is hidden while the recording is too short to offer a choice. */
 function Length({ lengthUs, knownUs, choose }: LengthProps) {
   const shorter = lengths.filter(([length]) => length === Number.POSITIVE_INFINITY || length < knownUs)
   if (shorter.length < 2) return null
@@ -88,7 +88,7 @@ function Length({ lengthUs, knownUs, choose }: LengthProps) {
   )
 }
 
-/** What the mark under the pointer stands for. */
+/** Returns the tooltip that lists the events near the pointer. */
 function nearest(play: Play, us: number, withinUs: number): string {
   const near = play.story.sentences().filter(({ atUs, tone }) => Math.abs(atUs - us) <= withinUs && tone !== 'soft')
   return near

@@ -7,10 +7,13 @@ import type { Source } from './source.js'
 
 const place = 'tour'
 
-/** Undefined: there is no tour. */
+/** This is undefined if the tour is not running. */
 export const tourProgress: Signal<TourProgress | undefined> = signal(undefined)
 
-/** Whether it begins. A link to a moment or to another view is for somebody who wants to see that. */
+/**
+ * Starts the tour if appropriate, and returns whether it did. A link to a specific time or another view skips the tour,
+ * because the user came to see that instead.
+ */
 export function beginTour({ kind, isSystem, view = 'raft' }: Source): boolean {
   const isFresh = kind === 'playground' && isSystem !== true && !/[#&](at|deeds)=/.test(location.hash)
   const isMeant = isFresh && view === 'raft' && kept(place) !== 'seen'
@@ -23,7 +26,7 @@ export function endTour(): void {
   tourProgress.value = undefined
 }
 
-/** It needs a run in which nothing was done yet. */
+/** Restarts the tour by reloading the page, because the tour needs a fresh run. */
 export function beginTourAgain(): void {
   keep(place, 'wanted')
   location.assign(location.pathname)

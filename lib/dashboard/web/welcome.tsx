@@ -14,7 +14,7 @@ export function Welcome({ reason, openFile }: OpensFiles & { readonly reason: st
           <p>
             <Chooser openFile={openFile} />
           </p>
-          {/* Without what its address said of a run. */}
+          {/* The link omits the parts of the URL that describe a run. */}
           {['playground', 'system'].includes(document.documentElement.dataset.source ?? '') && (
             <p>
               <a class="chooser" href={location.pathname}>

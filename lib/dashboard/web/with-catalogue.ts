@@ -1,4 +1,4 @@
-// Groups the code that needs the fault catalogue, so that more-faults.tsx can load it after the first render.
+// Groups the code that needs the fault catalogue, so that `more-faults.tsx` can load it after the first render.
 
 import { spelling } from '../playground/index.js'
 import { FaultForm } from './fault-form.js'

@@ -16,20 +16,20 @@ import { loadCatalogue, loaded } from './more-faults.js'
 import type { FaultsNow, Pace, Source, SourceListener } from './source.js'
 import type { Started } from './start.js'
 
-const systemSpanUs = 1_000_000 // Before a failure: the words on the arrows can still be read.
+const systemSpanUs = 1_000_000 // The span displayed before a failure. It is short enough for the labels on the arrows to be readable.
 const silentSecondsMax = 15
-const openingPaceMax = 0.01 // So slow is only the opening.
+const openingPaceMax = 0.01 // Only the playground's opening runs at this speed or slower.
 
-/** For links without actions. */
+/** A placeholder that is sufficient for links that contain no actions. */
 const noSpelling: Spelling = { write: () => ({ words: [], options: [] }), read: () => undefined }
 const spellingNow = (): Spelling => loaded.value?.spelling ?? noSpelling
 
-/** `system`: the name of a user's system, which then plays instead of the cluster. */
+/** Opens the simulation that the URL describes. If `system` names a user's system, that system runs instead of the cluster. */
 export async function openPlayground(system?: string): Promise<Source> {
   if (location.hash.includes('deeds=')) await loadCatalogue()
   const link = parseLink(location.hash, spellingNow())
   if (typeof link === 'string') throw new Error(link)
-  addEventListener('hashchange', () => location.reload()) // Another link: another run.
+  addEventListener('hashchange', () => location.reload()) // A different link describes a different run.
   if ('sim' in link && system !== undefined) throw new Error(`This link is for a built-in workload, but this playground runs ${system}.`)
   if ('steps' in link && system === undefined)
     throw new Error('This link is for a system of actors: open it with `kabuki playground FILE`.')
@@ -52,8 +52,8 @@ class WorldSource implements Source, Pace {
   #listener: SourceListener | undefined
   #actions: readonly PlannedAction[]
   #isOpening: boolean
-  #isThere: boolean // At the moment that the link names: until then the address stays as it is.
-  #isAwaited = false // Nothing was told but that the run plays.
+  #isThere: boolean // Whether the simulation has reached the time in the link. The URL is not updated before then.
+  #isAwaited = false // Whether the status still says that the simulation is running up to the time in the link.
   #branch = 0
   #idLast = 0
   #silentSeconds = 0
@@ -82,7 +82,7 @@ class WorldSource implements Source, Pace {
       listener.ended(`${this.#name} cannot run in this browser: ${event.message || 'its script did not load'}`)
     this.#worker.onmessage = ({ data }: { readonly data: FromWorld }) => this.#hear(listener, data)
     if (this.#isThere) return
-    listener.paced(0) // There it will stand.
+    listener.paced(0) // The simulation will pause at the time in the link.
     this.#isAwaited = true
     listener.told('Running up to the time in this link…')
   }
@@ -131,7 +131,10 @@ class WorldSource implements Source, Pace {
     this.#worker.postMessage(message)
   }
 
-  /** Loops that never end are found in the worker, with their line. This is for what the engine does itself. Ticks are counted: a tab may sleep. */
+  /**
+   * Detects a worker that hangs inside the JavaScript engine. Endless loops are detected by the worker itself, which
+   * reports their line. This counts ticks instead of elapsed time, because the tab may be suspended.
+   */
   #watch(listener: SourceListener): void {
     if (++this.#silentSeconds <= silentSecondsMax) return
     const reason = `a handler has not returned for ${silentSecondsMax} s; look for a regular expression that backtracks`
@@ -141,7 +144,7 @@ class WorldSource implements Source, Pace {
   #hear(listener: SourceListener, message: FromWorld): void {
     switch (message.type) {
       case 'batch':
-        // Once it is drawn: who draws slowly, or is hidden, has a cluster that waits.
+        // Acknowledge the batch on the next frame, so that the simulation waits for a slow or hidden tab.
         requestAnimationFrame(() => this.#send({ type: 'taken' }))
         if (message.branch !== this.#branch) return
         this.isThere = this.#isThere
@@ -177,14 +180,14 @@ class WorldSource implements Source, Pace {
   }
 }
 
-/** It is played to its end at once; then one looks at it as at a file. */
+/** Creates a source that runs a `kabuki sim` case to its end immediately, and then behaves like a trace file. */
 function simSource({ sim, view, spanUs, atUs }: SimLink): Source {
   const worker = workerOf('sim.js')
   const order: ToSim = { type: 'sim', sim }
   let isOver = false
   return {
     kind: 'file',
-    title: commandOf(sim as Case), // The worker knows which workloads there are.
+    title: commandOf(sim as Case), // The worker validates the name of the workload.
     view,
     spanUs,
     atUs,
@@ -210,7 +213,10 @@ function simSource({ sim, view, spanUs, atUs }: SimLink): Source {
 
 const workerOf = (file: string): Worker => new Worker(new URL(file, document.baseURI), { type: 'module' })
 
-/** For the first who asks. Who comes too late to start it finds that it was asked for. */
+/**
+ * Hands the early-started worker to the first caller. The global property stays defined, so that the start script does
+ * not create a worker if it runs later.
+ */
 function worldStarted(): Worker | undefined {
   const started = globalThis as Started
   const { world } = started

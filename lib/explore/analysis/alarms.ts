@@ -1,4 +1,5 @@
-// Runs the oracles on a run. All symptoms of one step form one alarm, led by the symptom that is closest to the cause.
+// Runs the oracles on a recorded run. The symptoms of one step are combined into an anomaly. Its leading symptom is the
+// one that is closest to the root cause.
 
 import { addTo } from '../../runtime/std/index.js'
 import { differencesOf, withoutMistakes } from './differences.js'
@@ -22,23 +23,29 @@ import type { State } from './state.js'
 
 /** These oracles compare with the reference, so they skip steps that the operator was prevented from seeing. */
 const oracles: readonly Oracle[] = [state, masked, counts, commands, deaf, drift, restless, refused]
-/** A new version may create, delete and run what it needs for a migration, so its takeover is not judged by counts. */
+/**
+ * The oracles for the phase in which a new operator version takes over. A migration may create objects, delete objects
+ * and run commands, so those are not compared with the reference.
+ */
 const takeoverOracles: readonly Oracle[] = [state, masked, upgrade, restless]
 const ofAnyStep: readonly Oracle[] = [crash, leader, promises]
 
 export interface Alarm {
   readonly oracle: OracleName
-  /** The id of the leading symptom. Alarms with the same cause usually share it. */
+  /** The id of the first symptom. Anomalies with the same cause usually have the same key. */
   readonly key: string
   readonly isNote: boolean
-  /** The fault had not fired yet, or there is none. */
+  /** True if the fault had not fired yet, or if the run has no fault. */
   readonly isBeforeFault: boolean
   readonly step: string
   readonly title: string
   readonly symptoms: readonly [Symptom, ...Symptom[]]
 }
 
-/** For a plan that skips a step, `control` is a run without faults that omitted that step. */
+/**
+ * Returns the anomalies of a run. If the run's plan hides a step from the operator, `control` is a fault-free run that
+ * omitted that step.
+ */
 export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[] {
   const alarms: Alarm[] = []
   for (const step of run.steps)
@@ -47,20 +54,23 @@ export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[]
       if (context === undefined) continue
       const symptoms = [...(step.isUnseen ? [] : oraclesFor(context)), ...ofAnyStep].flatMap(oracle => oracle(context)).sort(byRank)
       const byExcuse = new Map<string | undefined, Symptom[]>()
-      // What excuses the cause excuses all that follows from it.
+      // If the root cause is only a note, the symptoms that follow from it belong to the same note.
       const ofCause = symptoms[0]?.rank === 'deaf' ? symptoms[0].excuse : undefined
       for (const symptom of symptoms) addTo(byExcuse, ofCause ?? symptom.excuse, symptom)
       const wrong = byExcuse.get(undefined)
-      // Next to a real problem, an excusable symptom is most likely a consequence of it.
+      // If the step has a real problem, drop the symptoms that are only notes. They are most likely its consequences.
       const groups = wrong === undefined ? [...byExcuse.values()] : [wrong]
       alarms.push(...groups.map(group => alarmOf(context, group as [Symptom, ...Symptom[]])))
-      // All that comes after a wrong state follows from it.
+      // Stop at the first wrong state, because anomalies in later steps would only be its consequences.
       if (wrong !== undefined && state(context).some(({ excuse }) => excuse === undefined)) return alarms
     }
   return alarms
 }
 
-/** The reference says nothing about what an old version does, so an upgrade is judged only from the takeover on. */
+/**
+ * Returns the phases of a step that the oracles check. The reference does not describe the old operator version, so an
+ * upgrade run is checked only after the new version takes over.
+ */
 function judgedPhases({ plan, steps }: Run, step: RecordedStep): Phase[] {
   const restart = step.restart === undefined ? [] : [step.restart]
   if (plan?.kind !== 'upgrade') return plan?.kind === 'restart' ? [step, ...restart] : [step]
@@ -109,7 +119,10 @@ function contextOf(reference: Reference, run: Run, step: RecordedStep, phase: Ph
   }
 }
 
-/** The control is usable only if it has the same user objects. A step that creates an object cannot be omitted. */
+/**
+ * Returns the state of the control run at this step, or undefined if the two runs have different user objects. That
+ * happens if the omitted step creates an object.
+ */
 function shorterOf(control: Reading, reading: Reading, step: RecordedStep): State | undefined {
   const same = control.run.steps.find(({ name }) => name === step.name)
   const usersOf = (its: Reading, phase: Phase): string =>

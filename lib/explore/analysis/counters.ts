@@ -4,7 +4,10 @@ import { addTo } from '../../runtime/std/index.js'
 import type { Reading } from './reading.js'
 import { type Fields, fieldsOf, isVital } from './state.js'
 
-/** A number that counts work grows along with other changes, or in one burst. */
+/**
+ * A number is considered timer-driven after this many increments over at least `tickingMsMin`. A number that counts
+ * real work grows along with other changes, or in one burst.
+ */
 const ticksMin = 4
 const tickingMsMin = 3_000
 

@@ -1,5 +1,6 @@
-// Merges alarms into findings, grouped by what differs. A race raises alarms in unrelated plans, so a finding blames a fault only if the
-// alarm repeats with that fault and not without it.
+// Merges anomalies into findings, grouped by what differs from the reference. A race in the operator causes anomalies
+// in unrelated plans, so a finding is attributed to a fault only if it reproduces with that fault and rarely or never
+// without it.
 
 import { firstLines } from '../../runtime/std/index.js'
 import { type Alarm, alarmsOf, isRight } from './alarms.js'
@@ -10,35 +11,35 @@ import type { Run } from './run.js'
 import { type Generalising, generalOf } from './siblings.js'
 
 export interface Trial {
-  /** A run with an alarm. */
+  /** The run in which the anomaly first appeared. */
   readonly first: Run
-  /** Repeats of the same plan, with full patience. */
+  /** Reruns of the same plan, in which the operator gets the full `--patience` timeout to recover. */
   readonly replays: readonly Run[]
   /** Runs without a fault. For a plan that skips a step, one of them leaves that step out. */
   readonly controls: readonly Run[]
 }
 
 export interface Finding {
-  /** Names what differs, not the plan: `missing:secret:default/web`. */
+  /** Identifies the difference independently of the plan, for example `missing:secret:default/web`. */
   readonly id: string
-  /** The ids of all merged alarms. Which one becomes `id` depends on the plans that ran. */
+  /** The ids of all merged anomalies. Which of them becomes `id` depends on the plans that ran. */
   readonly ids: readonly string[]
-  /** A `note` cannot be fixed in the operator, or did not repeat. An `unconfirmed` alarm was not run again. */
+  /** A `note` cannot be fixed in the operator, or did not reproduce. `unconfirmed` means that the plan was not rerun. */
   readonly verdict: 'finding' | 'note' | 'unconfirmed'
   readonly oracle: OracleName
   readonly title: string
   readonly step: string
   /** The differences, most significant first. No text in a finding contains a Secret's value. */
   readonly lines: readonly string[]
-  /** The write that caused the problem, or the one that is missing. */
+  /** Describes the write that caused the problem, or the missing write that would have prevented it. */
   readonly harm?: string
   readonly why?: string
   readonly isMendedByRestart?: boolean
-  /** Unset if no fault is to blame. */
+  /** The plan whose fault causes the problem. It is unset if the problem is not attributed to a fault. */
   readonly plan?: Plan
-  /** The update plan that showed it. */
+  /** The update plan that revealed the problem. */
   readonly change?: { readonly id: string; readonly text: string }
-  /** Two versions of an object, as YAML. Updating from the first to the second, and back, shows it. */
+  /** Two versions of an object, as YAML. Updating from the first to the second and back reproduces the problem. */
   readonly manifests?: readonly [string, string]
   readonly withFault: Repeats
   readonly withoutFault: Repeats
@@ -58,10 +59,10 @@ interface Sighting {
 }
 
 const linesMax = 8
-/** A symptom that appears in this many plans is real, even if none of them repeats it. */
+/** A symptom that is observed this many times is reported as a finding, even if no single plan reproduces it. */
 const racySightingsMin = 3
 
-/** Findings come first, and among them those that are nearest to a cause. */
+/** Merges the anomalies of all runs. Confirmed findings are sorted first, starting with those closest to a root cause. */
 export function fold(reference: Reference, trials: readonly Trial[]): Finding[] {
   const controls = trials.flatMap(trial => trial.controls)
   const runs = new Set([...reference.given, ...trials.flatMap(({ first, replays }) => [first, ...replays]), ...controls])
@@ -77,14 +78,17 @@ export function fold(reference: Reference, trials: readonly Trial[]): Finding[] 
   const notes = [...new Set(excused.map(({ alarm }) => alarm.symptoms[0].excuse))].map(why => {
     const group = excused.filter(({ alarm }) => alarm.symptoms[0].excuse === why)
     const note = describe(reference, group, group[0] as Sighting, played, true)
-    // The same difference can be a finding under another fault, and files are named after the id.
+    // Prefix the id, because the same difference can be a finding under another fault, and output files are named after the id.
     return { ...note, id: `note:${note.id}`, ids: [`note:${note.id}`], verdict: 'note' as const, why: why ?? '' }
   })
   const order = ({ verdict }: Finding): number => ['finding', 'unconfirmed', 'note'].indexOf(verdict)
   return [...wrong, ...notes].sort((a, b) => order(a) - order(b))
 }
 
-/** Two alarms have the same cause if they share a leading symptom, or if one shows only consequences and the other has them all. */
+/**
+ * Groups anomalies by cause. Two anomalies have the same cause if they share a leading symptom, or if the leading
+ * symptoms of one are only consequences and all occur in the other.
+ */
 function groupsOf(sightings: readonly Sighting[], general: Generalising): Sighting[][] {
   const rankOf = ({ alarm }: Sighting): number => ranks.indexOf(alarm.symptoms[0].rank)
   const groups: { readonly leads: Set<string>; readonly members: Sighting[] }[] = []
@@ -105,7 +109,10 @@ function groupsOf(sightings: readonly Sighting[], general: Generalising): Sighti
   return groups.map(({ members }) => members)
 }
 
-/** A violated invariant shows that something is wrong, and the next symptom shows what. */
+/**
+ * Returns the ids of the violated invariants and of the highest-ranked other symptoms. A violated invariant alone does
+ * not identify the cause.
+ */
 function leadsOf({ symptoms }: Alarm): string[] {
   const rank = symptoms.find(symptom => symptom.rank !== 'promise')?.rank
   return symptoms.filter(symptom => symptom.rank === 'promise' || symptom.rank === rank).map(({ id }) => id)

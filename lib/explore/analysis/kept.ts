@@ -1,4 +1,5 @@
-// Decides whether a reference from an earlier exploration still describes the operator, whose imports may have changed since.
+// Decides whether a reference that an earlier exploration cached still describes the operator. The code that the
+// operator imports may have changed since then.
 
 import { alarmsOf } from './alarms.js'
 import { outlineOf } from './outline.js'
@@ -6,14 +7,20 @@ import { plansOf } from './plans.js'
 import { plainName, type Reference, readingOf } from './reference.js'
 import type { Run } from './run.js'
 
-/** A run with an alarm is not kept, because it would be reported again after the operator has been fixed. */
+/** A run with an anomaly is not cached, because the anomaly would be reported again after the operator has been fixed. */
 export const runsToKeep = (reference: Reference): Run[] => reference.runs.filter(run => alarmsOf(reference, run).length === 0)
 
-/** It takes two runs to see that a value is still random, or that the operator always makes a new request. */
+/**
+ * Returns how many fault-free runs are needed to validate a cached reference. Two are needed to confirm that a value is
+ * still random, or that the operator consistently sends a new request.
+ */
 export const controlsNeeded = (reference: Reference, comparesPlans: boolean): number =>
   comparesPlans || randomFields(reference).length > 0 ? 2 : 1
 
-/** `controls` are new runs without faults. With `comparesPlans`, they must not lead to a plan that the reference lacks. */
+/**
+ * Checks the cached reference against `controls`, which are new fault-free runs. If `comparesPlans` is set, the new
+ * runs must not produce any plan that the cached runs do not.
+ */
 export function isCurrent(reference: Reference, controls: readonly Run[], comparesPlans: boolean): boolean {
   const stepsOf = (run: Run | undefined): string | undefined => run?.steps.map(({ name }) => name).join()
   if (controls.some(run => stepsOf(run) !== stepsOf(reference.runs[0]) || alarmsOf(reference, run).length > 0)) return false
@@ -28,7 +35,6 @@ export function isCurrent(reference: Reference, controls: readonly Run[], compar
 }
 
 interface Field {
-  /** The position of the step. */
   readonly at: number
   readonly key: string
   readonly path: string
@@ -36,7 +42,7 @@ interface Field {
 
 const areDistinct = (values: readonly unknown[]): boolean => new Set(values).size === values.length
 
-/** The fields that had another value in every run. */
+/** Returns the fields that had a different value in every reference run. */
 function randomFields({ steps, anyValue }: Reference): Field[] {
   return [...steps.values()].flatMap(({ samples }, at) =>
     [...samples[0].state].flatMap(([key, { fields }]) =>

@@ -6,17 +6,20 @@ import { type ApiObject, isMap, nameAlphabet } from '../../kubernetes/object/ind
 import { decodeBase64, getOwn, utf8Text } from '../../runtime/std/index.js'
 import { words, wordsFilling } from './patterns.js'
 
-/** Random names that an operator makes itself, each as `Kind name`. */
+/** Patterns for the random names that an operator generates itself. Each has the form `Kind name`. */
 export interface NamePatterns {
   readonly patterns: readonly string[]
-  /** All runs have these, so no pattern applies to them. */
+  /** The names that occur in all runs. No pattern is applied to them. */
   readonly stable: ReadonlySet<string>
 }
 
 export const noPatterns: NamePatterns = { patterns: [], stable: new Set() }
 export const time = '<time>'
 
-/** RFC 3339 and how Go and Python print it; 20261226055615; seconds to nanoseconds since 1970, for the years 2023 to 2039. */
+/**
+ * Matches RFC 3339 timestamps and their Go and Python variants, compact timestamps such as 20261226055615, and Unix
+ * times for the years 2023 to 2039 in units from seconds to nanoseconds.
+ */
 const times =
   /\d{4}-\d\d-\d\d[T ]\d\d[:-]\d\d[:-]\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d(?: [A-Z]{3,4})?)?(?: m=[+-][\d.]+)?|\b20[23]\d[01]\d[0-3]\d[tT-]?\d{6}[zZ]?\b|\b(?:1[789]|2[01])\d{8}(?:\d{3}){0,3}(?:\.\d+)?\b/g
 const uids = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
@@ -25,22 +28,22 @@ const generatedEnd = new RegExp(`^[${nameAlphabet}]{5}$`)
 const tokenVolume = 'kube-api-access-'
 const generatedPrefixMax = 58
 const hashLabels = ['pod-template-hash', 'controller-revision-hash', 'controller.kubernetes.io/hash']
-/** Shorter values of Secrets, such as `true` or a port, are in every other text too. */
+/** Shorter Secret values, such as `true` or a port number, are not redacted because they also occur in unrelated text. */
 const secretLengthMin = 6
 
 export class Names {
-  /** Each random word, and what stands for it. */
+  /** Maps each random word to its placeholder. */
   readonly #words = new Map<string, string>()
   readonly #objects = new Map<string, ApiObject>()
-  /** By address: the uids of all objects that had it, since addresses are reused. */
+  /** Maps an IP address to the uids of all objects that had it. There can be several, because addresses are reused. */
   readonly #holders = new Map<string, Set<string>>()
   readonly #hosts = new Set<string>()
   readonly #secrets = new Set<string>()
 
-  /** `objects`: every form that any object had in the run. */
+  /** `objects` must contain every version of every object in the run. */
   constructor(objects: Iterable<ApiObject>, learnt: NamePatterns) {
     for (const object of objects) this.#take(object)
-    // A Secret that also holds the name of its application does not make that name secret.
+    // Do not redact a Secret value that is also part of an object's name, such as the name of the application.
     const known = [...this.#objects.values()]
       .map(({ apiVersion, metadata }) => `${apiVersion} ${metadata.namespace} ${metadata.name}`)
       .join()
@@ -64,7 +67,7 @@ export class Names {
     return this.#objects.get(uid)
   }
 
-  /** `living`: the uids of the objects that exist. */
+  /** Replaces the random parts of a string with placeholders. `living` holds the uids of the objects that currently exist. */
   text(text: string, living: ReadonlySet<string>): string {
     if (!/\d/.test(text)) return this.#plainWords(text)
     const whose = (what: string, candidates: readonly string[]): string | undefined => {
@@ -93,7 +96,7 @@ export class Names {
     const { uid = '', name = '', generateName, labels } = object.metadata
     this.#objects.set(uid, object)
     const lastWord = (text: string): string => text.match(words)?.at(-1) ?? ''
-    // The pods of a StatefulSet have a `generateName` too, and yet a name of their own.
+    // Check the suffix too, because the pods of a StatefulSet have a `generateName` although their names are not random.
     if (generateName && generatedEnd.test(name.slice(Math.min(generateName.length, generatedPrefixMax))))
       this.#words.set(lastWord(name), `${lastWord(name).slice(0, -5)}*`)
     for (const hash of hashLabels.map(label => getOwn(labels, label))) if (hash) this.#words.set(lastWord(hash), '*')

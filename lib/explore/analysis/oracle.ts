@@ -13,19 +13,22 @@ export interface StepContext {
   readonly step: RecordedStep
   /** The step itself, or the restart that followed it. */
   readonly phase: Phase
-  /** The fault, once it has fired. */
+  /** The kind of the injected fault. It is undefined until the fault has fired. */
   readonly fault: PlanKind | undefined
   readonly isStepOfFault: boolean
   /** An earlier step that the operator never saw, so it may correctly have done less than in the reference. */
   readonly unseen: RecordedStep | undefined
-  /** The unseen step came directly before this one. */
+  /** True if the operator was prevented from seeing the previous step. */
   readonly isAfterUnseen: boolean
-  /** The state at this step in a run that left that step out. */
+  /** The state at this step in a fault-free control run that omitted the unseen step. */
   readonly shorter: State | undefined
   readonly differences: readonly Difference[]
 }
 
-/** Without a path, the values are object counts. With a path, undefined means that the field is absent. */
+/**
+ * A difference from the reference. Without `path`, the values are object counts. With `path`, they are field values,
+ * and undefined means that the field is absent.
+ */
 export interface Difference {
   readonly key: string
   readonly path?: string
@@ -53,7 +56,7 @@ export type OracleName =
   | 'rest'
   | 'refusal'
 
-/** From what is nearest to a cause to what is most likely a consequence. */
+/** The symptom categories, ordered from the most likely root cause to the most likely consequence. */
 export const ranks = ['promise', 'process', 'deaf', 'finalizer', 'object', 'rest', 'field', 'effect', 'dependent', 'status'] as const
 
 export interface Symptom {
@@ -64,15 +67,18 @@ export interface Symptom {
   readonly title: string
   /** The title with its details. */
   readonly line: string
-  /** The symptom may go away, because an operator that is only slow shows it too. */
+  /** True if the symptom may go away by itself, because an operator that is merely slow also shows it. */
   readonly mayHeal: boolean
-  /** If set, the reason why this is only a note. */
+  /** If set, the symptom is reported as a note instead of a finding, and this text explains why. */
   readonly excuse?: string | undefined
   /** Describes the write that caused the symptom, or the one that is missing. It is computed only for findings. */
   readonly harm?: () => string | undefined
 }
 
-/** `missing:secret:default/web-N`. Ordinals are left out, since what goes wrong for one member goes wrong for the next. */
+/**
+ * Builds an id such as `missing:secret:default/web-N`. Ordinals are replaced with `N`, because a bug that affects one
+ * replica also affects the others.
+ */
 export function idOf(what: string, ...parts: readonly string[]): string {
   const plain = (part: string): string =>
     part

@@ -9,14 +9,14 @@ import type { RecordedStep, Run } from './run.js'
 
 export interface Outline {
   readonly steps: readonly StepOutline[]
-  /** The operator takes a Lease before it acts. */
+  /** True if the operator acquires a Lease before it acts. */
   readonly isElected: boolean
-  /** The user has also given the operator's old version. */
+  /** True if the user also provided the operator's old version, for upgrade plans. */
   readonly hasOldVersion?: boolean
   readonly followsClock: boolean
 }
 
-/** Resources are named as in RBAC. */
+/** Summarizes the requests and changes of one step. Resources are named as in RBAC, for example `statefulsets.apps`. */
 export interface StepOutline {
   readonly name: string
   readonly role: RecordedStep['role']
@@ -24,10 +24,10 @@ export interface StepOutline {
   readonly writes: readonly WriteName[]
   /** The keys of the writes that carry a resource version, and so can conflict. */
   readonly versioned: readonly string[]
-  /** The gets and lists that are worth failing. */
+  /** The get and list requests that are worth injecting an error into. */
   readonly reads: readonly Read[]
   readonly watched: readonly string[]
-  /** The watched resources that anybody changed. */
+  /** The watched resources that any client changed during the step. */
   readonly changed: readonly string[]
   /** The watched resources in which an object was deleted. */
   readonly deleted: readonly string[]
@@ -35,18 +35,21 @@ export interface StepOutline {
   readonly applied: readonly string[]
   /** The resources that the operator has listed with `resourceVersion=0` so far. */
   readonly listedAtAnyVersion: readonly string[]
-  /** A finalizer held back what the step deleted. */
+  /** True if a finalizer delayed the removal of an object that the step deleted. */
   readonly waitsForFinalizer: boolean
   /** The objects that the operator has created so far and that still exist. */
   readonly children: readonly Made[]
 }
 
 interface Read extends WriteName {
-  /** It is the first of its kind after the operator has changed what it reads. */
+  /** True if this is the first such read after the operator wrote the object or resource that it reads. */
   readonly followsWrite: boolean
 }
 
-/** An operator without a cache reads the same object in every pass. The later reads mostly repeat the first ones. */
+/**
+ * Limits how many identical reads get a plan. An operator without a cache reads the same object in every reconcile, and
+ * the later reads mostly repeat the first ones.
+ */
 const sameReadsMax = 2
 
 export interface Made {
@@ -56,7 +59,7 @@ export interface Made {
   readonly object: ApiObject
 }
 
-/** A name with `*` for what differs from run to run. */
+/** Replaces the parts of a name that differ between runs with `*`. */
 export type Plain = (run: Run, name: string) => string
 
 export function outlineOf(runs: readonly Run[], plain: Plain): Outline {
@@ -114,11 +117,11 @@ function stepOf(run: Run, at: number, plain: (name: string) => string): StepOutl
   }
 }
 
-/** Whether a rule for that name matches the request. An empty namespace or name matches all. */
+/** Returns whether a fault rule with this selector would match the request. An empty namespace or name matches any value. */
 const matches = ({ verb, resource, namespace, name }: Omit<WriteName, 'nth'>, entry: HistoryEntry): boolean =>
   entry.verb === verb && targetOf(entry) === resource && ['', entry.namespace].includes(namespace) && matchesGlob(name || '*', entry.name)
 
-/** A request is numbered as a rule counts it: among all that its name's pattern matches. */
+/** Builds a selector for each request. Like a fault rule, `nth` counts all requests that match the selector's name pattern. */
 function namesOf(entries: readonly HistoryEntry[], plain: (name: string) => string): WriteName[] {
   return entries.map((entry, at) => {
     const name = entry.generateName === undefined ? plain(entry.name) : `${entry.generateName}*`

@@ -1,23 +1,24 @@
-// Decides how long an idle operator gets to fix a difference when an alarm is being confirmed.
+// Decides how long an idle operator gets to fix a difference while an anomaly is being confirmed.
 //
-// When time is short, it gets the time that is left. But an operator that may be waiting to retry must not be blamed, so it gets the full
-// patience. The time limit then expires first, and the alarm stays unconfirmed. So does an operator that follows the cluster's clock,
-// because its patience costs no time.
+// Near the exploration's time limit, the timeout shrinks to the remaining time. An operator that may be waiting to
+// retry still gets the full `--patience`, to avoid a false finding. The time limit then expires first, and the anomaly
+// stays unconfirmed. An operator that follows the cluster's clock also gets the full timeout, because waiting for it
+// takes no real time.
 
 import type { Run } from './run.js'
 
 export interface Allowance {
-  /** The full patience that the user allows. */
+  /** The full recovery timeout, which the user sets with `--patience`. */
   readonly patienceMs: number
-  /** The patience of a plan's first run. */
+  /** The shorter recovery timeout that is used in a plan's first run. */
   readonly shortPatienceMs: number
   /** The time left for waiting after the steps have been repeated. */
   readonly leftMs: number
-  /** In some plan, the operator recovered only after a long idle period. */
+  /** True if, in some plan, the operator recovered only after a long idle period. */
   readonly hasHealedLate: boolean
 }
 
-/** Longer than the usual requeue interval of 30 s. */
+/** An upper bound for an operator's typical timers. It exceeds the usual requeue interval of 30 s. */
 export const usualTimerMsMax = 35_000
 
 export function patienceFor(
@@ -25,14 +26,17 @@ export function patienceFor(
   { patienceMs, shortPatienceMs, leftMs, hasHealedLate }: Allowance
 ): number {
   const codes = steps.at(-1)?.requests.map(({ code }) => code) ?? []
-  // It may note a failure in a status before it waits, so that need not be its last write.
+  // Check all requests instead of only the last, because the operator may record a failure in a status before it waits to retry.
   const wasHit = steps.at(-1)?.requests.some(({ code, fault }) => code >= 500 || (code === 409 && fault !== undefined)) === true
   const mayTryAgain = (codes.at(-1) ?? 0) >= 400 || wasHit || hasHealedLate
   const isTooShort = leftMs < Math.max(usualTimerMsMax, 2 * shortPatienceMs)
   return followsClock || mayTryAgain || isTooShort ? patienceMs : Math.min(patienceMs, leftMs)
 }
 
-/** Returns the first whole millisecond at which a wait is over, or `mostMs` if that comes sooner. A wait that is over stays over. */
+/**
+ * Returns the first whole millisecond at which `isOver` is true, but at most `mostMs`. This is a binary search, so
+ * `isOver` must be monotonic.
+ */
 export function firstMs(isOver: (ms: number) => boolean, mostMs: number): number {
   let [before, at] = [0, Math.max(1, Math.ceil(mostMs))]
   while (at - before > 1) {
@@ -43,7 +47,7 @@ export function firstMs(isOver: (ms: number) => boolean, mostMs: number): number
   return at
 }
 
-/** Says what it costs that the operator keeps real time, unless the user chose that. */
+/** Returns a notice about the drawbacks of an operator that runs on real time, unless the user turned the cluster clock off. */
 export function realTimeNotices(runs: readonly Pick<Run, 'followsClock'>[], isClockWanted: boolean | undefined): string[] {
   if (isClockWanted === false || runs.every(({ followsClock }) => followsClock)) return []
   return [

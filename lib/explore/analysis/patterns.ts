@@ -1,12 +1,13 @@
 // Learns patterns with `*` for random words, by comparing the strings that several runs have in the same place.
 
 export const words = /[a-zA-Z0-9]+/g
-/** A shorter word is an ordinal or a count. If runs differ in it, they differ. */
+/** Shorter words are never treated as random. They are ordinals or counts, so a difference between runs is significant. */
 const chanceLengthMin = 4
 
 /**
- * `web-x7k2p` in one run and `web-m9q4z` in another give `web-*`. It takes two runs that fill a pattern in wholly different ways, so a text
- * that one run merely lacks gives none.
+ * Returns patterns such as `web-*`, given `web-x7k2p` in one run and `web-m9q4z` in another. A pattern requires two
+ * runs that both have matches for it, with none in common. A string that is merely missing from one run therefore
+ * produces no pattern.
  */
 export function patternsOf(runs: readonly (readonly string[])[]): string[] {
   const wordsOfRuns = runs.filter(texts => texts.length > 0).map(texts => new Set(texts.flatMap(text => text.match(words) ?? [])))

@@ -20,39 +20,45 @@ export type PlanKind =
   | 'silent'
 
 export interface Plan {
-  /** The same in every exploration of the same steps, and safe in a shell: `kill:create:update:configmaps:web-conf:1`. */
+  /**
+   * An id such as `kill:create:update:configmaps:web-conf:1`. It is the same in every exploration of the same steps,
+   * and needs no shell quoting.
+   */
   readonly id: string
   readonly kind: PlanKind
   /** The step in which the fault begins. */
   readonly step: string
-  /** The fault, in a sentence. */
+  /** A sentence that describes the fault. */
   readonly text: string
-  /** Why a real cluster can do that. */
+  /** Explains how this fault can happen in a real cluster. */
   readonly why: string
-  /** The request that the fault hits. For `late`, the watch is delayed from this write on, or for the whole step if this is unset. */
+  /**
+   * The request that the fault targets. For `late`, the watch is delayed from this write on, or for the whole step if
+   * this is unset.
+   */
   readonly write?: WriteName
-  /** The comma-separated resources whose watch or list is hit, as RBAC names them: `statefulsets.apps`. Default: all. */
+  /** The comma-separated resources whose watch or list is affected, such as `statefulsets.apps`. The default is all resources. */
   readonly resource?: string
   /** For `drift`, the child that is deleted or edited after the step has settled. */
   readonly child?: Child
-  /** The operator never sees the state after `step`, only the state after the following step. */
+  /** If set, the operator never sees the state after `step`. It sees only the state after the following step. */
   readonly skips?: true
   /** For `break`, how the watches end. */
   readonly how?: 'end' | 'reset' | 'expire' | 'silence'
   /** For `old-list`, the list shows the resource as it was before this step, or right after the step was applied. */
   readonly asOf?: { readonly step: string; readonly moment: 'before' | 'applied' }
-  /** The cache catches up during the operator's next write, instead of when the operator is idle. */
+  /** If set, the operator's stale cache catches up during its next write, instead of when it is idle. */
   readonly wakes?: true
-  /** The step that ends the run if all goes well. Default: the step with the fault. */
+  /** The step after which the run ends if no anomaly occurs. The default is the step with the fault. */
   readonly lastStep?: string
 }
 
 export interface WriteName {
   readonly verb: string
-  /** With its group and subresource: `widgets.example.com/status`. */
+  /** The resource with its group and subresource, for example `widgets.example.com/status`. */
   readonly resource: string
   readonly namespace: string
-  /** Random parts are replaced with `*`. */
+  /** The object's name, with random parts replaced by `*`. */
   readonly name: string
   /** The position among the step's matching reads, or writes that change something, starting at 1. */
   readonly nth: number
@@ -61,7 +67,7 @@ export interface WriteName {
 export interface Child {
   readonly resource: string
   readonly namespace: string
-  /** Random parts are replaced with `*`. */
+  /** The child's name, with random parts replaced by `*`. */
   readonly name: string
   readonly how: 'delete' | 'edit'
   /** The field to edit, such as `['spec', 'replicas']`. */

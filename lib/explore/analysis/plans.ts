@@ -21,7 +21,7 @@ import { rests, silentWatches } from './plans/time.js'
 import { upgrades } from './plans/upgrade.js'
 
 const planners: readonly Planner[] = [
-  secondLeaders, // These wait for a lease to expire, which costs nothing while other plans run.
+  secondLeaders, // These plans start first, because other plans can run while they wait for a lease to expire.
   upgrades,
   kills,
   oldLists,
@@ -40,10 +40,10 @@ const planners: readonly Planner[] = [
   silentWatches
 ]
 
-/** This many of the likeliest plans continue for one more step. For a small operator, that covers all plans. */
+/** This many of the highest-priority plans run for one more step after their fault. For a small operator, that covers all plans. */
 const goingOnMax = 80
 
-/** Within a rank the kinds take turns, so that a short exploration tries some of each. */
+/** Returns the plans sorted by rank. Within a rank the fault kinds are interleaved, so that a short exploration tries some of each. */
 export function plansOf(outline: Outline, { allGoOn = false } = {}): Plan[] {
   const drafts = planners.flatMap(planner => {
     const turns = new Map<number, number>()
@@ -56,7 +56,7 @@ export function plansOf(outline: Outline, { allGoOn = false } = {}): Plan[] {
   const uses = new Map<string, number>()
   const named = drafts.map(({ draft: { rank, words, ...plan }, turn }) => {
     const id = [plan.kind, plan.step, ...words].map(word => String(word).replaceAll(/[^\w.-]/g, '_')).join(':')
-    // Ids leave out groups and namespaces, so two may be alike.
+    // Ids omit API groups and namespaces, so duplicates are possible and get a numeric suffix.
     const use = (uses.get(id) ?? 0) + 1
     uses.set(id, use)
     return { plan: { id: use === 1 ? id : `${id}+${use}`, ...plan }, rank, turn }
@@ -66,12 +66,16 @@ export function plansOf(outline: Outline, { allGoOn = false } = {}): Plan[] {
     .map(({ plan }, place) => withLastStep(outline, plan, allGoOn || place < goingOnMax))
 }
 
-/** Once the state matches the reference, only the operator's memory can still be wrong. That shows in the following steps. */
+/**
+ * Extends a plan past the step of its fault. Even if the cluster state matches the reference, the operator's in-memory
+ * state may be wrong, and only later steps reveal that.
+ */
 function withLastStep({ steps }: Outline, plan: Plan, isLikely: boolean): Plan {
   const next = steps.findIndex(({ name }) => name === plan.step) + (plan.skips ? 2 : 1)
-  // What a new process has forgotten may be missed only when the objects are deleted.
+  // In-memory state that was lost in a restart may not be needed until the objects are deleted.
   const last = plan.kind === 'restart' || plan.kind === 'upgrade' ? Math.max(next, steps.length - 2) : next
-  // After a kill the memory is as after a restart, which has plans of its own. After a rest, the reference no longer applies.
+  // `kill` plans are not extended, because `restart` plans already cover the loss of in-memory state. `rest` plans are
+  // not extended, because the reference does not apply after a long idle period.
   const goesOn = plan.kind !== 'kill' && plan.kind !== 'rest' && (isLikely || ['restart', 'upgrade', 'break', 'gap'].includes(plan.kind))
   const step = goesOn ? steps[last] : undefined
   return step === undefined ? plan : { ...plan, lastStep: step.name }

@@ -9,10 +9,10 @@ import { objectName } from './requests.js'
 import { type Phase, phasesOf, type RecordedStep, type Run } from './run.js'
 import { isDerived, type State, stateOf } from './state.js'
 
-/** What is random or ignored in all runs of an exploration. It is learned from the runs without faults. */
+/** Describes which values are random or ignored in all runs of an exploration. The rules are learned from the fault-free runs. */
 export interface Vocabulary {
   readonly names: NamePatterns
-  /** Commands in pods, with `*` for their random words. */
+  /** Patterns for the commands that the operator runs in pods, with `*` in place of random words. */
   readonly commands: readonly string[]
   readonly ignore: readonly string[]
   /** The `key path` of each number that grows on a timer. These are ignored too. */
@@ -21,32 +21,32 @@ export interface Vocabulary {
 
 export const plainVocabulary: Vocabulary = { names: noPatterns, commands: [], ignore: [], counters: [] }
 
-/** An object from its creation to its deletion. */
+/** Records when one object was created and deleted, and by which requests. */
 export interface Life {
   readonly key: string
   readonly kind: string
   readonly isCustom: boolean
-  /** Unset if the object existed before the run. */
+  /** When the object was created. It is unset if the object existed before the run. */
   readonly born?: { readonly phase: Phase; readonly revision: number }
   ended?: { readonly phase: Phase; readonly revision: number }
   /** The requests that created and deleted the object, if the operator sent them. */
   readonly creation?: HistoryEntry | undefined
   deletion?: HistoryEntry | undefined
-  /** The object was created for an owner that was deleted or terminating, so it will be garbage collected. */
+  /** True if the object was created for an owner that was already deleted or terminating, so it will be garbage collected. */
   readonly isDoomed: boolean
 }
 
-/** How often one command ran. Pods whose names differ only in a generated part count for the same command. */
+/** Counts how often one command ran. Pods whose names differ only in a generated part are counted together. */
 export interface Executions {
   readonly pods: number
-  /** The number of times per pod. */
+  /** The number of executions per pod, rounded up. */
   readonly times: number
 }
 
 export class Reading {
   readonly run: Run
   readonly names: Names
-  /** By uid. */
+  /** The lifetime of each object, keyed by uid. */
   readonly lives = new Map<string, Life>()
   readonly #vocabulary: Vocabulary
   readonly #writers = new Map<number, HistoryEntry>()
@@ -73,13 +73,13 @@ export class Reading {
     return state
   }
 
-  /** The state at the end of the step before. Undefined for the first. */
+  /** Returns the state at the end of the previous step, or undefined for the first step. */
   stateBefore(step: RecordedStep): State | undefined {
     const previous = this.run.steps[this.run.steps.indexOf(step) - 1]
     return previous && this.state(previous)
   }
 
-  /** The operator's request that made this revision. */
+  /** Returns the operator's request that produced this revision. */
   writerOf(revision: number): HistoryEntry | undefined {
     return this.#writers.get(revision)
   }
@@ -99,7 +99,7 @@ export class Reading {
     return made.filter(({ key, ended }) => ended?.phase !== phase && deleted.some(life => life.key === key && !key.includes('*')))
   }
 
-  /** The keys look like `exec default/web-0: reload`. */
+  /** Counts the commands that the operator ran in pods during the phase. The keys look like `exec default/web-0: reload`. */
   commands(phase: Phase): ReadonlyMap<string, Executions> {
     const known = this.#commands.get(phase)
     if (known !== undefined) return known
@@ -118,7 +118,7 @@ export class Reading {
     return commands
   }
 
-  /** `update configmaps default/web`. */
+  /** Formats a request as, for example, `update configmaps default/web`. */
   textOf({ verb, resource, subresource, namespace, name }: HistoryEntry): string {
     return `${verb} ${resource}${subresource && `/${subresource}`} ${this.names.name(objectName(namespace, name))}`.trim()
   }
@@ -148,7 +148,7 @@ export class Reading {
   }
 }
 
-/** `*` stands for any characters, slashes too. */
+/** Returns whether the pattern occurs in the text. `*` matches any characters, including slashes. */
 function containsPattern(text: string, pattern: string): boolean {
   let at = 0
   for (const part of pattern.split('*')) {

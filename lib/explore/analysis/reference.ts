@@ -19,16 +19,19 @@ export interface Reference {
   /** All input runs, including outliers. */
   readonly given: readonly Run[]
   readonly vocabulary: Vocabulary
-  /** `key path` of the fields that may have any value. */
+  /** The fields that may have any value, each as `key path`. */
   readonly anyValue: ReadonlySet<string>
-  /** Keyed by step name. */
+  /** The expected result of each step, keyed by step name. */
   readonly steps: ReadonlyMap<string, Expected>
-  /** By step, where the reference differs from a fresh start with the same spec. A run that is like the fresh start is right. */
+  /**
+   * For each step, the differences between the reference and a fresh start with the same spec. A run that matches the
+   * fresh start in these fields is correct.
+   */
   readonly mistakes?: ReadonlyMap<string, readonly Difference[]>
 }
 
 export interface Expected {
-  /** The step in each run that agrees. The first is of a complete run. */
+  /** This step as recorded in each of the agreeing runs. The first sample comes from a complete run. */
   readonly samples: readonly [Sample, ...Sample[]]
   /** Whether a field, as `key path`, may be absent. */
   isOptional(field: string): boolean
@@ -45,11 +48,14 @@ export type Learnt =
   | { readonly reference?: undefined; readonly differences: readonly string[] }
 
 const agreeingMin = 3
-/** With this many runs, it is enough that their states agree. An operator that polls its pods never runs the same commands twice. */
+/**
+ * With at least this many complete runs, only their states have to agree. An operator that polls its pods runs a
+ * different set of commands in every run.
+ */
 const lenientFrom = 6
 const differencesMax = 12
 
-/** Takes all runs without a fault. Runs that ended early only add masks. */
+/** Learns the reference from all fault-free runs. Runs that ended early contribute only masks. */
 export function learn(runs: readonly Run[], { ignore = [] }: { readonly ignore?: readonly string[] | undefined } = {}): Learnt {
   const vocabulary = vocabularyOf(runs, ignore)
   const length = Math.max(...runs.map(({ steps }) => steps.length))
@@ -57,7 +63,7 @@ export function learn(runs: readonly Run[], { ignore = [] }: { readonly ignore?:
   const all = runs.map(run => new Reading(run, vocabulary))
   const isLenient = all.filter(isComplete).length >= lenientFrom
   const sound = all.map(reading => untilRevival(reading, vocabulary))
-  // An operator may mean to re-create an object of its own kind. Then it does so every time.
+  // If every run recreates a deleted custom object, assume that the operator does so on purpose.
   const readings = isLenient && !sound.some(isComplete) ? all : sound
   const complete = readings.filter(isComplete)
   let differences: string[] = []
@@ -92,7 +98,10 @@ export function splitOf(
   return runs[0]?.steps.find((_, at) => isSplit(at))?.name
 }
 
-/** Recreating a deleted object is wrong even if most runs do it, as they may on a busy machine. The steps before it still count. */
+/**
+ * Cuts a run off before the step in which the operator recreates a deleted custom object. That is a bug even if most
+ * runs do it, as they may on a busy machine.
+ */
 function untilRevival(reading: Reading, vocabulary: Vocabulary): Reading {
   const { run } = reading
   const at = run.steps.findIndex(step => reading.revivedIn(step).length > 0)
@@ -116,8 +125,8 @@ export const plainName = (reference: Reference, run: Run, name: string): string 
 export const redacted = (reference: Reference, run: Run, text: string): string => readingOf(reference, run).names.withoutSecrets(text)
 
 /**
- * Returns a run's last state as one string, which writes to timestamps, counters and ignored fields do not change. A run with a reference
- * uses only the reference's counters, so that a loop caused by a fault is still detected.
+ * Serializes a run's last state, leaving out timestamps, counters and ignored fields. If there is a reference, only its
+ * counters are left out, so that a write loop caused by a fault is still detected.
  */
 export function stateText(
   run: Run,
@@ -131,7 +140,7 @@ export function stateText(
   )
 }
 
-/** For each step, that step in all runs that have it. */
+/** Groups the recorded steps of all runs by step name. */
 function byStep(readings: readonly Reading[]): Map<string, Omit<Sample, 'state'>[]> {
   const steps = new Map<string, Omit<Sample, 'state'>[]>()
   for (const reading of readings) for (const step of reading.run.steps) addTo(steps, step.name, { reading, step })
@@ -161,13 +170,13 @@ function vocabularyOf(runs: readonly Run[], ignore: readonly string[]): Vocabula
 
 const fieldsIn = (state: State): string[] => [...state].flatMap(([key, { fields }]) => [...fields.keys()].map(path => `${key} ${path}`))
 
-/** For each run and step, the facts in which runs must agree. */
+/** Describes each step of each run as a list of statements. Two runs agree if their statements are equal. */
 function factsOf(readings: readonly Reading[], isStrict: boolean): Map<Reading, string[][]> {
   const factsByRun = new Map<Reading, string[][]>()
   for (const [name, samples] of byStep(readings)) {
     const fields = samples.map(({ reading, step }) => new Set(fieldsIn(reading.state(step))))
     const all = [...new Set(fields.flatMap(its => [...its]))]
-    // A field that one run alone lacks is work that it has not done yet.
+    // If only one run lacks a field, the operator had not finished its work in that run.
     const rare = samples.length < agreeingMin ? [] : all.filter(field => fields.filter(its => !its.has(field)).length === 1)
     samples.forEach(({ reading, step }, at) => {
       const lacking = rare.filter(field => !fields[at]?.has(field)).map(field => `${field} is absent`)
@@ -189,7 +198,10 @@ function stateFacts(state: State): string[] {
   ])
 }
 
-/** How often a controller of Kubernetes makes a pod on its way is a matter of timing, and so is what is made for an owner that goes. */
+/**
+ * Describes a step's deletions and commands. It leaves out objects that depend on timing: short-lived ones that
+ * Kubernetes controllers create, and children of a deleted owner.
+ */
 function effectFacts(reading: Reading, step: RecordedStep): string[] {
   const ended = reading.endedIn(step).filter(({ isDoomed }) => !isDoomed)
   const older = ended.filter(({ born }) => born?.phase !== step)
@@ -201,7 +213,7 @@ function effectFacts(reading: Reading, step: RecordedStep): string[] {
   ]
 }
 
-/** The facts of the first step in which the runs differ. */
+/** Describes how the runs differ, for the first step in which they disagree. */
 function disagreementOf(factsByRun: readonly (readonly string[])[][]): string[] {
   for (const at of factsByRun[0]?.keys() ?? []) {
     const counts = new Map<string, number>()
@@ -225,7 +237,7 @@ function masksOf(agreeing: readonly Reading[], vocabulary: Vocabulary): Pick<Ref
       for (const [key, { fields }] of state) for (const [path, value] of fields) addTo(values, `${key} ${path}`, value)
     for (const [field, all] of values) if (new Set(all).size > 1) anyValue.add(field)
     const optional = new Set([...values].filter(([, all]) => all.length < samples.length).map(([field]) => field))
-    // Map keys and the names in a list can be random too.
+    // Field paths can be random too, because they contain map keys and the names of list items.
     const patterns = optional.size === 0 ? [] : patternsOf(samples.map(({ state }) => fieldsIn(state)))
     const patternOf = (field: string): string | undefined => patterns.find(pattern => wordsFilling(pattern, field) !== undefined)
     for (const field of optional) shown.add(`${patternOf(field) ?? field} (may be absent)`)

@@ -92,7 +92,7 @@ export function findingLines(heading: string, finding: ReportedFinding): string[
   ]
 }
 
-/** Longer manifests are only in the steps file and in JSON. */
+/** Returns no lines if a manifest is too long. It then appears only in the steps file and in the JSON output. */
 function manifestLines(manifests: readonly string[] = []): string[] {
   const both = manifests.map(text => text.trimEnd().split('\n'))
   if (both.some(lines => lines.length > manifestLinesMax)) return []
@@ -175,7 +175,7 @@ function verdictOf({ result, ended, findings, accepted, doubts, plans }: Report)
   return `passed: no findings${fired < plans.length ? ` in ${fired} of ${plans.length} plans` : ''}${beside}`
 }
 
-/** The message keeps its own lines, which may be a list. */
+/** Formats an error. Line breaks in the message are preserved, because it may contain a list. */
 function refusalText({ message, advice, output }: Refusal): string {
   const [first = '', ...others] = message.split('\n')
   const sections = [

@@ -1,6 +1,7 @@
 // Builds the report of an exploration, which `-o json` prints. It contains no runs, and so no Secret values.
 //
-// The result is `passed` only if a fault fired, no alarm or plan is undecided, and enough plans ran before the time limit.
+// The result is `passed` only if a fault fired, no anomaly or plan is undecided, and enough plans ran before the time
+// limit.
 
 import { counted } from '../../runtime/std/index.js'
 import type { Finding, Repeats } from './findings.js'
@@ -17,10 +18,10 @@ export interface Report {
   readonly steps: readonly string[]
   /** The number of runs without faults that agree. */
   readonly references: number
-  /** The values that vary between those runs, and so are not compared. */
+  /** The values that vary between the fault-free runs, and so are not compared. */
   readonly masks: readonly string[]
   readonly findings: readonly ReportedFinding[]
-  /** Alarms that there was no time to confirm. */
+  /** The anomalies that could not be confirmed before the time limit. */
   readonly unconfirmed: readonly ReportedFinding[]
   readonly accepted: readonly ReportedFinding[]
   /** Differences that cannot be fixed in the operator, or that did not repeat. */
@@ -28,7 +29,7 @@ export interface Report {
   /** Accepted ids that no plan reproduced. This is empty unless all plans ran. */
   readonly notFound: readonly string[]
   readonly plans: readonly ReportedPlan[]
-  /** Set with `--fields`. */
+  /** Lists which spec fields were tested. It is present only with `--fields`. */
   readonly fields?: ReportedFields
   readonly rights?: RightsReport
   /** Messages about anything that limited the exploration. */
@@ -39,7 +40,10 @@ export interface Report {
 }
 
 export interface ReportedFields {
-  /** The fields that at least one plan has edited, as `.spec.size`. With several objects, the kind comes first. */
+  /**
+   * The fields that at least one plan edited, such as `.spec.size`. If there are several objects, each path is prefixed
+   * with the kind.
+   */
   readonly tried: readonly string[]
   /** The fields whose plans did not run to their end. */
   readonly untried: readonly string[]
@@ -111,20 +115,23 @@ export interface Explored {
 }
 
 export interface Reporting {
-  /** Ids of findings. */
+  /** The ids of the findings that the user has accepted. */
   readonly accepted: readonly string[]
-  /** Whether all plans were asked for, some, only runs without faults, or only their list. */
+  /** What the user requested: all plans, some plans, only the fault-free runs, or only a list of the plans. */
   readonly asked: 'all' | 'some' | 'none' | 'list'
   /** Returns the replay command and the file paths for a finding. */
   readonly pointers: (finding: Finding) => Pick<ReportedFinding, 'replay' | 'log' | 'trace' | 'steps'>
 }
 
-/** At the time limit, a verdict needs half of the plans or this many, whichever is fewer. The likeliest plans run first. */
+/**
+ * If time runs out, passing requires that half of the plans or this many have run, whichever is fewer. The plans most
+ * likely to find a bug run first.
+ */
 const enoughPlans = 50
 
 export const hasFired = ({ outcome }: Pick<ReportedPlan, 'outcome'>): boolean => outcome !== 'not-fired' && outcome !== 'not-played'
 
-/** For an exploration that did not begin. */
+/** Builds the report of an exploration that failed to start. */
 export const refusedReport = (error: Refusal, tookMs: number): Report => ({
   ...{ result: 'error', ended: 'error', tookMs: Math.round(tookMs), steps: [], references: 0, masks: [] },
   ...{ findings: [], unconfirmed: [], accepted: [], notes: [], notFound: [], plans: [], notices: [], doubts: [], error }
@@ -165,13 +172,13 @@ function doubtsOf(
   asked: Reporting['asked']
 ): string[] {
   if (ended === 'listed') return []
-  // The alarms of these plans are counted as such.
+  // These plans are already reported through their anomalies, so they do not also count as undecided.
   const alarmed = new Set([...unconfirmed, ...accepted].flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans]))
   const undecided = all.filter(({ id, outcome }) => outcome === 'undecided' && !alarmed.has(id)).length
-  // A few updates that pass say nothing about faults or fields.
+  // Update plans do not count toward the required number, because they test neither faults nor fields.
   const plans = all.filter(({ id }) => !id.startsWith('update:'))
   const fired = plans.filter(hasFired).length
-  // More time would not make the others fire.
+  // Plans whose fault did not fire are excluded, because more time would not make it fire.
   const needed = Math.min(enoughPlans, Math.ceil(plans.filter(({ outcome }) => outcome !== 'not-fired').length / 2))
   const isTooFew = ended === 'time' && fired < needed
   const wantsNoFault = plans.length === 0 && ended === 'done' && (asked === 'none' || (asked === 'some' && all.some(hasFired)))

@@ -7,18 +7,18 @@ type About = Pick<HistoryEntry, 'apiGroup' | 'resource' | 'subresource'>
 /** The user that applies the steps. */
 export const stepsUser = 'kubernetes-admin'
 
-/** `statefulsets.apps`. */
+/** Returns the resource with its API group, for example `statefulsets.apps`. */
 export const resourceOf = ({ resource, apiGroup }: About): string => (apiGroup === '' ? resource : `${resource}.${apiGroup}`)
 
-/** `statefulsets.apps/status`. */
+/** Returns the resource with its API group and subresource, for example `statefulsets.apps/status`. */
 export const targetOf = (entry: About): string => `${resourceOf(entry)}${entry.subresource === '' ? '' : `/${entry.subresource}`}`
 
-/** `statefulsets`, `statefulsets.status`: short, for ids. */
+/** Drops the API group, for use in plan ids. Examples of the result are `statefulsets` and `statefulsets.status`. */
 export const shortResource = (target: string): string => target.replace(/\.[^/]*/, '').replace('/', '.')
 
-/** Leases and events come and go whatever the operator does to its objects. */
+/** Requests for Leases and Events are background traffic. They occur regardless of what the operator does to its objects. */
 export const isBackground = ({ resource, apiGroup }: About): boolean =>
   (resource === 'leases' && apiGroup === 'coordination.k8s.io') || (resource === 'events' && ['', 'events.k8s.io'].includes(apiGroup))
 
-/** `default/web`, or `web` without a namespace. */
+/** Returns a name such as `default/web`, or just `web` if there is no namespace. */
 export const objectName = (namespace: string, name: string): string => [namespace, name].filter(part => part !== '').join('/')

@@ -44,7 +44,7 @@ const placesMax = 256
 const lackedMax = 1_000
 
 interface Use extends Pick<Asked, 'verb' | 'apiGroup'> {
-  /** With its subresource. */
+  /** The resource, including any subresource. */
   readonly resource: string
   readonly places: Map<string, Pick<Asked, 'namespace' | 'name'>>
 }
@@ -70,7 +70,7 @@ export class Rights {
     const { verb, apiGroup, namespace, name, changes, granted = [] } = entry
     const resource = pathOf(entry)
     this.#use(verb, apiGroup, resource, namespace, name)
-    // An apply or an update that finds no object needs the right to create it.
+    // An apply or update of an object that does not exist also requires the `create` permission.
     if (changes.some(({ type }) => type === 'created')) this.#use('create', apiGroup, resource, namespace, name)
     // Writing or binding a role requires either all of its permissions or one of these two verbs.
     if (changes.length > 0 && apiGroup === 'rbac.authorization.k8s.io' && entry.granted === undefined && !verb.startsWith('delete')) {
@@ -102,7 +102,8 @@ export class Rights {
     for (const rule of rules) {
       const here = uses.filter(use => isPlaced(use, namespace, rule.resourceNames ?? []))
       for (const [group, resource] of resourcesOf(rule)) {
-        // No request asks for this one. Clusters with OwnerReferencesPermissionEnforcement require it for `blockOwnerDeletion`.
+        // No request uses the `finalizers` subresource directly, but clusters with OwnerReferencesPermissionEnforcement
+        // require it for `blockOwnerDeletion`.
         if (resource.endsWith('/finalizers')) continue
         const used = here.filter(use => isAlike(group, use.apiGroup) && isResource(resource, use.resource))
         const verbs = (rule.verbs ?? []).filter(verb => !used.some(use => isAlike(verb, use.verb)))

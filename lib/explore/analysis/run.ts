@@ -6,27 +6,30 @@ import type { Plan } from './plan.js'
 
 export interface Run {
   readonly plan?: Plan
-  /** The step that was left out, in the fault-free control run for a plan that `skips`. */
+  /** The step that this run left out. It is set in the fault-free control run for a plan that hides a step from the operator. */
   readonly omitted?: string
   /** Unset if the fault did not fire. `revision` is the store's revision when the fault began. */
   readonly fired?: { readonly step: string; readonly revision: number }
   /** A run stops after the first step that ends in a wrong state, or a few steps after its fault. */
   readonly steps: readonly RecordedStep[]
-  /** The exits that the runner did not cause. Like a kubelet, the runner restarts the operator, but only a few times. */
+  /** The operator exits that the runner did not cause. Like a kubelet, the runner restarts the operator, but only a few times. */
   readonly exits: readonly OperatorExit[]
-  /** The process whose lease expired in real time, and the revision by which another process had taken it. */
+  /**
+   * The operator process that lost leadership when its lease expired in real time, and the revision by which another
+   * process held the lease.
+   */
   readonly deposed?: { readonly user: string; readonly revision: number }
-  /** The user's `always` and `eventually` that did not hold. */
+  /** The user's `always` and `eventually` invariants that were violated. */
   readonly broken: readonly { readonly step: string; readonly guarantee: string; readonly excerpt: string }[]
   /** How long an idle operator was given to fix a wrong state. */
   readonly patienceMs: number
-  /** The run was made to confirm an alarm, with as much patience as time allowed. */
+  /** Set if this is a rerun to confirm an anomaly, in which the operator got the longest possible time to recover. */
   readonly isPatient?: true
-  /** The operator follows the cluster's clock, so idle time was skipped. Only `ms` is real time. */
+  /** Set if the operator follows the cluster's clock, so that idle time was skipped. Only the run's `ms` is then real time. */
   readonly followsClock?: true
   /** The end of the operator's output. */
   readonly log: string
-  /** The Secrets that were there before the run. Their values must stay out of reports too. */
+  /** The Secrets that existed before the run. Their values must also be redacted from reports. */
   readonly secrets?: readonly ApiObject[]
   /** The writes of all clients. */
   readonly history: readonly HistoryEntry[]
@@ -36,7 +39,10 @@ export interface Run {
 
 export interface RecordedStep extends Phase {
   readonly name: string
-  /** `start`: the operator begins, and nothing is applied. `delete` and `again` are added after the user's steps. */
+  /**
+   * In the `start` step, the operator starts and nothing is applied. After the user's steps, kabuki adds `delete`,
+   * which deletes the objects, and `again`, which recreates them.
+   */
   readonly role: 'start' | 'user' | 'delete' | 'again'
   /** The operator was prevented from seeing this step, or the step was omitted. Its state is not checked. */
   readonly isUnseen: boolean
@@ -46,26 +52,29 @@ export interface RecordedStep extends Phase {
   readonly unwatched?: readonly string[]
   /** The resources that the operator listed with `resourceVersion=0`, which allows a stale response. */
   readonly listedAtAnyVersion: readonly string[]
-  /** The operator's first gets and lists, in a run without a fault. */
+  /** The operator's first get and list requests. They are recorded only in fault-free runs. */
   readonly reads?: readonly HistoryEntry[]
-  /** The user's `eventually` that held at the end. */
+  /** The user's `eventually` invariants that held at the end of the step. */
   readonly kept?: readonly string[]
-  /** The error, if the API kept rejecting the step until the patience expired. */
+  /** The error message, if the API kept rejecting the step until the timeout. */
   readonly refusal?: string
   /** What happened after the idle operator was restarted. Set in `restart` and `upgrade` plans, and after a wrong state. */
   readonly restart?: Phase
 }
 
-/** A step, or the restart after one: what happened in it, and how it ended. */
+/** Records the activity and final state of one step, or of the operator restart that follows a step. */
 export interface Phase {
   /** The writes of all operator processes, including failed and no-op writes, and the reads that were denied or failed by a fault. */
   readonly requests: readonly HistoryEntry[]
   readonly changes: readonly Change[]
   /** The commands that the operator ran in pods. */
   readonly commands: readonly HistoryEntry[]
-  /** The final version of everything created or changed since the run began. Unchanged objects keep their identity. */
+  /**
+   * The final version of every object created or changed since the run began. An unchanged object is the same
+   * JavaScript object as in the previous phase.
+   */
   readonly objects: readonly ApiObject[]
-  /** False if things were still changing at the time limit. */
+  /** True if the cluster settled, and false if it was still changing at the time limit. */
   readonly isAtRest: boolean
   readonly ms: number
   /** The longest idle period after which the operator changed something. */
@@ -75,7 +84,7 @@ export interface Phase {
 /** Returns the steps and their restarts, in order. */
 export const phasesOf = ({ steps }: Run): Phase[] => steps.flatMap(step => (step.restart === undefined ? [step] : [step, step.restart]))
 
-/** A change in the store, by anybody. Events, leases and nodes are left out. */
+/** A change to a stored object by any client. Changes to Events, Leases and Nodes are not recorded. */
 export interface Change {
   readonly revision: number
   readonly key: string

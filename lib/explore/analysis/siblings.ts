@@ -24,7 +24,7 @@ function generalIn(reading: Reading): Generalising {
   const withoutOwner = withoutOwnerIn(reading)
   const lists = listsOfItems(reading)
   const items = [...lists.keys()].sort(longestFirst)
-  /** By `:kind:namespace/name:`, as ids have it. */
+  /** Maps each object to a signature that its siblings share. The keys have the form `:kind:namespace/name:`, as in symptom ids. */
   const families = new Map<string, string>()
   for (const step of reading.run.steps)
     for (const [key, { fields }] of reading.state(step)) {
@@ -33,7 +33,7 @@ function generalIn(reading: Reading): Generalising {
       const [, kind = '', name = ''] = /^:([^:]*):(?:[^/]*\/)?(.*)$/.exec(place) ?? []
       const item = items.find(one => hasWord(name, one))
       const stem = item === undefined ? name : `-${name}`.replace(wordPattern(item), () => `<${lists.get(item)}>`)
-      // Owners are listed by their names, and a status is not what the loop made.
+      // Ignore owner references, whose paths contain the owner's name, and the status, which the creating loop does not set.
       const paths = [...fields.keys()].filter(path => !/^\.(status|metadata\.ownerReferences)\b/.test(path))
       families.set(`${place}:`, `${kind} ${stem} ${paths}`)
     }
@@ -41,7 +41,7 @@ function generalIn(reading: Reading): Generalising {
   return given => {
     const id = withoutOwner(given)
     const parts = id.split(':')
-    // A name may have colons, so the longest that is known counts.
+    // A name may itself contain colons, so use the longest prefix that identifies a known object.
     for (let end = parts.length; end > 2; end--) {
       const family = families.get(`:${parts.slice(1, end).join(':')}:`)
       if (family !== undefined) return [parts[0], `#${numbers.get(family)}`, ...parts.slice(end)].join(':')
@@ -50,7 +50,7 @@ function generalIn(reading: Reading): Generalising {
   }
 }
 
-/** Children are named after the user's objects. */
+/** Returns a function that replaces the names of the user's custom objects with `?`, because children are named after their owners. */
 function withoutOwnerIn({ lives }: Reading): Generalising {
   const own = [...lives.values()].filter(({ isCustom, creation }) => isCustom && creation === undefined)
   const patterns = own
@@ -58,7 +58,7 @@ function withoutOwnerIn({ lives }: Reading): Generalising {
     .sort(longestFirst)
     .map(wordPattern)
   const within = (text: string): string => patterns.map(pattern => text.replace(pattern, '?')).find(one => one !== text) ?? text
-  // A namespace may be named as the object in it.
+  // Mask the namespace and the name separately, because a namespace may have the same name as an object in it.
   return id =>
     id
       .split(/(?=\/)/)
@@ -66,7 +66,10 @@ function withoutOwnerIn({ lives }: Reading): Generalising {
       .join('')
 }
 
-/** The namespaces that the user made, and the items of the lists in the user's custom objects, each with where it stands. */
+/**
+ * Maps each list item in the user's custom objects to the path of its list, and each namespace that the user created to
+ * `Namespace`.
+ */
 function listsOfItems(reading: Reading): Map<string, string> {
   const lists = new Map<string, string>()
   const add = (item: unknown, list: string): void => {
@@ -89,7 +92,7 @@ function listsOfItems(reading: Reading): Map<string, string> {
   return lists
 }
 
-/** What can be a part of a name. */
+/** Matches strings that can be part of an object name. */
 const itemPattern = /^[a-z0-9][a-z0-9.-]{0,62}$/
 
 const wordPattern = (word: string): RegExp => new RegExp(`(?<=[:/-])${word.replace(/[.*]/g, '\\$&')}(?![a-z0-9])`)

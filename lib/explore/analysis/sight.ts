@@ -6,8 +6,9 @@ import { isBackground, resourceOf } from './requests.js'
 type Place = Pick<HistoryEntry, 'apiGroup' | 'resource' | 'subresource' | 'namespace'>
 
 /**
- * True if the operator has started, because it read a custom kind or a kind that the steps use, but saw nothing that the steps wrote. It
- * then watches other kinds or other namespaces, or lacks permission.
+ * Returns true if the operator has started, but none of its reads covers an object that the steps wrote. It then
+ * watches other kinds or namespaces, or lacks permission. It counts as started once it has read a custom kind or a kind
+ * that the steps use.
  */
 export function isBlind(asked: readonly (Place & Pick<HistoryEntry, 'verb' | 'denied'>)[], written: readonly Place[]): boolean {
   const looks = asked.filter(entry => ['get', 'list', 'watch'].includes(entry.verb) && !isBackground(entry))

@@ -7,13 +7,16 @@ import { type ApiObject, controllerOf, isCustom, isMap } from '../../kubernetes/
 import { addTo, binaryOfBase64, getOwn } from '../../runtime/std/index.js'
 import type { Names } from './names.js'
 
-/** By key, as `Secret default/web`. */
+/** The objects of a cluster, indexed by a key such as `Secret default/web`. */
 export type State = ReadonlyMap<string, Group>
 
-/** The objects of one key: one, unless their names are generated. */
+/** The objects that share a key. There is only one, unless their names are generated. */
 export interface Group {
   readonly objects: readonly ApiObject[]
-  /** By path, as `.spec.containers[main].image`. The distinct values of several objects are joined. */
+  /**
+   * The field values, keyed by a path such as `.spec.containers[main].image`. If the objects differ, their distinct
+   * values are joined.
+   */
   readonly fields: Fields
 }
 
@@ -40,10 +43,14 @@ function joined(all: readonly Fields[]): Fields {
   return new Map([...values].sort(byFirst).map(([path, its]) => [path, [...new Set(its)].sort().join(' | ')]))
 }
 
-/** Whether it is the bookkeeping of a Kubernetes controller, or comes of a CronJob and so depends on the time of day. */
+/**
+ * Returns whether the object is bookkeeping of a Kubernetes controller, or was created by a CronJob and so depends on
+ * the time of day.
+ */
 export function isDerived(object: ApiObject, names: Names): boolean {
   const { metadata } = object
-  const kind = isCustom(object) ? undefined : object.kind // Cluster API has an IPAddress of its own.
+  // A custom kind can have a built-in kind's name, such as Cluster API's IPAddress.
+  const kind = isCustom(object) ? undefined : object.kind
   const owner = controllerOf(object)
   if (kind === 'Event' || kind === 'Lease' || kind === 'IPAddress' || kind === 'VolumeAttachment') return true
   if (kind === 'ReplicaSet' || kind === 'ControllerRevision') return owner?.apiVersion === 'apps/v1'
@@ -56,7 +63,10 @@ export function isDerived(object: ApiObject, names: Names): boolean {
   return owner.kind === 'CronJob' || (job !== undefined && isDerived(job, names))
 }
 
-/** Whether a field tells if the work is done. Runs that differ in such a field do not agree, and it is never masked. */
+/**
+ * Returns whether a field indicates if the operator's work is done. Such a field is never masked, and runs that differ
+ * in it do not agree.
+ */
 export function isVital(path: string, value = ''): boolean {
   if (/^(true|false)$/.test(value) || /^\.metadata\.(deletionTimestamp|finalizers)$/.test(path)) return true
   const isPlain = /^([A-Za-z]*|\d{1,4})$/.test(value)
@@ -70,7 +80,7 @@ const bookkeeping = [
   /^\.metadata\.annotations\.(kabuki\.dev\/port-|deployment\.kubernetes\.io\/|deprecated\.daemonset\.|control-plane\.alpha\.kubernetes\.io\/leader)/,
   /^\.status\b.*[cC]onditions\[[^\]]*\]\.(?!status$|observedGeneration$)/
 ]
-/** What is left out of a built-in kind. The status of a workload only sums up its pods. */
+/** The fields that are ignored in each built-in kind. A workload's status is ignored because it only summarizes the pods. */
 const ofBuiltInKinds: Readonly<Record<string, RegExp>> = {
   Pod: /^\.status\.(?!phase$|conditions$|conditions\[Ready\]($|\.status$))/,
   PersistentVolumeClaim: /^\.status\.(?!phase$|capacity)|^\.metadata\.annotations\.(pv|volume(\.\w+)?)\.kubernetes\.io\//,
@@ -81,14 +91,17 @@ const ofBuiltInKinds: Readonly<Record<string, RegExp>> = {
       .map(kind => [kind, /^\.status$/])
   )
 }
-/** Only the presence of these counts. */
+/** Matches fields whose values the cluster assigns. Only their presence is compared. */
 const assigned = /(\.nodeName|\.nodePort|\.healthCheckNodePort|\/selected-node|resource-?version)$/i
 const duration = /^(\d+(\.\d+)?(h|m|s|ms|µs|ns))+$/
 
-/** A run is checked repeatedly while few objects change. An entry is valid while `plain` returns the same for each of its strings. */
+/**
+ * Caches flattened objects, because a run is checked repeatedly while few objects change. An entry is valid as long as
+ * each of its strings still normalizes to the same result.
+ */
 const known = new WeakMap<ApiObject, { readonly texts: readonly Field[]; readonly fields: Fields }>()
 
-/** `plain` replaces what is random in a text: see `Names.text`. */
+/** Flattens an object into a map from path to value. `plain` replaces the random parts of a string (see `Names`). */
 export function fieldsOf(object: ApiObject, plain: (text: string) => string): Fields {
   const old = known.get(object)
   if (old?.texts.every(([text, read]) => plain(text) === read)) return old.fields
@@ -117,7 +130,7 @@ function flattened(object: ApiObject, plain: (text: string) => string): Field[] 
     const items = value.map(one => scalar(one, path)).sort()
     return items.length === 0 ? [] : [[path, `[${items.join(', ')}]`]]
   }
-  /** Children of one path are put in the order of their contents, and all but the first get a number. */
+  /** Flattens the children. Those that share a path are sorted by content, and all but the first get a suffix such as `#2`. */
   const numbered = (children: readonly (readonly [string, unknown])[]): Field[] => {
     if (new Set(children.map(([path]) => path)).size === children.length) return children.flatMap(([path, child]) => walk(child, path))
     const byPath = new Map<string, Field[][]>()

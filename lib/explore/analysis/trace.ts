@@ -15,7 +15,7 @@ const afterChangeMs = 2_000
 /** The history has no arrival times. A request is drawn arriving soon after it was sent, because a fault may hold its response. */
 const wayMsMax = 10
 const marginUs = 20_000
-const shownUsMax = 60_000_000 // The most that the playground shows at once.
+const shownUsMax = 60_000_000 // The longest time range that the playground displays at once.
 
 type Clock = (atMs: number) => number
 
@@ -35,7 +35,7 @@ export function traceOf({ run, title, lines, step, id }: Finding): string {
     ...writes.flatMap((entry, at) => messagesOf(entry, 2 * at + 1, addressOf(entry.user), pathOf(entry, changes), clock)),
     ...objectsOf(changes, run, clock),
     { what: 'verdict', atUs: shown.toUs - marginUs / 2, guarantee: title, excerpt: lines.join('\n') },
-    // The trace lasts until what is shown ends.
+    // This record extends the trace to the end of the visible range.
     { what: 'clock', atUs: shown.toUs + 1, clusterMs: beganMs + shown.toUs / 1000, scale: 1 }
   ]
   const head = traceLine({ what: 'trace', version: traceVersion, source: 'cluster', title: `kabuki explore: ${id}`, beganMs, shown })
@@ -48,7 +48,10 @@ export function traceOf({ run, title, lines, step, id }: Finding): string {
   )
 }
 
-/** Shows the run from the step with the fault to the operator's last activity in the failing step, without the idle wait after it. */
+/**
+ * Returns the time range to display. It runs from the step with the fault to the operator's last activity in the
+ * failing step, and excludes the idle wait after that.
+ */
 function shownOf(run: Run, step: string, clock: Clock): { readonly fromUs: number; readonly toUs: number } {
   const { changes = [], requests = [] } = run.steps.find(({ name }) => name === step) ?? {}
   const fault = run.marks.find(({ what }) => what === 'fault')
@@ -74,7 +77,10 @@ function actorOf(address: string, atUs: number, isDown: boolean): TraceRecord {
   return { what: 'actor', atUs, address, actor, thread: address, state: isDown ? 'down' : 'running', reason: '', facts: {} }
 }
 
-/** A process of the operator has a dashed line while it is down. A mark names it by its user. */
+/**
+ * Returns the start and exit records of one operator process, which the playground draws as a dashed line while it is
+ * down. Marks identify the process by its user name.
+ */
 function livesOf(user: string, marks: readonly Mark[], clock: Clock): TraceRecord[] {
   const own = marks.filter(({ what, text }) => (what === 'started' || what === 'ended') && text.split(' ').includes(user))
   return own.map(({ what, atMs }) => actorOf(`operator/${user}`, clock(atMs), what === 'ended'))
@@ -89,7 +95,7 @@ const deedOf = (atUs: number, deed: string, text: string): TraceRecord => ({
   isHarm: deed === 'fault'
 })
 
-/** The history does not keep a request's version: it is taken from the objects of its group. */
+/** Reconstructs a request's URL path. The history does not record the API version, so it is taken from an object of the same group. */
 function pathOf({ apiGroup, resource, subresource, namespace, name }: HistoryEntry, changes: readonly Change[]): string {
   const versioned = changes.find(({ object }) => object.apiVersion?.startsWith(`${apiGroup}/`))?.object.apiVersion ?? `${apiGroup}/v1`
   const parts = [apiGroup === '' ? 'api/v1' : `apis/${versioned}`, namespace && `namespaces/${namespace}`, resource, name, subresource]
@@ -114,7 +120,7 @@ function messagesOf(entry: HistoryEntry, id: number, client: string, path: strin
   ]
 }
 
-/** A change has the time of the request that made it, and never one before that of an earlier change. */
+/** Converts store changes into trace records. Each gets the arrival time of its request, adjusted so that time never goes backwards. */
 function objectsOf(changes: readonly Change[], { history, secrets = [] }: Run, clock: Clock): TraceRecord[] {
   const names = new Names([...secrets, ...changes.map(({ object }) => object)], noPatterns)
   const times = new Map(history.flatMap(entry => entry.changes.map(({ revision }) => [revision, arrivalMs(entry)])))
@@ -127,7 +133,10 @@ function objectsOf(changes: readonly Change[], { history, secrets = [] }: Run, c
   })
 }
 
-/** Operators copy the values of Secrets into ConfigMaps, variables and statuses. `discreet` hides them only in the Secret itself. */
+/**
+ * Redacts Secret values in any object, because operators copy them into ConfigMaps, environment variables and statuses.
+ * `discreet` redacts only the Secret itself.
+ */
 function withoutSecrets(object: TracedObject, names: Names): TracedObject {
   const text = JSON.stringify(object, (_, value) => (typeof value === 'string' ? names.withoutSecrets(value) : value))
   return { ...JSON.parse(text), kind: object.kind }

@@ -1,4 +1,5 @@
-// Runs an exploration: learns what the operator does without faults, plans faults from that, runs them and confirms the alarms.
+// Runs an exploration. It learns what the operator does without faults, plans faults from that, runs the plans, and
+// confirms any anomalies.
 //
 // It never leaves a cluster or an operator process behind. On a timeout or a signal, it returns the results so far.
 
@@ -14,12 +15,12 @@ import { Pool } from './pool.js'
 import { marginMs, Search, type Setting } from './search.js'
 import { type FieldPlans, fieldPlansOf } from './updates/field-plans.js'
 
-/** kopf retries a failed handler after 60 s. */
+/** The default is just over a minute because kopf, the Python operator framework, retries a failed handler after 60 s. */
 const patienceDefaultMs = 65_000
-/** How long a step must at first be quiet to count as over. */
+/** The initial value for how long the operator must be idle before a step counts as finished. */
 const firstQuietMs = 3_000
 const learningRoundsMax = 3
-/** A run mostly waits, so there are more of them than cores. */
+/** A run spends most of its time waiting, so several runs can share a core. */
 const jobsPerCore = 4
 const jobsDefaultMax = 24
 const bytesPerJob = 500 << 20

@@ -25,7 +25,7 @@ export class ExploreError extends Error {
   override readonly name = 'ExploreError'
   readonly reason: Reason
   readonly advice: string
-  /** The operator's first and last lines. */
+  /** The first and last lines of the operator's output. */
   readonly output: string
 
   constructor(reason: Reason, message: string, advice: string, log = '') {
@@ -36,7 +36,7 @@ export class ExploreError extends Error {
   }
 }
 
-/** Puts an error on one line, with the last thing that the operator printed. */
+/** Formats an error on one line, followed by the last line that the operator printed. */
 export function explained(error: unknown): string {
   const last = error instanceof ExploreError ? lastLines(error.output, 1) : ''
   return `${(error as Error).message}${last && `; its last output was: ${last}`}`
@@ -44,7 +44,10 @@ export function explained(error: unknown): string {
 
 export const lastLines = (log: string, count = linesMax): string => log.slice(-charactersMax).trimEnd().split('\n').slice(-count).join('\n')
 
-/** The cause is not always at the end: an unknown flag is named above a page of help, and a panic of Go above its stacks. */
+/**
+ * Keeps the first lines, the last lines and the last panic message. The cause of a failure is not always at the end: an
+ * unknown flag is reported above a page of help, and a Go panic above its stack traces.
+ */
 export function excerptOf(log: string): string {
   const lines = stripVTControlCharacters(log)
     .split(/\r?\n/)

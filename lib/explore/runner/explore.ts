@@ -40,7 +40,10 @@ export interface ExploreOptions
   readonly accept?: string
   /** The folder for each finding's log and trace. By default, none are written. */
   readonly out?: string
-  /** A folder that keeps the reference for later explorations. It then contains Secret values. By default, nothing is kept. */
+  /**
+   * A folder that caches the reference (the runs without faults) for later explorations. It then contains Secret
+   * values. By default, nothing is cached.
+   */
   readonly cache?: string
   /** The ids of the plans to run, where `*` matches anything. Default: all plans. */
   readonly plans?: readonly string[]
@@ -48,7 +51,7 @@ export interface ExploreOptions
   readonly fields?: boolean
   readonly forMs?: number
   readonly patienceMs?: number
-  /** How much time passes at rest, for an operator that follows the cluster's clock. Default: a day. */
+  /** How much idle time a `rest` plan lets pass, for an operator that follows the cluster's clock. Default: a day. */
   readonly restMs?: number
   readonly jobs?: number
   /** Stops the exploration early. The report contains what was found so far. */
@@ -142,7 +145,7 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
   )
 }
 
-/** Every option is part of the key, except those that only select plans or shape the report. */
+/** Every option is part of the cache key, except those that only select plans or affect the report. */
 function cacheOf(options: ExploreOptions, workload: Workload, program: RunOptions): ReferenceCache | undefined {
   const {
     cache,
@@ -214,7 +217,7 @@ function readAccepted(file: string): string[] {
   })
 }
 
-/** Fails now instead of after minutes of runs. */
+/** Checks up front that the output folder is writable, so that we do not fail after minutes of runs. */
 function prepareFolder(out: string): void {
   try {
     fs.mkdirSync(out, { recursive: true })

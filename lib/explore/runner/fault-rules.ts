@@ -1,4 +1,4 @@
-// Adds the API rules that faults are made of. A rule hits only the operator.
+// Adds the API fault rules that implement an exploration's faults. Each rule affects only the operator.
 
 import type { ChaosMethods, RuleHandle } from '../../testing/index.js'
 import type { Plan, WriteName } from '../analysis/index.js'
@@ -6,13 +6,13 @@ import type { Runner } from './runner.js'
 
 export type Rule = Parameters<ChaosMethods['api']>[0]
 
-/** Long enough for an operator that requeues after a second or two to do so on its stale cache. */
+/** How long the operator's cache is kept stale. An operator that requeues after a second or two reconciles within this time. */
 export const oldViewMs = 2_300
 
 export const addRule = (runner: Runner, rule: Rule): Promise<RuleHandle> =>
   runner.cluster.chaos.api({ group: runner.environment.operator.group, ...rule })
 
-/** The rule hits the request that the plan names. */
+/** Adds a rule that matches the request specified in the plan. */
 export function addRequestRule(runner: Runner, { write }: Plan, effect: Rule): Promise<RuleHandle> {
   const { verb, resource, namespace, name, nth } = write as WriteName
   return addRule(runner, { verb, resource, ...(namespace && { namespace }), ...(name && { name }), nth, ...effect })
@@ -24,7 +24,7 @@ export async function addWriteRule(runner: Runner, plan: Plan, effect: Rule): Pr
   return rule
 }
 
-/** The fault began with the request that this rule hit. */
+/** Records that the fault started at the request that this rule matched. */
 export async function fireAt(runner: Runner, rule: RuleHandle): Promise<void> {
   await runner.recorder.pull()
   const { asked, history } = runner.recorder

@@ -72,7 +72,7 @@ async function late(runner: Runner, plan: Plan): Promise<void> {
     const write = await addWriteRule(runner, plan, { hold: 'before' })
     runner.when(write, async () => {
       await fallBehind()
-      // The write that is held has passed the rules without `changes`, so this one is about the next.
+      // The held write has already passed the rules that lack `changes`, so the new rule matches the following write.
       if (plan.wakes) await duringNextWrite(runner, () => hold?.heal())
       await write.heal()
     })
@@ -97,7 +97,7 @@ async function unheard(runner: Runner, plan: Plan, end: () => Promise<void>): Pr
   const atMs = Date.now()
   await runner.begin()
   await waitUntilIdle(runner)
-  // A step that needs the operator, as one with a webhook does, cannot be missed.
+  // The operator cannot miss a step that needs it in order to complete, such as a step that calls its webhook.
   const isMissed = hasChanged(runner, plan.resource, revision) && !(plan.skips && runner.record.isApplying)
   if (isMissed) runner.fire(revision, atMs)
   if (isMissed && plan.skips) {
@@ -171,7 +171,10 @@ function oldList(runner: Runner, plan: Plan): Promise<void> {
   })
 }
 
-/** Holds the operator's next write while its cache catches up, so that one pass begins on the old view and ends on the new. */
+/**
+ * Holds the operator's next write while its cache catches up, so that one reconcile starts with stale data and ends
+ * with current data.
+ */
 async function duringNextWrite(runner: Runner, catchUp: () => unknown): Promise<void> {
   const write = await addRule(runner, { verb: 'create,update,patch,delete', resource: foreground, hold: 'before', times: 1 })
   runner.when(write, async () => {
@@ -200,7 +203,7 @@ async function leader(runner: Runner): Promise<void> {
   const isOver = () => taken() !== undefined || operator.exits.some(({ user }) => user === standby.user)
   await waitUntilQuiet(runner, { isOver, limitMs: leaseMsMax })
   const revision = taken()?.revision
-  // An exit of the old leader is right from the moment at which it is cut off.
+  // Once the old leader is cut off from its lease, it is expected to exit.
   runner.record.deposed = { user: old.user, revision: revision ?? Number.MAX_SAFE_INTEGER }
   if (revision === undefined) return
   runner.fire(began.revision, began.atMs)
@@ -225,7 +228,7 @@ function drift(runner: Runner, plan: Plan): Promise<void> {
       .find(({ metadata }) => (metadata.namespace ?? '') === namespace && matchesGlob(name, metadata.name ?? ''))
     if (child === undefined) return
     const { revision } = recorder
-    // A webhook may forbid it, and then the operator has guarded its child.
+    // A webhook may reject the change. The operator has then protected its child, and the fault does not count as fired.
     const isDone = await (path === undefined ? deleteIfThere(cluster.client, child) : cluster.client.patch(edited(child, path))).then(
       () => true,
       error => (error.name === 'ApiError' ? false : Promise.reject(error))

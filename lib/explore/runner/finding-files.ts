@@ -9,7 +9,7 @@ import { hexOf, printable, sha256 } from '../../runtime/std/index.js'
 import { type Finding, traceOf } from '../analysis/index.js'
 
 const hashLength = 6
-const ownerOnly = { mode: 0o600 } // An operator may log what a Secret holds.
+const ownerOnly = { mode: 0o600 } // An operator's log may contain Secret values.
 
 /** A write error goes to `onFailure`, so that a full disk does not cost the user the report. */
 export function writeFindingFiles(

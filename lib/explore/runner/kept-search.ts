@@ -1,6 +1,8 @@
-// Runs plans against a reference from an earlier exploration, while runs without faults check that it is still right.
+// Runs plans against the cached reference of an earlier exploration, while runs without faults check that the reference
+// is still valid.
 //
-// The cache's key cannot cover everything, such as the modules that a script imports. So no result counts until the check has passed.
+// The cache key cannot cover everything, such as the modules that a script imports. So no result counts until the check
+// has passed.
 
 import { controlsNeeded, isCurrent, learn, type Reference, runsToKeep } from '../analysis/index.js'
 import type { LateWrite, Learned } from './learning.js'
@@ -14,10 +16,11 @@ export function keep({ options, pool, notice }: Setting, { reference, quietMs }:
   if (problem !== undefined) notice(`The reference could not be kept for a replay: ${problem}`)
 }
 
-/** Resolves to whether the search counts. If not, the reference has to be learned. */
+/** Resolves to true if the search ran against a valid cached reference. Otherwise the caller has to learn a new reference. */
 export async function searchKept(setting: Setting, search: RunSearch): Promise<boolean> {
   const { pool, options } = setting
-  // Writes that come late are checked only by the search itself, and a time limit could cut that short.
+  // The cache is not used with a time limit, because only the search itself checks for late writes, and the limit could
+  // interrupt that check.
   const kept = options.forMs === undefined ? options.cache?.read() : undefined
   const reference = kept && learn(kept.runs, options).reference
   if (kept === undefined || reference === undefined) return false

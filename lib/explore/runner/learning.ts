@@ -1,4 +1,5 @@
-// Runs the steps without faults until enough runs agree. Problems with the operator or the steps show up here and are reported at once.
+// Learns the reference, which is the operator's behaviour without faults, by running the steps until enough runs agree.
+// Problems with the operator or the steps show up here and are reported at once.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import { isBackground, isBlind, learn, type Reference, type Run, resourceOf, splitOf, stepsUser } from '../analysis/index.js'
@@ -26,11 +27,11 @@ export interface LateWrite {
 
 const firstRuns = 4
 const runsMax = 9
-/** How long each step is watched when runs disagree. */
+/** How long each step is watched for late writes when the runs disagree. */
 const doubtMs = 16_000
 const hastyQuietMs = 500
 const firstWriteMsMin = 1_000
-/** An operator that polls, or collects events before it acts, takes a while. */
+/** The longest wait for the first write. An operator that polls, or batches events, takes a while to act. */
 const firstWriteMsMax = 11_000
 
 /**
@@ -58,7 +59,8 @@ export async function probe(
   }
   const { steps } = result.run
   const error = isIdle(result) ? neverWrites(result) : failureOf(result)
-  // An exit in a step may be a race, and an operator that writes as it starts may be about to install the kind that a step needs.
+  // Two errors may not recur. An exit during a step may be a race, and an operator that writes at startup may be about
+  // to install the kind that a step needs.
   const mayPass = error?.reason === 'exited' || (error?.reason === 'unknown-kind' && steps[0]?.requests.some(({ changed }) => changed))
   if (error !== undefined && !mayPass) throw error
   return { fixedPorts: result.fixedPorts, silenceMs: steps.at(-1)?.silenceMs ?? 0 }
@@ -76,7 +78,10 @@ async function inCluster(pool: Pool, run: () => Promise<RunResult>, without: Run
   return result
 }
 
-/** Resolves to a late write if one explains why the runs disagree: its timer fires in one step or the next at random. */
+/**
+ * Resolves to the reference, or to a late write if one explains why the runs disagree. Such a write comes from a timer,
+ * which fires in one step or the next at random.
+ */
 export async function learnFrom(pool: Pool, options: SearchOptions, quietMs: number, signal: AbortSignal): Promise<Learned | LateWrite> {
   const all: RunResult[] = []
   const runOne = async (): Promise<void> => {
@@ -96,7 +101,7 @@ export async function learnFrom(pool: Pool, options: SearchOptions, quietMs: num
     if (isFirstDoubt) options.onProgress?.({ type: 'notice', text: doubtText(learnt.differences) })
     const suspects = isFirstDoubt && quietMs < doubtMs ? stepsUpTo(options, split) : []
     const left = split === undefined ? runsMax - runs.length : 0
-    // Runs mostly wait, so two rounds take twice as long as one, if there is room for it.
+    // Runs mostly wait, so if the pool has the capacity, starting them all at once takes half as long as two rounds.
     const count = suspects.length + left <= pool.size ? left : Math.min(left, runs.length >> 1)
     const [late] = await Promise.all([lateWrite(pool, options, suspects, quietMs, signal), runMore(count)])
     if (late !== undefined) return late
@@ -113,7 +118,7 @@ export async function learnFrom(pool: Pool, options: SearchOptions, quietMs: num
 const doubtText = ([first]: readonly string[]): string =>
   `Runs without faults differ${first === undefined ? '' : ` ${first}`}. Looking for the reason.`
 
-/** The user's steps. What follows a difference cannot explain it. */
+/** Returns the names of the user's steps up to `last`, where the runs first differ. Later steps cannot explain that difference. */
 function stepsUpTo({ steps }: SearchOptions, last: string | undefined): string[] {
   const names = steps.map(({ name }) => name)
   return names.slice(0, names.indexOf(last ?? '') + 1 || names.length)

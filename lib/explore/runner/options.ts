@@ -47,9 +47,9 @@ export type Progress =
       readonly plans: number
       readonly alarms: number
       readonly confirming: number
-      /** An estimate for all of the remaining work, even if the time limit comes first. */
+      /** The estimated time for all remaining work, even if the time limit comes first. */
       readonly leftMs: number
-      /** The time until that limit. */
+      /** The time remaining until the time limit. */
       readonly limitMs: number
     }
   | { readonly type: 'found'; readonly finding: Finding }
@@ -58,7 +58,7 @@ export interface Exploration {
   readonly ended: 'done' | 'time' | 'interrupted'
   /** Undefined if the exploration stopped during learning. */
   readonly reference: Reference | undefined
-  /** In the order they run. */
+  /** The result of each plan, in the order in which the plans run. */
   readonly plans: readonly PlanResult[]
   readonly findings: readonly Finding[]
   readonly notices: readonly string[]
@@ -71,7 +71,10 @@ export interface Exploration {
 
 export interface PlanResult {
   readonly plan: Pick<Plan, 'id' | 'text' | 'step' | 'lastStep' | 'skips'> & { readonly field?: string }
-  /** `undecided` means that the runner failed, or that there was no time to confirm an alarm. `why` says which. */
+  /**
+   * `alarm` means that the plan led to a finding. `undecided` means that the runner failed, or that there was no time
+   * to confirm an anomaly, and `why` says which.
+   */
   readonly outcome: 'passed' | 'alarm' | 'not-fired' | 'undecided' | 'not-played'
   readonly ms: number
   readonly why?: string

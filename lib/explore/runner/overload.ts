@@ -1,13 +1,16 @@
-// Tells kabuki's own failures from problems with the user's input, and measures whether the machine is overloaded.
+// Distinguishes kabuki's own failures from problems with the user's input, and measures whether the machine is overloaded.
 
 import { NotRunning } from '../../io/control/node/index.js'
 import { ApiError } from '../../testing/index.js'
 import { ExploreError } from './explore-error.js'
 
-/** What kabuki's client, its control socket and its components say when their counterpart is too slow or gone. */
+/** Matches the errors that kabuki's client, control socket and components report when the other side is too slow or gone. */
 const timeouts =
   /socket hang up|ECONNRESET|EPIPE|^aborted$|no response (with)?in \d+ ms|no answer from \S+ in time|written in time|: timeout, |does not (respond|report)|etcdserver: .*timed out/
-/** Bad input can cause these too, such as a CRD that is never established, or a step that waits for a broken operator. */
+/**
+ * Matches timeouts that either overload or bad input can cause, such as a CRD that is never established, or a step that
+ * waits for a broken operator.
+ */
 const waits = /has not settled after|did not meet the condition within|not ready (after|within)/
 const workMs = 30
 const measureMsMax = 300
@@ -19,7 +22,7 @@ const causeOf = (error: unknown): unknown => (error instanceof Error && error.ca
 
 export function isOwnFailure(error: unknown): boolean {
   const cause = causeOf(error)
-  // The operator's webhooks are the user's.
+  // A webhook failure comes from the user's operator, not from kabuki.
   if (!(cause instanceof Error) || cause instanceof ExploreError || /webhook/.test(cause.message)) return false
   // An eviction that a disruption budget forbids also gets 429.
   if (cause instanceof ApiError)
@@ -27,11 +30,14 @@ export function isOwnFailure(error: unknown): boolean {
   return cause instanceof NotRunning || timeouts.test(cause.message)
 }
 
-/** For an error that ends a whole run or the start of a cluster. */
+/** Returns whether machine load explains an error that ended a whole run or the start of a cluster. */
 export const isCausedByLoad = (error: unknown): boolean =>
   isOwnFailure(error) || (waits.test(String(causeOf(error))) && overloadText() !== undefined)
 
-/** Undefined if the machine is not overloaded. This tries to use a core, because the load average ignores a container's quota. */
+/**
+ * Returns a message if the machine is overloaded. It measures how much CPU a busy loop gets, because the load average
+ * ignores a container's quota.
+ */
 export function overloadText(): string | undefined {
   const [beganMs, before] = [performance.now(), process.cpuUsage()]
   let usedMs = 0

@@ -9,7 +9,7 @@ import { type UpdatePlan, updatePlansOf } from './updates/update-plans.js'
 
 const suggestionsMax = 5
 
-/** Field plans take the place of faults. */
+/** If field plans are given, they replace the fault plans. */
 export function plansFor(reference: Reference, options: SearchOptions, fields: readonly UpdatePlan[] | undefined): Plans {
   const { plans: patterns, upgradeFrom } = options
   const faultsBy = (runs: readonly Run[]): Plan[] => {

@@ -23,12 +23,15 @@ interface Job {
 
 const failuresMax = 4
 const longWaitMs = 10_000
-/** A run that skips its waits mostly computes, and each further cluster costs a start and a warm-up. */
+/** Runs that skip their waits are CPU-bound, so fewer of them share a core. Each extra cluster also costs a start and a warm-up. */
 const clockJobsPerCore = 2
 
 export class Pool {
   size: number
-  /** Extra runs allowed while most runs wait for the operator's timers. A new cluster starts slowly, so it does not pay off sooner. */
+  /**
+   * The number of extra runs allowed while most runs are waiting for the operator's timers. A new cluster starts
+   * slowly, so it only pays off during such long waits.
+   */
   spare: number
   notice: (text: string) => void = () => undefined
   #options: SearchOptions
@@ -70,7 +73,10 @@ export class Pool {
     return this.#options.program?.inCluster === true
   }
 
-  /** Replaces the clusters if their operator logs in the other way. As for `stop`, no run may be active. */
+  /**
+   * Switches between in-cluster login and kubeconfig login, and replaces the clusters if the mode changes. As with
+   * `stop`, no run may be active.
+   */
   async logIn(inCluster: boolean): Promise<void> {
     if (inCluster === this.inCluster) return
     await this.stop()
@@ -92,7 +98,7 @@ export class Pool {
   async #work(first: Job, leave: () => void): Promise<void> {
     let worker = this.#idle.pop()
     for (let job: Job | undefined = first; job !== undefined; job = this.#vacancies < 0 ? undefined : this.#next()) {
-      await Promise.resolve() // Let #hire add this task to #working before it can leave.
+      await Promise.resolve() // Yield, so that `#hire` adds this task to `#working` before the task can finish.
       try {
         job.signal.throwIfAborted()
         worker ??= await Worker.start(this.#options)
@@ -110,7 +116,7 @@ export class Pool {
     leave()
   }
 
-  /** An unknown error means bad input only as long as the same input has never worked. */
+  /** Retries or rejects a failed job. An unrecognized error is blamed on the input only if no run with that input has succeeded yet. */
   #failed(job: Job, error: unknown): void {
     const isFinal = job.signal.aborted || error instanceof ExploreError
     const isOwn = !isFinal && isCausedByLoad(error)

@@ -23,10 +23,10 @@ const pastTriesMax = 3
 const background = /^\/registry\/(leases|events)\//
 const reads = ['get', 'list', 'watch']
 const switchingProtocols = 101
-/** The limit for one step. An operator that polls never stops reading. */
+/** The maximum number of reads recorded per step, because an operator that polls never stops reading. */
 const readsMax = 500
 
-/** A starved store misses the deadline for this read, and asking again is cheaper than repeating the run. */
+/** Retries the read, because a store that is short of CPU can miss its deadline, and a retry is cheaper than repeating the run. */
 function pastOf(cluster: RunningCluster, after?: number, tries = pastTriesMax): Promise<PastReply> {
   const reply = callControl(
     controlSocketPath(cluster.dataDir),
@@ -67,7 +67,7 @@ export class Recorder {
     this.past.begin(baseline, since)
   }
 
-  /** The time that waits are measured in. */
+  /** The clock for measuring waits, which is real time plus the skipped idle time. */
   get nowMs(): number {
     return performance.now() + this.skippedMs
   }

@@ -1,6 +1,7 @@
-// Keeps the runs of a reference in a file, so that the next exploration with the same input need not learn it again.
+// Caches the reference runs in a file, so that the next exploration with the same input need not learn them again.
 //
-// The runs contain Secret values, so only the user can read the folder and its files. A cache that cannot be used only costs time.
+// The runs contain Secret values, so only the user can read the folder and its files. If the cache cannot be used, the
+// exploration merely takes longer.
 
 import { createHash, type Hash } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -19,7 +20,7 @@ export interface KeptReference {
 
 const entriesMax = 16
 const entryBytesMax = 32 << 20
-/** A larger file is identified by its size and time alone. */
+/** A larger file is not hashed, but identified by its size and modification time. */
 const hashedBytesMax = 512 << 20
 const entryName = /^[0-9a-f]{64}\.reference/
 
@@ -27,11 +28,15 @@ export class ReferenceCache {
   readonly #folder: string
   readonly #file: string
 
-  /** `input` is everything that the reference depends on. Any of `words` that names a file, or is `--flag=FILE`, adds its contents. */
+  /**
+   * The cache key covers `input`, which is everything that the reference depends on. It also covers the contents of
+   * each file that one of `words` names, directly or as `--flag=FILE`.
+   */
   constructor(folder: string, input: unknown, words: readonly string[]) {
     const variables = Object.entries(process.env).filter(([name]) => name === 'PATH' || name.startsWith('KABUKI_'))
     const hash = createHash('sha256').update(JSON.stringify([process.version, process.cwd(), variables.sort(), input], asText))
-    // The build names its chunks after their contents, and rewrites its entry points.
+    // The key also covers kabuki's own code. The build names its chunks after their contents, so it is enough to hash
+    // their names and the entry points.
     const cluster = fileURLToPath(processUrl)
     hash.update(fs.readdirSync(dirname(cluster)).join())
     for (const file of [cluster, fileURLToPath(import.meta.url), ...words.flatMap(word => [word, ...word.split('=').slice(1)])])
@@ -47,11 +52,11 @@ export class ReferenceCache {
       fs.utimesSync(this.#file, new Date(), new Date())
       return deserialize(fs.readFileSync(this.#file))
     } catch {
-      return undefined // It is missing or damaged.
+      return undefined // The file is missing or damaged.
     }
   }
 
-  /** Returns the reason if the reference could not be kept. The entries that were used least recently make room. */
+  /** Returns an error message if the reference could not be cached. The least recently used entries are evicted. */
   write(kept: KeptReference): string | undefined {
     const bytes = serialize(kept) // Unlike JSON, this preserves which objects are identical.
     if (bytes.length > entryBytesMax) return `it is larger than ${entryBytesMax >> 20} MiB`
@@ -79,6 +84,6 @@ function addFile(hash: Hash, file: string): void {
     if (stats.isFile())
       hash.update(`${file} ${stats.size}`).update(stats.size > hashedBytesMax ? `${stats.mtimeMs}` : fs.readFileSync(file))
   } catch {
-    // Most words are not files.
+    // Most arguments are not file paths.
   }
 }

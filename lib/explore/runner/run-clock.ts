@@ -26,7 +26,10 @@ export class RunClock {
     return this.#isFollowed === true
   }
 
-  /** A program connects to the clock before its first request, so one question after that settles it. */
+  /**
+   * Finds out whether the operator follows the cluster's clock. A program connects to the clock before its first
+   * request, so a single check after that request is conclusive.
+   */
   async check(): Promise<boolean> {
     const { leader } = this.#operator
     const { pid } = leader

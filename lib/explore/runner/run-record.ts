@@ -15,16 +15,22 @@ export interface RunSpec {
   readonly patienceMs: number
   readonly isPatient?: true
   readonly lastStep?: string
-  /** Ends the run at the first step that the operator acts on, and waits this long for that after the user's last step. */
+  /**
+   * If set, the run ends at the first step that the operator acts on. After the user's last step, the run waits this
+   * long for the operator to act.
+   */
   readonly firstWriteMs?: number
   /** How long to wait for late writes after the last step seems to be over. */
   readonly lateWaitMs?: number
 }
 
-/** Steps that replace the user's. No steps are added after them. */
+/** Steps that replace the user's steps. The runner does not append its usual steps that delete and recreate the objects. */
 export interface Route {
   readonly steps: readonly Step[]
-  /** The names of the steps that are not compared with the reference. Each ends when `isDone` says so, or the patience expires. */
+  /**
+   * The names of the steps that are not compared with the reference. Each ends when `isDone` returns true, or after
+   * `patienceMs` of idle time.
+   */
   readonly own?: readonly string[]
   isDone?(run: Run, quietMs: number): boolean
 }

@@ -43,7 +43,7 @@ export class Runner implements RunState {
   #trigger: { readonly rule: RuleHandle; action(): unknown } | undefined
   #ahead: RuleHandle | undefined
   #isWrong = false
-  /** The step failed because of kabuki, so the run says nothing about the operator or the step. */
+  /** The error if a step failed because of kabuki itself. The run then gives no information about the operator or the step. */
   #failure: unknown
 
   constructor(environment: RunEnvironment, recorder: Recorder, spec: RunSpec, signal: AbortSignal) {

@@ -92,7 +92,7 @@ function asNew({ status: _, metadata, ...rest }: KubernetesObject): KubernetesOb
 async function applyAll(client: Client, objects: readonly KubernetesObject[]): Promise<void> {
   for (const object of objects)
     await (object.metadata.name === undefined ? client.create(object) : client.apply(object)).catch(error => {
-      // The API does not say which group it lacks.
+      // The API's error does not name the missing group.
       const lacksGroup = error instanceof ApiError && /could not find the requested resource|404 page not found/.test(error.message)
       throw lacksGroup ? new Error(`this cluster has no kind ${object.kind} in ${object.apiVersion}`) : error
     })

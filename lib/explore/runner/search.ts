@@ -29,7 +29,7 @@ export interface Plans {
 }
 
 const shortPatienceMsMin = 4_000
-/** For a timer's jitter. */
+/** Extra waiting time that allows for jitter in the operator's timers. */
 export const marginMs = 2_000
 /** The number of runs that `--plan none` makes. */
 const plainRuns = 8
@@ -87,7 +87,7 @@ export class Search implements TrialRunner {
     return this.#late
   }
 
-  /** A plan still passes if its alarm did not repeat or cannot be fixed. */
+  /** A plan still counts as passed if its anomaly did not recur, or is one that the operator cannot fix. */
   resultsBy(findings: readonly Finding[]): PlanResult[] {
     const idsOf = (verdict: Finding['verdict']): Set<string | undefined> =>
       new Set(
@@ -120,7 +120,7 @@ export class Search implements TrialRunner {
     return this.#setting.pool.run(() => ({ ...spec(), reference: this.trials.reference }), urgency, this.#signal)
   }
 
-  /** A plan that does not fire gets a second chance when all others have had their first. */
+  /** A plan whose fault does not fire is retried once, after all other plans have run. */
   async #try(plan: Plan): Promise<void> {
     const spec = () => ({ plan, patienceMs: Math.max(this.shortPatienceMs, this.#healsMs.get(plan.kind) ?? 0) })
     const judging: Promise<unknown>[] = []

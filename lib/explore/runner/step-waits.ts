@@ -10,7 +10,7 @@ interface ActiveRun extends RunState {
   readonly operator: Supervision
 }
 
-/** The time limit for a step, on top of the patience. */
+/** The base time limit for a step. The time that the operator gets to recover is added to it. */
 const stepMsMax = 120_000
 /** The minimum wait for the operator's first request, and for a step that gets transient API errors. */
 export const startMsMin = 10_000
@@ -80,7 +80,10 @@ export async function waitUntilIdle(run: ActiveRun, quietMsMin = 0): Promise<voi
   })
 }
 
-/** Resolves to the number of late writes. After one, it waits only a little longer than the gap before it, for the timer's next tick. */
+/**
+ * Resolves to the number of late writes. After a late write, it expects the timer's next tick, so it waits only a
+ * little longer than the longest gap so far.
+ */
 export async function waitForLateWrites(run: ActiveRun, lateWaitMs: number): Promise<number> {
   const silences = await waitAndRecord(run, lateWaitMs, (quietMs, ended) => {
     const forMs = ended.length === 0 ? lateWaitMs : 1.2 * Math.max(...ended) + restartPatienceMs

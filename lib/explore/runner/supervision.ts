@@ -21,7 +21,7 @@ export class Supervision {
   readonly exits: OperatorExit[] = []
   readonly #recorder: Recorder
   readonly #mark: (what: Mark['what'], text: string) => void
-  /** What a process watches as soon as it has started. */
+  /** The resources that the operator watches as soon as it has started. */
   readonly #watched: readonly string[]
   /** Maps each program to the number of its exits that are already recorded. */
   readonly #programs = new Map<Program, number>()

@@ -7,9 +7,12 @@ import { waitUntilQuiet } from './wait.js'
 
 const restDefaultMs = 86_400_000
 const stepsPerRest = 100
-/** If the clock cannot move for this much real time, the operator never settles. */
+/** If the clock cannot advance for this much real time, we conclude that the operator never settles. */
 const stuckMs = 20_000
-/** An API server ends every watch within an hour, so a client that waits much longer has no timeout. */
+/**
+ * How long to wait for the operator to replace a silent watch. An API server ends every watch within an hour, so a
+ * client that waits much longer has no timeout.
+ */
 const silenceMs = 70 * 60_000
 
 export async function rest(runner: Runner): Promise<void> {

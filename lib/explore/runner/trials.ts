@@ -1,5 +1,6 @@
-// Confirms alarms. For each cause, one plan is repeated with full patience, and once without its fault. Other plans with the same cause
-// wait for that result, and are repeated only if the alarm did not recur.
+// Confirms anomalies, which are suspected bugs. For each cause, one plan is repeated with the full timeout, and once
+// more without its fault as a control. Other plans with the same cause wait for that result, and are repeated only if
+// the anomaly did not recur.
 
 import {
   type Alarm,
@@ -17,10 +18,10 @@ import type { Learned } from './learning.js'
 import type { RunSpec } from './run-record.js'
 
 export interface TrialRunner {
-  /** Runs ahead of all plans that have not started. */
+  /** Queues a run ahead of all plans that have not started. */
   run(spec: () => Omit<RunSpec, 'reference'>): Promise<Run>
   patienceFor(run: Run): number
-  /** The patience of a plan's first run. */
+  /** How long an idle operator gets to recover in the first run of a plan. */
   readonly shortPatienceMs: number
   /** Reports that a plan that seemed to fail recovered after this much idle time. */
   healed(run: Run, silenceMs: number): void
@@ -40,11 +41,14 @@ export class Trials {
   readonly #learned: Learned
   readonly #trials: OpenTrial[] = []
   readonly #controls: Run[] = []
-  /** Maps each alarm key to the first trial that raised it. */
+  /** Maps each anomaly key to the confirmation of the first trial that showed the anomaly. */
   readonly #leads = new Map<string, Promise<unknown>>()
   readonly #confirmed = new Set<string>()
   readonly #omitted = new Map<string, Promise<Run>>()
-  /** The last steps of clean, patient runs without a fault that have not yet served as the control of a trial. */
+  /**
+   * The runs without a fault that waited in full, showed no anomaly, and can still serve as the control of a trial.
+   * Each is identified by the name of its last step.
+   */
   readonly #spareControls = new Set<string>()
   readonly #mistakes = new Map<string, readonly Difference[]>()
   #reference: Reference
@@ -57,7 +61,7 @@ export class Trials {
     this.#runner = runner
   }
 
-  /** Each further run without a fault can add masks to the reference. */
+  /** The current reference. Each further run without a fault can reveal more random values, which the reference then masks. */
   get reference(): Reference {
     return this.#reference
   }
@@ -84,19 +88,25 @@ export class Trials {
     this.#reference = { ...reference, mistakes: this.#mistakes }
   }
 
-  /** Adds a run that waited for late writes. If it raised no alarm, it saves one trial its own run without the fault. */
+  /**
+   * Adds a control run that waited for late writes. If it showed no anomaly, one trial can reuse it instead of running
+   * its own control.
+   */
   addPatientControl(run: Run): void {
     if (alarmsOf(this.#reference, run).length === 0) this.#spareControls.add(lastStepOf(run))
     this.addControl(run)
   }
 
-  /** Records where the reference is wrong after a step, so that a run which is right there raises no alarm. */
+  /**
+   * Records where the reference itself is wrong after a step, so that a run with the correct state there is not
+   * reported as an anomaly.
+   */
   setMistakes(step: string, differences: readonly Difference[]): void {
     this.#mistakes.set(step, differences)
     this.#reference = { ...this.#reference, mistakes: this.#mistakes }
   }
 
-  /** Confirms the run's alarms, and resolves to whether it had any. */
+  /** Confirms the run's anomalies, and resolves to whether it had any. */
   async judge(first: Run): Promise<boolean> {
     if (alarmsOf(this.#reference, first).length === 0) return false
     const trial: OpenTrial = { first, replays: [] }
@@ -117,7 +127,7 @@ export class Trials {
   async #replay(trial: OpenTrial): Promise<void> {
     const { first } = trial
     const isOpen = (): boolean => this.#keysOf(trial, first).some(key => !this.#confirmed.has(key))
-    // An alarm that came before the fault has nothing to do with the plan.
+    // An anomaly that occurred before the fault fired is unrelated to the plan.
     const spec = first.fired === undefined ? { lastStep: lastStepOf(first) } : first.plan && { plan: first.plan }
     this.#confirming++
     try {
@@ -142,14 +152,20 @@ export class Trials {
     )
   }
 
-  /** An operator that never saw a step may rightly take a shorter way, as it does when the step is left out. */
+  /**
+   * Runs the workload without one step, for comparison. An operator that missed a step may legitimately do less work,
+   * as it does when the step is omitted.
+   */
   #without(step: string): Promise<Run> {
     const run = this.#omitted.get(step) ?? this.#runner.run(() => ({ omitted: step, patienceMs: this.#runner.shortPatienceMs }))
     this.#omitted.set(step, run)
     return run
   }
 
-  /** Siblings share a key. Keys come from the first reference, because they must not change as masks are added. */
+  /**
+   * Returns the keys that group a run's anomalies. Sibling objects share a key. Keys are derived from the initial
+   * reference, because they must not change as more values are masked.
+   */
   #keysOf({ omitted }: OpenTrial, run: Run): string[] {
     const general = generalOf(this.#learned.reference)
     return alarmsOf(this.#reference, run, omitted).flatMap(({ isNote, key }: Alarm) => (isNote ? [] : [general(key)]))

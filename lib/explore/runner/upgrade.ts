@@ -9,7 +9,7 @@ import type { Runner } from './runner.js'
 import { startMsMin } from './step-waits.js'
 import { waitUntilQuiet } from './wait.js'
 
-/** The same as for the first runs of the new version. */
+/** The idle time after which a step counts as finished. It is the same as in the first runs of the new version. */
 const quietMs = 3_000
 const stepMsMax = 120_000
 
@@ -36,7 +36,7 @@ export async function upgrade(runner: Runner, plan: Plan): Promise<void> {
   if (!record.steps.some(hasActed)) fail(`changes nothing up to step ${plan.step}`)
   await operator.kill()
   await old.freeLeases()
-  old.clear() // A panic in its log is not the new version's.
+  old.clear() // Clear the old version's log, so that a panic in it is not attributed to the new version.
   operator.leader = environment.operator
   runner.fire()
   await runner.restart()
@@ -49,6 +49,6 @@ async function waitForOldVersion(runner: Runner): Promise<boolean> {
   const neededMs = (): number => (recorder.asked.length === 0 ? startMsMin : Math.min(spec.patienceMs, quietMs + (usual?.silenceMs ?? 0)))
   const isOver = (idleMs: number): boolean => operator.exits.length > 0 || (!record.isApplying && idleMs >= neededMs())
   const { isAtRest } = await waitUntilQuiet(runner, { isOver, limitMs: stepMsMax + neededMs() })
-  operator.stopExpecting() // It need not watch what the new version does.
+  operator.stopExpecting() // The old version does not have to watch the same resources as the new one.
   return isAtRest
 }

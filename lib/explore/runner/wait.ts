@@ -55,7 +55,7 @@ export async function waitUntilQuiet(state: RunState, wait: Wait): Promise<Waite
   const movement = new Movement(state, wait.countsRequests === true)
   const silences: number[] = []
   let quietSinceMs: number | undefined
-  // While nothing is asked or changed the cluster stays settled. That is checked again only before the wait ends.
+  // The cluster stays settled while there are no requests or changes, so we only check it again just before the wait ends.
   for (let isKnownQuiet = false; ; ) {
     const lookedMs = recorder.nowMs
     const isChecked: boolean = !isKnownQuiet
@@ -133,12 +133,12 @@ class Movement {
     this.#hasAsked = recorder.asked.slice(this.#seen.asked).some(entry => !isBackground(entry))
     this.#seen = recorder.position
     const known = this.#commands.size
-    // A command that is run again is a poll.
+    // A repeated command counts as polling, not as activity.
     for (const { name, command } of commands) this.#commands.add(`${name} ${command}`)
     const isAsking = this.#countsRequests && requests.length + commands.length > 0
     const isPlain = isAsking || this.#commands.size > known || changes.some(({ type }) => type !== 'updated')
     if (!isPlain && changes.length === 0) return false
-    // Reading the state costs more than all else here, and only writes that go on need it.
+    // Rendering the state is the most expensive part of a poll, so we only do it when updates keep coming.
     const text = isPlain || ++this.#updates < updatesUnreadMax ? undefined : this.#state.stateText()
     if (text !== undefined && text === this.#text) return false
     this.#text = text
@@ -149,7 +149,10 @@ class Movement {
     return true
   }
 
-  /** Time alone is not enough, because a busy machine is slow. The operator must also have written far more than usual. */
+  /**
+   * Returns whether the operator seems to be in an endless loop. Elapsed time alone does not show that, because a busy
+   * machine is slow. The operator must also have written far more than usual.
+   */
   isEndless(usual: RecordedStep | undefined): boolean {
     if (usual === undefined) return this.#writes > 1_000 || (this.#writes > 20 && this.#busyMs > 45_000)
     const writes = usual.requests.filter(({ changed }) => changed).length

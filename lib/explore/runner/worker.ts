@@ -49,7 +49,8 @@ export class Worker implements RunEnvironment {
   static async start(options: SearchOptions): Promise<Worker> {
     const cluster = await startCluster({ ...clusterDefaults, ...options.cluster })
     try {
-      if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}]) // Real containers have the commands.
+      // Real containers can run the commands, so they need no canned responses.
+      if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])
       await makeObliging(cluster, options.cluster?.nodes === undefined)
       const operator = await cluster.run(options.command, { ...options.program, ...clockOf(options), start: false })
       await options.setup?.(cluster)

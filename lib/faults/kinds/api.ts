@@ -44,10 +44,13 @@ const codes = [403, 409, 429, 500, 503, 504]
 const watchEffects = ['hold', 'end', 'reset', 'silence', 'expire'] as const
 const writes = ['create', 'update', 'patch', 'delete', 'deletecollection']
 const verbs = ['get', 'list', 'watch', ...writes]
-/** These send the API no requests. */
+/** Components with these roles send no requests to the API. */
 const silentRoles = ['store', 'etcd', 'etcd-storage', 'apiserver', 'containers', 'container', 'runc']
 
-/** 409 and 403 are omitted: the checker would report a 409 as a violation, and clients give up after a 403. */
+/**
+ * The effects for random faults. 409 and 403 are omitted, because the checker would report a 409 as a violation and
+ * clients give up after a 403.
+ */
 const drawnEffects: readonly ApiOptions[] = [
   ...[429, 500, 503].map(fail => ({ fail })),
   { loseAnswer: true },
@@ -126,7 +129,7 @@ function effectOf({ fail, retryAfterMs, loseAnswer, reset, delayMs, hold, watch,
   return stale === undefined ? { is: 'wait', at: hold ?? 'before', delayMs } : { is: 'stale', changes: stale }
 }
 
-// What is refused ------------------------------------------------------------------------------------
+// Validation
 
 function checkEffect(fault: ApiFault): void {
   const { fail, retryAfterMs, loseAnswer, reset, delayMs, hold, watch, stale, asOf, seed, share, pick } = fault
@@ -147,7 +150,7 @@ function checkEffect(fault: ApiFault): void {
     throw new FaultError('--seed has no effect without --share: add --share, or remove --seed', ['seed'])
 }
 
-/** A rule that could never fire on one of its verbs is a mistake. */
+/** Rejects a rule that lists a verb to which its effect cannot apply. */
 function checkVerbs(fault: ApiFault): void {
   const effect = effectOf(fault)
   const isAnswered = effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')
@@ -160,7 +163,10 @@ function checkVerbs(fault: ApiFault): void {
   }
 }
 
-/** A resource that is not built in may be defined later, so only what is nearly a built-in one is refused. */
+/**
+ * An unknown resource is accepted because a CRD may define it later. A built-in resource that is given by its kind or
+ * short name is rejected.
+ */
 function checkResource(given: string, namespace: string | undefined): void {
   const refuse = (why: string, field = 'resource'): never => {
     throw new FaultError(why, [field])
@@ -177,9 +183,9 @@ function checkResource(given: string, namespace: string | undefined): void {
   if (known?.namespaced === false && plural !== 'namespaces' && namespace !== undefined) refuse(`${plural} are not namespaced`, 'namespace')
 }
 
-// Words ----------------------------------------------------------------------------------------------
+// Descriptions
 
-/** `the first 2 requests (create configmaps) of ann` */
+/** Describes the requests that a rule matches, such as `2 requests (create configmaps) of ann`. */
 function subjectOf(fault: ApiFault): string {
   const { targets, user, group, verb, resource, namespace, name, nth, times, share, watch, before } = fault
   const one = watch !== undefined ? 'watch' : effectOf(fault).is === 'stale' ? 'list' : fault.changes === true ? 'change' : 'request'

@@ -1,7 +1,7 @@
 // Limits on how far a fault may change a machine's clock.
 
-/** Ten years: enough to see any certificate expire. */
+/** Ten years is enough for any certificate to expire. */
 export const offMsMax = 3650 * 86_400_000
-/** A faster clock makes its actors so busy that they stall their neighbours in the thread. */
+/** With a faster clock, the machine's actors would be busy enough to stall the other actors on their thread. */
 export const rateMax = 10
 export const rateMin = 0.01

@@ -1,7 +1,8 @@
-// The `corrupt-disk` fault damages a store member's log. Damage only shows when the log is read, so the member is also killed, and stays
-// down for `forMs`. Healing does not undo it: the member detects it and fetches the others' state (docs/reference/store.md).
+// The `corrupt-disk` fault damages a store member's log. The damage is only detected when the log is read, so the
+// member is also killed, and stays down for `forMs`. Healing does not undo the damage. Instead, the member fetches the
+// state of the others (docs/reference/store.md).
 //
-// Guarantee: without `acceptLoss`, the fault is rejected unless the other intact members form a majority.
+// Without `acceptLoss`, the fault is rejected unless the remaining intact members form a majority.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
@@ -36,7 +37,7 @@ export const corruptDisk: FaultKind<'corrupt-disk', { readonly acceptLoss?: bool
   sentence: ({ targets: [target] }) => `You corrupt the disk of ${target}`
 }
 
-/** One that is down may be damaged without knowing it yet. */
+/** A member that is down does not count as intact, because it may have damage that it has not detected yet. */
 const isWhole = ({ state, standing = '' }: PartInfo): boolean => state !== 'down' && ['leader', 'follower'].includes(standing)
 
 function lossRefusal({ hit }: Aimed, topology: Topology): string | undefined {

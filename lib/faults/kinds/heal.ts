@@ -1,4 +1,4 @@
-// `heal` ends the faults on a target, one fault by its id, or all faults (mending.ts).
+// `heal` ends the faults on a target, one fault by its ID, or all faults. It is implemented in `mending.ts`.
 
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'

@@ -27,7 +27,7 @@ export interface KillOptions extends OfContainer {
   readonly power?: boolean
 }
 
-const killedCode = 137 // 128 and the number of SIGKILL.
+const killedCode = 137 // 128 plus the number of SIGKILL.
 /** Boot time after a power loss. Like a real boot, it is longer than the store's election timeout. */
 const bootMs = 1_000
 
@@ -78,7 +78,7 @@ export const kill: FaultKind<'kill', KillOptions> = {
   sentence: ({ targets: [target], power }) => (power === true ? `You cut the power of ${target}` : `You kill ${target}`)
 }
 
-/** Undefined if the target restarts at once, or stays down until it is resumed. */
+/** Returns how long the target stays down. Returns undefined if it restarts immediately or stays down until it is resumed. */
 export function downMsOf({ stayDown, forMs, power }: KillOptions & { readonly forMs?: number | undefined }): number | undefined {
   return stayDown === true ? undefined : (forMs ?? (power === true ? bootMs : undefined))
 }

@@ -1,4 +1,4 @@
-// Options shared by the link faults, and the common code of those that hit a fraction of the messages.
+// The options that link faults share, and the shared code of the faults that affect a fraction of the messages.
 
 import type { FaultBase } from '../fault.js'
 import type { FaultKind } from '../kind.js'
@@ -15,7 +15,7 @@ export const oneWay: FaultOption = { type: 'flag', flag: 'one-way', help: 'affec
 
 export type ShareOptions = { readonly share: number } & OneWay
 
-/** All of an entry but its name and summary. `fate`: what the messages are then, such as `lost`. */
+/** Builds a catalogue entry, except for its name and summary. `fate` describes what happens to the messages, such as `lost`. */
 export function byChance(field: 'loss' | 'duplicate' | 'reorder', fate: string): Omit<FaultKind<string, ShareOptions>, 'name' | 'summary'> {
   const which = ({ share, oneWay }: FaultBase & ShareOptions, [one, other = 'all others']: readonly string[]): string =>
     `${percent(share)} of the messages ${oneWay === true ? `from ${one} to` : `between ${one} and`} ${other}`

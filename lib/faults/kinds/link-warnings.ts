@@ -1,4 +1,4 @@
-// The traffic that link faults do not reach.
+// Warnings about traffic that link faults cannot affect.
 
 import type { Aimed, Hit } from '../kind.js'
 import { keyOf, selectionMatcher } from '../targets/pods.js'
@@ -21,7 +21,7 @@ export function linkWarnings({ hit }: Aimed, topology: Topology): string[] {
   ]
 }
 
-/** Only real containers have UDP sockets whose every datagram can be duplicated or reordered. */
+/** Only real containers have UDP sockets on which every datagram can be duplicated or reordered. */
 export const datagramWarnings = ({ hit }: Aimed, topology: Topology): string[] =>
   runtimeWarnings(
     hit,
@@ -30,7 +30,7 @@ export const datagramWarnings = ({ hit }: Aimed, topology: Topology): string[] =
     containers => `TCP hides this fault, and ${containers} may not see it over UDP either: use real containers`
   )
 
-/** A sender at either end counts, and "all others" includes every sender. */
+/** Warns about traffic that bypasses the fault, if its sender is at either end of the link. "All others" includes every sender. */
 export function bypassWarnings({ sides }: Hit, { bypasses = [] }: Pick<Topology, 'bypasses'>): string[] {
   const ends = sides.flat()
   const matches = selectionMatcher(ends)

@@ -1,4 +1,5 @@
-// The `partition` fault drops all traffic between machines or pods. Nobody gets an error, so clients wait until it heals or they time out.
+// The `partition` fault silently drops all traffic between machines or pods. Clients get no error, so they wait until
+// the fault is healed or they time out.
 
 import type { FaultKind } from '../kind.js'
 import { imposeOnLinks, isPodLink } from '../traffic.js'

@@ -17,16 +17,16 @@ export const container: FaultOption = { type: 'text', flag: 'container', help: '
 export const containersMeant = ({ containers }: PodInfo, { container }: OfContainer): readonly ContainerInfo[] =>
   containers.filter(({ name }) => (container ?? name) === name)
 
-/** A pod as a target says it. */
+/** Formats a pod in target syntax, omitting the default namespace. */
 export const podText = (namespace: string, rest: string): string => `pod/${namespace === 'default' ? '' : `${namespace}/`}${rest}`
 
-/** `pod/web-0`, `container app of pod/app=web` */
+/** Describes the targets of a pod fault, such as `pod/web-0` or `container app of pod/app=web`. */
 export function whomOf({ fault, hit }: Aimed<OfContainer>): string {
   const pods = namesOf(hit.selections.map(({ namespace, name, selector }) => podText(namespace, name ?? selector ?? '')))
   return fault.container === undefined ? pods : `container ${fault.container} of ${pods}`
 }
 
-/** A fault is judged by the pods that are there. It is enough that it can hit one of them. */
+/** Validates a fault against the existing pods. It is accepted if it can affect at least one of them. */
 export function podsRefusal({ fault, hit }: Aimed<OfContainer>): string | undefined {
   const { pods, selections } = hit
   if (pods.length === 0) return undefined
@@ -43,14 +43,14 @@ export function containerWarnings({ fault, hit }: Aimed<OfContainer>): string[] 
   return podWarnings(missed, `have no container ${fault.container}`)
 }
 
-/** For a fault whose target is not a pod. */
+/** Rejects `--container` on a fault whose target is not a pod. */
 export const containerRefusal = ({ fault }: Aimed<OfContainer>): string | undefined =>
   fault.container === undefined ? undefined : `--container applies to pods, and ${fault.targets[0]} is not a pod`
 
 export const runningOf = ({ fault, hit }: Aimed<OfContainer>): readonly PodInfo[] =>
   hit.pods.filter(pod => containersMeant(pod, fault).some(({ isRunning }) => isRunning))
 
-/** For a fault that kubelets apply to running containers. */
+/** Rejects a fault that needs running containers if none is running, or if one of their kubelets is not. */
 export function runningRefusal(aimed: Aimed<OfContainer>, { parts }: Topology): string | undefined {
   const [pods, whom] = [runningOf(aimed), whomOf(aimed)]
   if (pods.length === 0) return `${whom} is not running: \`kubectl describe pod\` shows why`
@@ -65,7 +65,7 @@ export function imposeOnPods({ pods }: Conditions, { fault: { container }, hit }
   for (const choice of choicesOf(hit)) pods.push({ ...effect, pods: choice, ...(container !== undefined && { container }) })
 }
 
-/** All names of a namespace are one choice: every kubelet is told all of them. */
+/** Groups pod names by namespace to keep the list short, because every kubelet receives all of it. */
 function choicesOf({ selections }: Hit): PodChoice[] {
   const named = new Map<string, string[]>()
   const labelled: PodChoice[] = []

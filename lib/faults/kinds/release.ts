@@ -1,4 +1,4 @@
-// `release` lets the requests and watches that API rules hold continue. The rules stay active (mending.ts).
+// `release` lets requests and watches that are held by API rules continue. The rules stay active. It is implemented in `mending.ts`.
 
 import type { FaultKind } from '../kind.js'
 

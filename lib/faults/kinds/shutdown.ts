@@ -9,7 +9,7 @@ import { expected } from '../options.js'
 import { addEffect } from '../part-conditions.js'
 import { linesOf } from '../words.js'
 
-/** As upstream's documentation has it: 30 s, of which 10 are for critical pods. */
+/** The example from upstream's documentation is 30 s in total, of which 10 s are for critical pods. */
 const gracesDefault: readonly ShutdownGrace[] = [
   { priority: 0, seconds: 20 },
   { priority: 2_000_000_000, seconds: 10 }
@@ -31,7 +31,7 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
       format: (graces: readonly ShutdownGrace[]) => graces.map(({ priority, seconds }) => `${priority}=${seconds}s`).join(',')
     }
   },
-  endsAfterMs: () => undefined, // The injector counts from when each machine is off.
+  endsAfterMs: () => undefined, // The injector starts a separate timer for each machine once it is powered off.
   holds: () => [],
   impose({ parts, shuttingDown }, { fault: { graces = gracesDefault }, hit }) {
     addEffect(parts, hit.held, 'isDown')
@@ -47,7 +47,7 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
   sentence: ({ targets: [machine] }) => `You shut ${machine} down`
 }
 
-/** `0=20s,2000000000=10s`, or the list itself. */
+/** Accepts text such as `0=20s,2000000000=10s`, or an already parsed list. */
 function readGraces(value: unknown): readonly ShutdownGrace[] {
   const list: unknown = typeof value === 'string' ? value.split(',').map(graceOf) : value
   const isGrace = ({ priority, seconds, ...more }: ShutdownGrace): boolean =>

@@ -1,4 +1,4 @@
-// The `skew` fault sets a machine's time of day wrong. As on a real machine, timers keep their durations.
+// The `skew` fault shifts a machine's time of day. As on a real machine, timers keep their durations.
 
 import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
 import { clamped } from '../conditions.js'

@@ -5,7 +5,7 @@ import type { FaultKind } from '../kind.js'
 import { untilOf } from '../words.js'
 import { diskOf, diskRefusal, imposeOnDisks } from './disk-options.js'
 
-/** A save that has begun takes its time, whatever heals meanwhile. */
+/** The delay is limited because healing the fault does not shorten a save that is already in progress. */
 const delayMsMax = 10_000
 
 export const slowDisk: FaultKind<'slow-disk', { readonly delayMs: number }> = {

@@ -6,25 +6,25 @@ import type { Injector } from '../index.js'
 
 export interface SimulatedCast {
   readonly supervisor: AnyActor
-  /** As the plan of a cluster has them. */
+  /** The machines and their actors, as given by the cluster's topology. */
   readonly machines: readonly PlannedMachine[]
-  /** What the build generated, by name. */
+  /** The resources that the build generated, by name. */
   readonly resources: ReadonlyMap<string, Uint8Array>
-  /** Those that `--controllers` asks for: a fault can name one before it has started. */
+  /** Returns the controllers that `--controllers` selects, so that a fault can target one before it has started. */
   readonly controllersOf: (wanted: readonly string[]) => { readonly ok: boolean; readonly selected?: readonly { readonly name: string }[] }
-  /** The restart policy of its supervisors. */
+  /** The restart policy of the supervisors. */
   readonly policy?: Partial<RestartPolicy>
-  /** Why no fault of that action can befall this cast. */
+  /** Returns the reason why this cluster does not support a kind of fault, if any. */
   readonly refusalOf?: (action: string) => string | undefined
-  /** Is called before anything happens, for whoever judges the run. */
+  /** Called before the simulation starts, so that checkers can observe the run. */
   readonly watch?: (world: World, injector: Injector) => void
 }
 
 export interface PlannedMachine {
   readonly name: string
-  /** Present if a cloud runs it. */
+  /** Present if the machine is a cloud instance. */
   readonly zone?: string
-  /** Any of its actors may save, and not only a member of the store. */
+  /** True if any actor on the machine can write to its disk, rather than only a store member. */
   readonly hasDisk?: boolean
   readonly children: readonly PlannedChild[]
 }

@@ -10,7 +10,7 @@ interface Member {
   checkRoom(): void
 }
 
-/** `hasMember`: whether what is called `store` on that machine is a member, and not an actor of a user. */
+/** `hasMember` returns whether a machine's `store` actor is a store member, rather than a user's actor with that name. */
 export function setDisks(world: World, client: Client, disks: Conditions['disks'], hasMember: (machine: string) => boolean): void {
   for (const { name, disk } of world.machines.values()) {
     const wasFull = disk.full

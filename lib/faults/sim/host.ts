@@ -31,11 +31,11 @@ import { later, runSteps } from './virtual-steps.js'
 
 export interface SimulatedHostOptions {
   readonly world: World
-  /** Speaks for the host, from where no fault befalls it. */
+  /** The client through which the host sends messages. It runs on a machine that faults do not affect. */
   readonly client: Client
   readonly cast: SimulatedCast
   readonly apiOf: (ctx: ClientContext) => ApiClient
-  /** Tells the injector that a node that is shutting down has ended its pods. */
+  /** Tells the injector that a node that is shutting down has terminated its pods. */
   readonly turnOff: (machine: string) => Steps<void>
 }
 
@@ -163,7 +163,7 @@ export class SimulatedHost implements FaultHost {
     return this.#rules.hits
   }
 
-  /** Supervisors keep them for each later life of their kubelets. */
+  /** Sends the pod faults to the supervisors, which keep them for later incarnations of their kubelets. */
   #setPods(pods: Conditions['pods']): void {
     const faults = pods.length === 0 ? undefined : pods
     for (const { address, actor } of this.#machines.flatMap(({ children }) => children))

@@ -23,14 +23,14 @@ type Kill = Extract<Act, { readonly act: 'kill' }>
 
 interface Target {
   readonly kind: 'machine' | 'thread' | 'actor'
-  /** All its actors, also those that are down. */
+  /** All actors of the target, including those that are down. */
   readonly parts: readonly PartInfo[]
-  /** Its components, or a controller that is named itself. */
+  /** The actors that can be kept down. These are the target's components, or a controller that is named directly. */
   readonly kept: readonly PartInfo[]
 }
 
 const machineStartMs = 500
-/** A supervisor may start an actor while the order to hold it is on its way. So the host looks again after these times. */
+/** A supervisor may start an actor while the command to hold it is in flight, so the host checks again after these delays. */
 const looksMs = [1, 3, 6, 12, 25, 50]
 
 export class Parts {
@@ -39,7 +39,7 @@ export class Parts {
   readonly #all: () => readonly PartInfo[]
   readonly #booting = new Set<readonly PartInfo[]>() // The components of each machine that was killed and is starting again.
   #conditions = noConditions()
-  #told: PartConditions = {} // What the supervisors were last told.
+  #told: PartConditions = {} // The conditions that were last sent to the supervisors.
   #pauses = noPauses
 
   constructor(world: World, client: Client, all: () => readonly PartInfo[]) {
@@ -48,7 +48,7 @@ export class Parts {
     this.#all = all
   }
 
-  /** An actor that died while it was paused counts as paused: its restart waits for the end of the pause. */
+  /** An actor that died while paused is reported as paused, because it does not restart until the pause ends. */
   all(): readonly PartInfo[] {
     return this.#all().map(part => {
       const { isPaused, isDown } = this.#conditions.parts[part.address] ?? {}
@@ -73,7 +73,8 @@ export class Parts {
 
   #tellSupervisors(): void {
     const world = this.#world
-    // Here a paused component dies only by a kill. It is held from then on, since every earlier message would change what a seed does.
+    // In the simulator, a paused component can only die by being killed. Its supervisor is told to hold it only then,
+    // because an earlier message would change the run that a seed produces.
     const canWait = ({ address, manager, isDown }: PartConditions[string]): boolean =>
       isDown !== true && manager === undefined && this.#told[address] === undefined && world.lives(address)
     const parts = Object.fromEntries(Object.entries(this.#conditions.parts).filter(([, part]) => !canWait(part)))
@@ -101,7 +102,7 @@ export class Parts {
     for (const thread of before.threads) if (!threads.has(thread)) changeWorld(world, { fault: 'resumeThread', thread })
   }
 
-  // Acts -----------------------------------------------------------------------------------------------
+  // Actions
 
   refusalToKill(act: Kill): string | undefined {
     const { target: name, power } = act
@@ -115,7 +116,7 @@ export class Parts {
       : `${name} is already down`
   }
 
-  /** For a controller that nothing has needed yet: the manager that can start it now. */
+  /** For a controller that has not been started yet, returns the manager that can start it now, if any. */
   managerToStart(name: string): string | undefined {
     const all = this.#all()
     const manager = all.find(({ address, state, leads }) => address === name && state === 'not started' && leads === true)?.manager
@@ -133,7 +134,7 @@ export class Parts {
     else if (kind === 'actor') changeWorld(world, { fault: 'crashActor', actor: name })
     else world.killThread(name, power ? powerLost : 'killed')
     this.#tellSupervisors()
-    // A machine that has power answers that nobody is there.
+    // If the machine still has power, bring it back at once, so that requests to it fail as unreachable.
     if (kind === 'machine' && !this.#conditions.unpowered.includes(name)) world.restartMachine(name)
     if (stayDown) return `${name} stays down until you resume it`
     const isPaused = kept.some(({ address }) => this.#conditions.parts[address]?.isPaused === true)

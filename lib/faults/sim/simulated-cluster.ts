@@ -1,6 +1,7 @@
-// A cluster of any shape in virtual time, with an API client and the faults of the catalogue.
+// A cluster of any size in virtual time, with an API client and all faults of the catalogue.
 //
-// Guarantee: the same cast, seed and timed calls give the same run. A fault that is rejected at once does not change the run.
+// The same actors, seed and timed calls always produce the same run. A fault that is rejected immediately does not
+// change the run.
 
 import { clusterPorts } from '../../io/simulated/index.js'
 import { ApiClient, type ApiRef } from '../../kubernetes/client/index.js'
@@ -28,17 +29,17 @@ import { runSteps } from './virtual-steps.js'
 export interface SimulatedClusterOptions {
   readonly cast: SimulatedCast
   readonly seed: number
-  /** It is also told of each fault, before all that comes of it. */
+  /** Receives the trace. Each fault is reported to it before any of the fault's consequences. */
   readonly onlooker?: Onlooker
 }
 
-/** What came of a fault: what was done, or why it was refused. */
+/** The result of injecting a fault, with a description of what was done or why it was rejected. */
 export type FaultOutcome =
   | ({ readonly ok: true; readonly text: string } & Omit<Injected, 'done'>)
   | { readonly ok: false; readonly text: string; readonly error: FaultError }
 
 const somebody = 'root/you'
-/** Nothing is packed, and nobody looks whether a sender changes what it sent: the runs of `kabuki sim` do. */
+/** Messages are neither serialized nor checked for mutation by their sender. `kabuki sim` runs those checks. */
 const handover = { wireCopy: (body: unknown): unknown => body, wireCopyShare: 0, freezeShare: 0 }
 const answerTimeoutMs = 10_000
 const lookMs = 20
@@ -51,7 +52,7 @@ export class SimulatedCluster {
   readonly #apiOf: (ctx: ClientContext) => ApiClient
   readonly #cast: SimulatedCast
   readonly #onlooker: Onlooker | undefined
-  /** What the fault that is being injected has brought about: the onlooker hears of the fault first. */
+  /** Trace records are buffered here during an injection, so that the observer learns of the fault before its consequences. */
   #consequences: TraceRecord[] | undefined
   #sentence: string | undefined
 
@@ -83,17 +84,20 @@ export class SimulatedCluster {
     cast.watch?.(world, this.injector)
   }
 
-  /** Runs that work as the administrator, on a machine that no fault befalls. */
+  /** Runs `work` as the administrator, on a machine that faults do not affect. */
   ask<R>(work: (api: ApiClient) => Flow<R>): Pending<R> {
     return this.#client.run(ctx => work(this.#apiOf(ctx)))
   }
 
-  /** That actor has the message at this moment. */
+  /** Delivers a message to an actor immediately. */
   hand(to: string, type: string): void {
     this.#client.hand(to, type)
   }
 
-  /** Takes what `readFault` takes. It is done at once, unless somebody has to be asked, such as the API for pods. The onlooker is told `sentence` in place of the fault's own. */
+  /**
+   * Injects a fault, given in any form that `readFault` accepts. It completes immediately unless it needs a request,
+   * such as listing pods. `sentence` replaces the description that the observer receives.
+   */
   inject(fault: unknown, sentence?: string): Pending<FaultOutcome> {
     const refusal = this.#cast.refusalOf?.(String((fault as { readonly action?: unknown } | undefined)?.action))
     if (refusal !== undefined) return { done: true, value: { ok: false, text: refusal, error: new FaultError(refusal) } }
@@ -129,7 +133,7 @@ export class SimulatedCluster {
     return this.injector.inForce
   }
 
-  /** Those in force with their hits, and those that have ended. */
+  /** Lists the active faults with their hit counts, and the faults that have ended. */
   list(): Pending<FaultList> {
     return pendingOf(this.injector.list())
   }
@@ -143,7 +147,7 @@ export class SimulatedCluster {
   }
 }
 
-/** Only for steps that never throw a FaultError. */
+/** Runs the steps and returns their pending result. The steps must not throw a `FaultError`. */
 function pendingOf<T>(steps: Steps<T>): Pending<T> {
   const pending: Pending<T> = { done: false, value: undefined }
   runSteps(steps, value => Object.assign(pending, { done: true, value }))

@@ -1,4 +1,4 @@
-// Lists the machines and components of a simulated cluster, from its plan and from what is running now.
+// Lists the machines and components of a simulated cluster, from its configuration and its current state.
 
 import { type Facts, machineOf } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
@@ -26,7 +26,7 @@ export function partsOf(world: World, { machines, controllersOf }: SimulatedCast
     return world.place(address)?.held === true || actors.get(address)?.paused === true ? 'paused' : 'running'
   }
   const children = machines.flatMap(machine => machine.children)
-  // One that is paused or cut off may still think that it leads.
+  // A component that is paused or partitioned may still claim to be the leader. Prefer the highest term, and then a running component.
   const rankOf = ({ address }: PlannedChild): number => Number(factsOf(address).term ?? 0) * 2 + (stateOf(address) === 'running' ? 1 : 0)
   const claims = children.filter(({ address }) => factsOf(address).role === 'leader' || factsOf(address).leader === true)
   claims.sort((a, b) => rankOf(b) - rankOf(a))

@@ -4,7 +4,10 @@ import type { Flow } from '../../runtime/actor/index.js'
 import type { Client, ClientContext, World } from '../../runtime/sim/index.js'
 import { FaultError, type Later, type Steps } from '../index.js'
 
-/** What that flow comes to. A FaultError that it returns is thrown into the steps. They go on between two turns, where faults happen. */
+/**
+ * Runs a flow and provides its result to the steps. If it returns a `FaultError`, that is thrown into them. The steps
+ * resume between actor turns, which is when faults are applied.
+ */
 export const later = <T>(world: World, client: Client, work: (ctx: ClientContext) => Flow<T | FaultError>): Later<T> => ({
   later: answer =>
     void client.run(function* (ctx) {

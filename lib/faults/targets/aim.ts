@@ -11,7 +11,7 @@ import { isPodKey, keyOf, podsNamed, selectionOf } from './pods.js'
 import { isGlob, isLabelTarget, type PodTerm, parseTarget } from './syntax.js'
 import type { PodInfo, Topology, Wanted } from './topology.js'
 
-/** Every thread is told of each. */
+/** The number of one-way links per fault is limited, because all of them are sent to every thread. */
 export const waysMax = 100_000
 
 type Aiming = FaultBase & { readonly oneWay?: boolean; readonly stayDown?: boolean }
@@ -23,7 +23,7 @@ export const wantedFor = ({ targets }: FaultBase): Wanted => ({
   names: namesIn({ targets })
 })
 
-/** Throws a FaultError. */
+/** Throws a `FaultError` if a target cannot be resolved. */
 export function aim(kind: Taking, fault: Aiming, own: Topology): Hit {
   if (fault.targets.length === 0) return noHit
   const topology = withForeign(kind, fault, own)
@@ -48,7 +48,7 @@ export function aim(kind: Taking, fault: Aiming, own: Topology): Hit {
   })
 }
 
-/** Gives refusals the path of that target. */
+/** Runs `read`, and attaches the target's field path to any `FaultError` that has no path. */
 export function atTarget<T>(at: number, read: () => T): T {
   try {
     return read()
@@ -65,7 +65,10 @@ function podsHit({ takes }: Taking, fault: Aiming, terms: readonly PodTerm[], to
   return { ...noHit, pods, selections: pods.map(selectionOf) }
 }
 
-/** Whether the fault may still be in force when a part that is down now comes back. What is picked is always picked from what runs. */
+/**
+ * Returns whether the fault may still be active when a component that is down restarts. It is false with `pick`, which
+ * only chooses among running components.
+ */
 const outlasts = ({ lasts }: Taking, { forMs, stayDown, pick }: Aiming): boolean =>
   pick === undefined && (lasts === undefined || forMs !== undefined || stayDown === true)
 
@@ -90,13 +93,13 @@ function machinesNamed(kind: Taking, fault: Aiming, at: number, topology: Topolo
   }
   const found = [...new Set(parts.map(({ name }) => machineOf(name)))]
   const fit = found.filter(name => refusalOf(name) === undefined)
-  // A glob passes over what does not fit.
+  // A glob skips the machines that the fault cannot target.
   const refusal = fit.length > 0 && names.every(isGlob) ? undefined : found.map(refusalOf).find(one => one !== undefined)
   if (refusal !== undefined) throw new FaultError(refusal)
   return isPicked ? picked(fault, fit, name => name) : fit
 }
 
-/** One side of a link: machines by their names, or pod selections by their keys. */
+/** Resolves one side of a link to machine names or pod selection keys. */
 function sideNamed(kind: Taking, fault: Aiming, at: number, topology: Topology): { names: string[]; pods: readonly PodInfo[] } {
   const text = fault.targets[at] as string
   const target = parseTarget(text)
@@ -132,7 +135,10 @@ function linkBetween({ oneWay }: Aiming, ones: readonly string[], others: readon
   throw new FaultError(`${namesOf(ones)} has no link to ${why}`, ['targets'])
 }
 
-/** Drawn in the order of their names, so that the order in which a host lists them does not count. A share is at least one. */
+/**
+ * Makes the random choice for `pick`. Candidates are sorted by name, so the order in which a host lists them does not
+ * matter. A percentage picks at least one.
+ */
 function picked<T>({ pick, seed = 0, targets }: FaultBase, all: readonly T[], nameOf: (one: T) => string): T[] {
   if (pick === undefined) return [...all]
   const count = typeof pick === 'number' ? pick : Math.max(1, Math.round((Number.parseFloat(pick) * all.length) / 100))

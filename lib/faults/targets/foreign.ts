@@ -1,6 +1,7 @@
-// Limits faults on a node whose kubelet runs outside this process. Only the node's link to the API passes through this process.
+// Restricts faults on external nodes, whose kubelet runs outside this process. Only such a node's link to the API
+// passes through this process.
 //
-// Guarantee: such a node is hit only if it is named. Globs, zones, roles and "all others" never include it.
+// An external node is affected only if it is named explicitly. Globs, zones, roles and "all others" never include it.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
@@ -11,11 +12,14 @@ import type { ForeignNode, PodInfo, Topology } from './topology.js'
 
 export type Reach = Pick<FaultKind, 'reachesForeign'>
 
-/** Without pods. */
+/** Returns the names in a fault's targets, excluding pods. */
 export const namesIn = ({ targets }: Pick<FaultBase, 'targets'>): string[] =>
   targets.map(parseTarget).flatMap(target => (target.of === 'parts' ? target.names : []))
 
-/** The topology in which the foreign nodes that the fault names are machines. Throws a FaultError if it cannot hit one of them. */
+/**
+ * Adds the external nodes that the fault names to the topology's machines. Throws a `FaultError` if the fault cannot
+ * affect one of them.
+ */
 export function withForeign({ reachesForeign }: Reach, fault: FaultBase, topology: Topology): Topology {
   const { foreign = [], machines } = topology
   if (foreign.length === 0) return topology
@@ -41,12 +45,12 @@ export const podRefusal = ({ namespace, name, node }: PodInfo): FaultError =>
 
 /** The links between the ends of a fault. */
 interface Links {
-  /** The second end, as it is told. Empty: all others. */
+  /** The second end of the link, as it is reported to the user. An empty list means "all others". */
   readonly others: readonly string[]
   has(a: string, b: string): boolean
 }
 
-/** Throws a FaultError if a foreign node is named against a machine without the API. */
+/** Throws a `FaultError` if an external node is paired with a machine that runs no apiserver. */
 export function linksOf({ foreign = [], parts }: Topology, ones: readonly string[], others: readonly string[]): Links {
   const outside = new Set(foreign.map(({ name }) => name))
   const servers = parts.filter(({ role }) => role === 'apiserver').map(({ address }) => machineOf(address))

@@ -1,10 +1,10 @@
 // Suggests existing names that are close to a mistyped one.
 
 const shownMax = 3
-/** The rest of a longer word is no slip of the hand, and costs time. */
+/** Only this many characters are compared. That is enough to detect a typo, and it bounds the cost. */
 const comparedLengthMax = 64
 
-/** The best first. A name that has the word in it counts as near. */
+/** Returns the closest names, best first. A name that contains the word counts as close. */
 export function nearest(word: string, names: Iterable<string>): string[] {
   const said = word.slice(0, comparedLengthMax).toLowerCase()
   const scored = [...new Set(names)].map(name => {
@@ -16,13 +16,13 @@ export function nearest(word: string, names: Iterable<string>): string[] {
   return scored.flatMap(({ name, score }) => (score <= best + 1 ? [name] : [])).slice(0, shownMax)
 }
 
-/** `the nearest are a, b` */
+/** Returns text such as `the nearest are a, b`. */
 export function nearestInWords(word: string, names: Iterable<string>): string {
   const near = nearest(word, names)
   return near.length === 0 ? 'none exist' : `the nearest ${near.length === 1 ? 'is' : 'are'} ${near.join(', ')}`
 }
 
-/** Levenshtein's. */
+/** Returns the Levenshtein distance. */
 function distance(a: string, b: string): number {
   const row = Array.from({ length: b.length + 1 }, (_, at) => at)
   for (let i = 1; i <= a.length; i++) {

@@ -11,20 +11,23 @@ import { isGlob } from './syntax.js'
 import type { PartInfo, Topology } from './topology.js'
 
 export interface Search {
-  /** A role stands for all that have it, and not for one: they are drawn from, or mended. */
+  /** If true, a role matches all components that have it rather than one. This is used for `pick` and for healing. */
   readonly isForAll: boolean
-  /** Globs and roles also find what is down. */
+  /** If true, globs and roles also match components that are down. */
   readonly takesDown: boolean
-  /** The fault lasts, so globs and zones also find what is down now and may come back. */
+  /** True if the fault stays active, so that globs and zones also match components that are down but may restart. */
   readonly outlasts: boolean
-  /** Only the machines of what is found count. */
+  /** True if the caller only needs the machines of the matches. */
   readonly wantsMachines: boolean
 }
 
 const zonePrefix = 'zone/'
 const listing = '`kabuki chaos list` shows all targets'
 
-/** Each once, and without what lies within another. Throws a FaultError if a name stands for nothing. */
+/**
+ * Returns the matches without duplicates, and without any that another match contains. Throws a `FaultError` if a name
+ * matches nothing.
+ */
 export function partsNamed(names: readonly string[], topology: Topology, search: Search): NamedPart[] {
   const found = new Set(names.flatMap(name => standsFor(name, topology, search)))
   const machines = new Set(topology.machines.map(({ name }) => name))
@@ -37,11 +40,11 @@ export function partsNamed(names: readonly string[], topology: Topology, search:
     .map(name => ({ kind: machines.has(name) ? 'machine' : threads.has(name) ? 'thread' : 'actor', name }))
 }
 
-/** Whether it is the very name of a machine, a thread or an actor. */
+/** Returns whether this is the exact name of a machine, a thread or an actor. */
 export const isOwnName = (name: string, { machines, parts }: Topology): boolean =>
   machines.some(machine => machine.name === name) || parts.some(({ address, thread }) => address === name || thread === name)
 
-/** Whether it can only be the name of something that the topology lacks, or of a part of that. */
+/** Returns whether a name can only refer to a machine that is not in the topology, or to something on such a machine. */
 export function isStrange(name: string, { machines, parts }: Topology): boolean {
   const first = machineOf(name)
   if (isGlob(name) || /:|^(zone|leader|follower|root)$/.test(first)) return false
@@ -73,7 +76,10 @@ function inZone(zone: string, { machines }: Topology, { takesDown, outlasts }: S
 
 const isUp = ({ state }: PartInfo): boolean => state === 'running' || state === 'paused'
 
-/** Earlier releases ran the kubelets and kube-proxies of several nodes in a thread such as `root/nodes-1-3`. Its name still stands for them. */
+/**
+ * Earlier releases ran the kubelets and kube-proxies of several nodes in a thread such as `root/nodes-1-3`. Such a name
+ * still resolves to those actors.
+ */
 function inFormerThread(name: string, { parts }: Topology, { takesDown, outlasts }: Search): string[] {
   const [, what, first, last] = /^root\/(nodes|kubelet|kube-proxy)-(\d+)-(\d+)$/.exec(name) ?? []
   const roles = what === 'nodes' ? ['kubelet', 'kube-proxy'] : [what]
@@ -82,7 +88,7 @@ function inFormerThread(name: string, { parts }: Topology, { takesDown, outlasts
   return (takesDown || outlasts || !all.some(isUp) ? all : all.filter(isUp)).map(({ address }) => address)
 }
 
-/** What is on `root` keeps the others alive, and is hit only by its own name or role. */
+/** The actors on `root` supervise the others, so they are only matched by an explicit name or role. */
 function matching(glob: string, { machines, parts }: Topology, search: Search): string[] {
   const all = parts.filter(part => machineOf(part.address) !== 'root' || (isBreakable(part) && glob.endsWith(`/${part.role}`)))
   const isHit = (part: PartInfo): boolean => isUp(part) || machineOf(part.address) === 'root' || (search.outlasts && part.state === 'down')
@@ -106,7 +112,7 @@ function inRole(all: readonly PartInfo[], standing: string | undefined, search: 
     return search.isForAll ? followers : followers.slice(0, 1)
   }
   if (standing === undefined && all.length === 1) return all
-  // A controller runs only under the leading manager.
+  // A controller runs only in the controller manager that is the leader.
   if (standing === undefined && search.isForAll && (search.takesDown || manager === undefined))
     return search.takesDown || !all.some(isUp) ? all : all.filter(isUp)
   if (leads === undefined)

@@ -14,7 +14,10 @@ export interface PodsNamed {
   readonly selections: readonly PodSelection[]
 }
 
-/** Passes over the pods of foreign nodes. Throws a FaultError if a term matches only those; or none, unless that pod `mayCome` later. */
+/**
+ * Pods on external nodes are skipped. Throws a `FaultError` if a term matches only such pods, or if it matches none and
+ * future pods are not allowed.
+ */
 export function podsNamed(terms: readonly PodTerm[], { pods, podsProblem }: Topology, mayCome: boolean): PodsNamed {
   if (podsProblem !== undefined) throw new FaultError(`cannot list the pods: ${podsProblem}`)
   const found = terms.map(term => {
@@ -37,12 +40,12 @@ export const isMeant = (term: PodTerm, { namespace, name, labels }: LabelledPod)
 export const selectionOf = (term: PodTerm): PodSelection =>
   'name' in term ? { namespace: term.namespace, name: term.name } : { namespace: term.namespace, selector: term.selector }
 
-/** As a target says it. */
+/** Returns the key of a selection in target syntax, such as `pod/default/web-0`. */
 export const keyOf = ({ namespace, name, selector }: PodSelection): string => `pod/${namespace}/${name ?? selector}`
 
 export const isPodKey = (name: string): boolean => name.startsWith('pod/')
 
-/** Returns a function that lists those of the names that are keys of selections which match a pod. */
+/** Returns a function that lists the pod selection keys in `names` that match a given pod. */
 export function selectionMatcher(names: readonly string[]): (pod: LabelledPod) => string[] {
   const selections = names.filter(isPodKey).map(key => ({ key, target: parseTarget(key) }))
   return pod => selections.flatMap(({ key, target }) => (target.of === 'pods' && target.pods.some(term => isMeant(term, pod)) ? [key] : []))

@@ -3,7 +3,7 @@
 import { parseLabelSelector, type Selector } from '../../kubernetes/object/index.js'
 import { FaultError } from '../fault.js'
 
-/** The members of a group are all pods, or none is. */
+/** A comma-separated target consists either entirely of pods or entirely of other names. */
 export type Target =
   | { readonly of: 'parts'; readonly names: readonly string[] }
   | { readonly of: 'pods'; readonly pods: readonly PodTerm[] }
@@ -15,10 +15,10 @@ export type PodTerm =
 export const targetLengthMax = 4_096
 
 const podPrefix = /^pods?\//
-/** The prefix of a label's key has a dot mostly, which a namespace never has. */
+/** A namespace never contains a dot, which distinguishes it from the prefix of most label keys. */
 const namespacePrefix = /^([a-z0-9][-a-z0-9]*)\/(.*)$/s
 
-/** Throws a FaultError. */
+/** Throws a `FaultError` if the syntax is invalid. */
 export function parseTarget(text: string): Target {
   if (text.length > targetLengthMax) throw new FaultError(`a target has at most ${targetLengthMax} characters`)
   if (isLabelTarget(text)) return { of: 'pods', pods: [labelTerm(text)] }

@@ -1,11 +1,12 @@
-// A snapshot of what faults can hit in a cluster. Both hosts resolve targets against it, so they accept the same names.
+// A snapshot of everything in a cluster that faults can target. The threads host and the simulator both resolve targets
+// against it, so they accept the same names.
 
 export interface Topology {
-  /** Without `root`, which cannot fail. */
+  /** All machines except `root`, which cannot fail. */
   readonly machines: readonly MachineInfo[]
-  /** Components, containers, and the controllers of each manager, also those that have not started. */
+  /** The components, containers and controllers, including those that have not started. */
   readonly parts: readonly PartInfo[]
-  /** The ways in which the nodes can run a container. Absent if the machines are not a Kubernetes cluster. */
+  /** The container runtimes that the nodes support. Absent if the machines are not a Kubernetes cluster. */
   readonly runtimes?: readonly RuntimeName[]
   /** Empty unless pods were requested. */
   readonly pods: readonly PodInfo[]
@@ -26,11 +27,11 @@ interface LinkBypass {
 export const runtimeNames = ['stand-in', 'module', 'program', 'runc', 'simulated'] as const
 export type RuntimeName = (typeof runtimeNames)[number]
 
-/** Data that must be read through the API, and so is fetched only if a target needs it. */
+/** Selects the data that must be read through the API, which is fetched only if a target needs it. */
 export interface Wanted {
   readonly pods: boolean
   readonly zones?: boolean
-  /** The names in the targets. One that the host does not know may be a foreign node's. */
+  /** The names that appear in the targets. A name that the host does not know may belong to an external node. */
   readonly names?: readonly string[]
 }
 
@@ -44,19 +45,19 @@ export interface MachineInfo {
   readonly name: string
   readonly isNode: boolean
   readonly zone?: string
-  /** Any of its actors may save, and not only a member of the store. */
+  /** True if any actor on the machine can write to its disk, rather than only a store member. */
   readonly hasDisk?: boolean
-  /** Its instance was terminated. */
+  /** True if the machine's instance was terminated. */
   readonly isGone?: boolean
 }
 
 export interface PartInfo {
   readonly address: string
-  /** The name of its actor: `store`, `kubelet`. A controller has its own name here. */
+  /** The name of the actor's definition, such as `store` or `kubelet`. For a controller, it is the controller's name. */
   readonly role: string
   readonly thread: string
   readonly state: 'running' | 'paused' | 'down' | 'not started'
-  /** Present in roles that elect a leader. A controller has that of its manager. */
+  /** Whether the component is the leader. Present only for roles with leader election. A controller inherits this from its manager. */
   readonly leads?: boolean
   /** The address of a controller's manager. */
   readonly manager?: string
@@ -70,13 +71,13 @@ export interface PodInfo {
   readonly namespace: string
   readonly name: string
   readonly uid: string
-  /** Empty until it is bound. */
+  /** Empty until the pod is bound to a node. */
   readonly node: string
   readonly labels: Readonly<Record<string, string>>
   readonly containers: readonly ContainerInfo[]
-  /** It has succeeded or failed. */
+  /** True if the pod has succeeded or failed. */
   readonly hasEnded?: true
-  /** Its node runs outside this process. */
+  /** True if the pod's node runs outside this process. */
   readonly isForeign?: true
   readonly hostNetwork?: true
 }
@@ -104,7 +105,7 @@ interface Pod {
   readonly status?: { readonly phase?: string; readonly containerStatuses?: Statuses; readonly initContainerStatuses?: Statuses }
 }
 
-/** From a Pod as the API has it. */
+/** Converts a Pod object from the API. */
 export function podInfoOf(pod: unknown): PodInfo {
   const { metadata, spec, status } = pod as Pod
   const { namespace, name, uid, labels = {} } = metadata

@@ -3,7 +3,7 @@
 import type { Cast } from './targets.js'
 
 export interface ChaosOptions extends Pick<Cast, 'runtime' | 'machines' | 'supervisorOf'> {
-  /** By address, the thread of each supervised component. */
+  /** The thread of each supervised component, keyed by address. */
   readonly components: ReadonlyMap<string, string>
 }
 

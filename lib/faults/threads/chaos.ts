@@ -23,10 +23,10 @@ export class Chaos {
   readonly #runtime: Cast['runtime']
   readonly #host: ThreadsHost
   readonly #injector: Injector
-  readonly #labels = new Map<string, Label | undefined>() // By the id of a fault.
+  readonly #labels = new Map<string, Label | undefined>() // Keyed by fault ID.
   #count = 0
 
-  constructor(options: (Cast | ChaosOptions) & { /** Is called when a fault has ended. */ readonly released?: () => void }) {
+  constructor(options: (Cast | ChaosOptions) & { /** Called when a fault has ended. */ readonly released?: () => void }) {
     const cast = castOf(options)
     this.#runtime = cast.runtime
     this.#host = new ThreadsHost(cast)
@@ -87,7 +87,7 @@ export class Chaos {
     return this.#do({ action: 'resume', targets: [name] })
   }
 
-  /** Resumes everything that is paused or down, except on machines that are gone. */
+  /** Resumes everything that is paused or down, except on terminated machines. */
   async resumeAll(isGone: (machine: string) => boolean): Promise<string> {
     const machines = this.targets.machines()
     if (!machines.some(isGone)) return this.#do({ action: 'resume' })
@@ -95,7 +95,7 @@ export class Chaos {
     return 'resumed everything'
   }
 
-  // `cut`, `slow` and `heal` edit `runtime.faults`, which such a program may also set itself.
+  // `cut`, `slow` and `heal` edit `runtime.faults` directly, because the calling program may also set it.
 
   /** Cuts both directions between two machines, or between `a` and all others if `b` is undefined. */
   async cut(a: string, b: string | undefined): Promise<string> {

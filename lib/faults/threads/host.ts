@@ -16,7 +16,7 @@ import { Parts } from './parts.js'
 import { runSteps } from './real-steps.js'
 import type { Cast } from './targets.js'
 
-/** What applies each kind of condition. It is called only when that kind has changed. */
+/** The function that applies each kind of condition. It is called only when that kind has changed. */
 export type Imposers = { readonly [Field in keyof Conditions]?: (value: Conditions[Field], before: Conditions[Field]) => unknown }
 
 export class ThreadsHost implements FaultHost {
@@ -41,7 +41,7 @@ export class ThreadsHost implements FaultHost {
       clearTimeout(timer)
       this.#timers.delete(timer)
     }
-    // Nobody waits for the end of a fault, and all that can fail in it is a runtime that stops.
+    // Errors are ignored. No caller waits for the end of a fault, and it can only fail if the runtime is stopping.
     const timer = setTimeout(() => void runSteps(steps()).then(cancel, cancel), delayMs).unref()
     this.#timers.add(timer)
     return cancel
@@ -63,7 +63,7 @@ export class ThreadsHost implements FaultHost {
     )
   }
 
-  /** Throws if that cannot be done. `isComing`: its target does not run, and will be started first. */
+  /** Throws if the action cannot be performed. `isComing` means that the target is not running but will be started first. */
   protected async refuse(act: Act, isComing = false): Promise<void> {
     if (act.act === 'pause') await this.parts.checkPause(act.target)
     else if (act.act === 'kill') await this.parts.checkKill(act, isComing)
@@ -74,7 +74,7 @@ export class ThreadsHost implements FaultHost {
     if (needsRunning(act)) await this.parts.untilRestarted(act.target)
   }
 
-  /** All kinds of condition are imposed side by side: what is paused has to continue before it can hear of the others. */
+  /** Applies all kinds of condition concurrently, because a paused thread must be resumed before it can receive the other changes. */
   async impose(conditions: Conditions): Promise<void> {
     const before = this.#imposed
     this.#imposed = conditions

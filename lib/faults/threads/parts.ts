@@ -1,7 +1,8 @@
-// Kills actors, threads and machines that run on threads, and keeps them down or paused as the conditions require.
+// Kills actors, threads and machines in a cluster that runs on threads, and keeps them down or paused as the conditions
+// require.
 //
-// Guarantee: an act that is reported as done has happened, and an act that cannot take effect is rejected. The one exception is an actor in
-// a paused thread, which is killed when that thread resumes.
+// An action that is reported as done has taken effect, and an action that cannot take effect is rejected. The one
+// exception is an actor in a paused thread, which is killed when that thread resumes.
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { machineOf } from '../../runtime/actor/index.js'
@@ -32,7 +33,7 @@ export class Parts {
   readonly targets: Targets
   readonly #cast: Cast
   #conditions = noConditions()
-  #told: PartConditions = {} // What the supervisors were last told.
+  #told: PartConditions = {} // The conditions that were last sent to the supervisors.
   #pauses = noPauses
 
   constructor(cast: Cast) {
@@ -54,7 +55,7 @@ export class Parts {
     return this.#pauses.actors.has(address)
   }
 
-  /** An actor that died while it was paused counts as paused: its restart waits for the end of the pause. */
+  /** An actor that died while paused is reported as paused, because it does not restart until the pause ends. */
   stateOf(address: string): PartInfo['state'] {
     const { where } = this.#cast.runtime
     if (where.threadOf(address) !== undefined) return this.isPaused(address) || where.of(address)?.paused === true ? 'paused' : 'running'
@@ -70,17 +71,20 @@ export class Parts {
     const isPowerChanged = String(conditions.unpowered) !== String(this.#conditions.unpowered)
     const isIdle = Object.keys({ ...this.#told, ...conditions.parts }).length === 0
     this.#conditions = conditions
-    // An actor without power keeps its place until it is killed, and cannot be started before that.
+    // Do not release anything yet. An actor without power still occupies its address, and cannot be restarted until it has been killed.
     this.#tellSupervisors({ ...this.#told, ...conditions.parts })
     await this.#restorePower()
     if (isIdle) return
     if (isPowerChanged) await this.#cast.silenced?.(this.#conditions.unpowered)
     this.#tellSupervisors(this.#conditions.parts)
-    await nextTurn() // Supervisors take their turn, so what they start has its place.
+    await nextTurn() // Let the supervisors run, so that the actors they start are assigned to threads.
     await this.#includingLateThreads(() => this.#setPauses())
   }
 
-  /** In its last turn, a manager may start a controller in a new thread. Applying the fault again stops that thread too. */
+  /**
+   * Just before it stops, a controller manager may start a controller in a new thread. Applying the fault again stops
+   * that thread too.
+   */
   async #includingLateThreads(apply: () => Promise<void>): Promise<void> {
     const { where } = this.#cast.runtime
     const before = new Set(where.threads)
@@ -89,7 +93,7 @@ export class Parts {
     if (where.threads.some(thread => !before.has(thread) && thread.actors.get(thread.name)?.actor === 'controller')) await apply()
   }
 
-  /** What has no power is killed: it must not wake up to stop in good order. */
+  /** Kills the actors that have no power, so that they cannot wake up and shut down cleanly. */
   stop(): void {
     this.#conditions = noConditions()
     void this.#restorePower()
@@ -105,7 +109,7 @@ export class Parts {
     runtime.deliver({ kind: 'tell', from: 'root/control', to: supervisorOf(machine), life: 0, id: 0, type, body, count: 0, stamp: 0 })
   }
 
-  /** Kills the silent actors whose power is back. Only then do the others learn of their death. */
+  /** Kills the silent actors whose power has been restored. Only then do other actors learn that they died. */
   async #restorePower(): Promise<void> {
     const { where } = this.#cast.runtime
     const back = where.parts.filter(
@@ -123,7 +127,7 @@ export class Parts {
     return handle !== undefined && where.hasNoPower(handle)
   }
 
-  /** It pauses before it resumes: what changes from one kind of pause to the other must not run in between. */
+  /** Pauses before it resumes, so that an actor that switches between a thread pause and an actor pause cannot run in between. */
   async #setPauses(): Promise<void> {
     const { runtime } = this.#cast
     const { where } = runtime
@@ -141,9 +145,9 @@ export class Parts {
     await Promise.all([...pausing, ...resuming])
   }
 
-  // Acts -----------------------------------------------------------------------------------------------
+  // Actions
 
-  /** Throws if that kill cannot have its effect. `isComing`: the target will be started first. */
+  /** Throws if the kill cannot take effect. `isComing` means that the target will be started first. */
   async checkKill(act: Kill, isComing: boolean): Promise<void> {
     const lasts = !needsRunning(act)
     if (!lasts && !isComing) await this.#checkRunning(act.target)
@@ -170,7 +174,7 @@ export class Parts {
       throw new Error(`the shell or program of ${name} cannot be paused alone: name its pod, as in \`kabuki chaos pause pod/NAME\``)
   }
 
-  /** Waits, for a few seconds at most, until a target that is between two lives runs again. */
+  /** Waits up to `startMsMax` for a restarting target to run again. */
   async untilRestarted(name: string): Promise<void> {
     const isRestarting = (): boolean => {
       const { parts } = this.targets.named(name)
@@ -181,14 +185,14 @@ export class Parts {
     for (const untilMs = performance.now() + startMsMax; isRestarting() && performance.now() < untilMs; ) await sleep(lookMs)
   }
 
-  /** Returns what was done, in words. What has no power stays silent. */
+  /** Kills the target and returns a description of what was done. Actors that already have no power stay silent. */
   async kill(act: Kill): Promise<string> {
     const { runtime } = this.#cast
     const target = this.targets.named(act.target)
     if (act.power) await this.#includingLateThreads(() => runtime.outages.begin(...this.#poweredIn(act.target)))
     else await this.#end(...this.#poweredIn(act.target), 'killed')
     const lostBytes = act.power ? await runtime.cutPower(target.parts.map(({ address }) => address)) : 0
-    // Only the disks of actors are examined, so a zero would say nothing about the volumes of pods.
+    // Zero is not reported, because the count covers only the disks of actors and not the volumes of pods.
     const lost = lostBytes > 0 ? `, ${lostBytes} unsaved bytes lost` : ''
     return `killed ${target.kind} ${target.name}${lost}; ${this.#returnOf(target, act)}`
   }
@@ -207,7 +211,7 @@ export class Parts {
     return isPaused ? 'paused actors restart when their pause ends' : 'its supervisor restarts it'
   }
 
-  /** A thread that is paused does nothing to one of its containers. */
+  /** Resolves a target. Throws for the main thread, and for a container in a paused thread, which cannot act on it. */
   #reachable(name: string): Target {
     const target = this.targets.named(name)
     if (name === mainThread) throw new Error(`${name} is the thread that injects faults: name another thread`)
@@ -234,7 +238,7 @@ export class Parts {
     ])
   }
 
-  /** An actor has its place before its code is loaded. */
+  /** Retries `attempt` while the actor is starting, because an actor is assigned to a thread before its code is loaded. */
   async #onceStarted(actor: string, attempt: () => Promise<boolean>): Promise<void> {
     const untilMs = performance.now() + startMsMax
     const { where } = this.#cast.runtime

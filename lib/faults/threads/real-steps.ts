@@ -2,7 +2,10 @@
 
 import type { Steps } from '../index.js'
 
-/** All answers of a step are waited for, also after one has failed: what is undone then must not be under way still. */
+/**
+ * Waits for all results of a step even if one has failed, so that the rollback does not race with operations that are
+ * still in progress.
+ */
 export async function runSteps<T>(steps: Steps<T>): Promise<T> {
   let step = steps.next()
   while (step.done !== true) {

@@ -1,4 +1,4 @@
-// Resolves a name to a machine, thread or actor on threads, together with everything that currently belongs to it.
+// Resolves a name to a machine, thread or actor of the threads runtime, together with the actors that currently belong to it.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { firstNames } from '../../runtime/std/index.js'
@@ -7,31 +7,31 @@ import type { Placed } from '../index.js'
 
 export interface Cast {
   readonly runtime: Runtime
-  /** Those that are planned now: the store adds others. */
+  /** The machines that are currently configured. The store can add more. */
   readonly machines: readonly string[]
   /** The supervisor of a machine. */
   readonly supervisorOf: (machine: string) => string
-  /** What is planned for supervisors to keep alive. It is the same list until the plan changes. */
+  /** The components that supervisors must keep running. The array keeps its identity until the topology changes. */
   readonly components: readonly Omit<Part, 'parent'>[]
-  /** Is told which machines have no power, whenever that may have changed. */
+  /** Called with the machines that have no power, whenever that set may have changed. */
   readonly silenced?: (machines: readonly string[]) => Promise<void> | undefined
 }
 
 export interface Target {
   readonly kind: 'machine' | 'thread' | 'actor'
   readonly name: string
-  /** All its actors, also those that are down. */
+  /** All actors of the target, including those that are down. */
   readonly parts: readonly Part[]
-  /** Those of them that can be kept from starting again: components, or a controller that is named itself. */
+  /** The actors that can be kept from restarting. These are the target's components, or a controller that is named directly. */
   readonly kept: readonly Part[]
-  /** The running threads that are hit as a whole. */
+  /** The running threads that are affected as a whole. */
   readonly threads: readonly string[]
-  /** The running actors that are hit individually, because they share a thread with actors that are not hit. */
+  /** The running actors that are affected individually, because they share a thread with unaffected actors. */
   readonly actors: readonly string[]
 }
 
 interface Index {
-  /** What it was made of. */
+  /** The inputs from which the index was built, used to detect changes. */
   readonly running: readonly Part[]
   readonly components: Cast['components']
   readonly parts: readonly Part[]
@@ -44,7 +44,7 @@ const someMax = 12
 
 export class Targets {
   readonly #cast: Cast
-  readonly #lasting = new Map<string, Part>() // They have the same address in each life, as containers have not.
+  readonly #lasting = new Map<string, Part>() // The actors that keep their address across restarts, unlike containers.
   readonly #everPlanned = new Set<string>()
   #index: Index | undefined
 
@@ -52,7 +52,7 @@ export class Targets {
     this.#cast = cast
   }
 
-  /** Throws if there is none. */
+  /** Resolves the name of a machine, thread or actor. Throws if it does not exist. */
   named(name: string): Target {
     const { runtime } = this.#cast
     const { machines, onMachine, inThread } = this.#indexNow()
@@ -78,14 +78,20 @@ export class Targets {
     return parent === this.#cast.supervisorOf(machineOf(address))
   }
 
-  /** A parent on the same machine is a manager or starts containers, unless it is the machine's supervisor. */
+  /**
+   * Returns an actor's thread and owner. A parent on the same machine, other than the supervisor, is a controller
+   * manager or a container runtime.
+   */
   readonly placeOf = (part: Part): Placed => {
     const { address, actor, thread, parent } = part
     if (this.isComponent(part) || machineOf(parent) !== machineOf(address) || machineOf(address) === 'root') return { address, thread }
     return actor === 'controller' ? { address, thread, manager: parent } : { address, thread, parent }
   }
 
-  /** `from>to`, both ways, between two machines or between one and all others. Throws if one of them is none. */
+  /**
+   * Returns the links in both directions, as `from>to`, between two machines or between one and all others. Throws if a
+   * machine does not exist.
+   */
   ways(a: string, b: string | undefined): string[] {
     const machines = this.machines()
     for (const name of [a, b]) {
@@ -96,13 +102,13 @@ export class Targets {
     return others.flatMap(other => [`${a}>${other}`, `${other}>${a}`])
   }
 
-  /** Controllers, which can be named before they have started. */
+  /** Registers controllers, so that they can be targeted before they have started. */
   expect(parts: readonly Part[]): void {
     for (const part of parts) this.#lasting.set(part.address, part)
     this.#index = undefined
   }
 
-  /** All that runs, and all that is meant to. */
+  /** Returns all actors that are running or are supposed to run. */
   parts(): readonly Part[] {
     return this.#indexNow().parts
   }
@@ -111,7 +117,7 @@ export class Targets {
     return [...this.#indexNow().machines]
   }
 
-  /** It is kept while nothing changes: a glob over a thousand nodes asks for each of them. */
+  /** The index is cached until something changes, because a glob can look up each of a thousand nodes. */
   #indexNow(): Index {
     const { runtime, components, supervisorOf } = this.#cast
     const running = runtime.where.parts
@@ -121,7 +127,8 @@ export class Targets {
     for (const { address, actor, thread } of components)
       if (!this.#lasting.has(address)) this.#lasting.set(address, { address, actor, thread, parent: supervisorOf(machineOf(address)) })
     for (const part of running) if (this.isComponent(part) || part.actor === 'controller') this.#lasting.set(part.address, part)
-    for (const address of this.#everPlanned) if (!planned.has(address)) this.#lasting.delete(address) // Its node was removed.
+    // The component's node was removed.
+    for (const address of this.#everPlanned) if (!planned.has(address)) this.#lasting.delete(address)
     const parts = [...this.#lasting.values(), ...running.filter(({ address }) => !this.#lasting.has(address))]
     const machines = new Set([...this.#cast.machines, ...[...this.#lasting.keys()].map(machineOf)].filter(name => name !== 'root'))
     const [onMachine, inThread] = [grouped(parts, ({ address }) => machineOf(address)), grouped(parts, ({ thread }) => thread)]
@@ -130,7 +137,10 @@ export class Targets {
   }
 }
 
-/** A manager and its controllers stand for one process, so a fault on the manager hits them in whichever thread they run. */
+/**
+ * A controller manager and its controllers represent one process, so a fault on the manager affects them on whichever
+ * thread they run.
+ */
 function withControllers(parts: readonly Part[], onMachine: readonly Part[]): Part[] {
   const hit = new Set(parts.map(({ address }) => address))
   return [...parts, ...onMachine.filter(({ address, actor, parent }) => actor === 'controller' && hit.has(parent) && !hit.has(address))]

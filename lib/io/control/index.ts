@@ -1,3 +1,3 @@
-// control: the port by which an actor asks a running cluster what commands ask.
+// The control port, through which an actor sends a running cluster the same requests as CLI commands do.
 
 export * from './protocol.js'

@@ -1,11 +1,11 @@
-// control: a port that asks what commands ask of a running cluster: `kabuki chaos` and the like.
+// The protocol of the control port. It sends a running cluster the same requests as CLI commands such as `kabuki chaos`.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 
 export const controlPort: PortKind<ControlProtocol> = { name: 'control' }
 
 export interface ControlProtocol {
-  /** Refused with `refused` and the cluster's own words, when it says no or does not answer. */
+  /** Rejects with `refused` and the error message if the cluster returns an error or does not respond. */
   request(request: ControlCall): unknown
 }
 

@@ -1,11 +1,17 @@
-// Ciphers: bytes encrypted and decrypted with a symmetric key.
+// Defines the messages of the crypto port that encrypt and decrypt bytes with a symmetric key.
 
 export interface CipherProtocol {
-  /** A key that nobody has yet: 32 bytes of chance, in base64. */
+  /** Generates a key of 32 random bytes, in base64. */
   key(): string
-  /** Each piece encrypted, never twice the same. Refused `invalid`: that is no key for it. */
+  /**
+   * Encrypts each input. The same input never gives the same ciphertext twice. Rejects with `invalid` if the secret is
+   * not a valid key for the cipher.
+   */
   seal(order: SealOrder): readonly Uint8Array[]
-  /** Each piece as it was; a text says why this key does not open it. Refused `invalid`: that is no key for it. */
+  /**
+   * Decrypts each input. An input that this key cannot decrypt gives an error message instead of bytes. Rejects with
+   * `invalid` if the secret is not a valid key for the cipher.
+   */
   unseal(order: SealOrder): readonly (Uint8Array | string)[]
 }
 
@@ -14,13 +20,16 @@ export type Cipher = 'aescbc' | 'aesgcm' | 'secretbox' | 'seedgcm'
 
 export interface SealOrder {
   readonly cipher: Cipher
-  /** In base64: 16, 24 or 32 bytes; for a secretbox or a seed 32. */
+  /** The key in base64. It has 16, 24 or 32 bytes, and must have 32 for `secretbox` and `seedgcm`. */
   readonly secret: string
   readonly pieces: readonly SealPiece[]
 }
 
 export interface SealPiece {
   readonly bytes: Uint8Array
-  /** What it belongs to, a character a byte. With `aesgcm` it opens only there. */
+  /**
+   * The additional authenticated data, with one byte per character. `aesgcm` can only decrypt a value with the context
+   * that it was encrypted with.
+   */
   readonly context: string
 }

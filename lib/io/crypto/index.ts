@@ -1,4 +1,4 @@
-// crypto: the port for hashes, signatures, ciphers and certificates.
+// Exports the crypto port, which provides hashes, signatures, ciphers and certificates.
 
 export type { Cipher, SealOrder, SealPiece } from './ciphers.js'
 export type { PublicKey, SignedOrder } from './jws.js'

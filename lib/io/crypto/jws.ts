@@ -1,13 +1,19 @@
-// JWS: JSON Web Signatures, as tokens carry them, and the keys that check them.
+// Defines the messages of the crypto port that create and verify the JSON Web Signatures (JWS) of tokens.
 
 export interface JwsProtocol {
-  /** The signature of a text by a key on P-256 or of RSA, as JSON Web Signatures have it (RFC 7518: ES256, RS256): base64url. Refused `invalid`: no such key. */
+  /**
+   * Signs the text with a P-256 or RSA key (ES256 or RS256 of RFC 7518), and returns the signature in base64url.
+   * Rejects with `invalid` if the key is not valid.
+   */
   sign(order: { readonly keyPem: string; readonly text: string }): string
-  /** Whether it is that key's signature of that text. The public key alone will do. */
+  /** Verifies that the text was signed with the key. `keyPem` may be the private key or the public key. */
   isSigned(order: { readonly keyPem: string; readonly text: string; readonly signature: string }): boolean
-  /** The same of a key and an algorithm of somebody else's: a JSON Web Key (RFC 7517), and `ES256` to `ES512`, `RS256` or `PS256` and so on. */
+  /**
+   * Verifies a signature with another issuer's JSON Web Key (RFC 7517). The algorithm is `ES256`, `RS256`, `PS256`, or
+   * one of their 384 and 512 variants.
+   */
   isSignedBy(order: SignedOrder): boolean
-  /** What others check its signatures by. Refused `invalid`: no such key. */
+  /** Returns the public key that verifies the signatures of a private key. Rejects with `invalid` if the key is not valid. */
   publicKey(of: { readonly keyPem: string }): PublicKey
 }
 
@@ -19,9 +25,9 @@ export interface SignedOrder {
 }
 
 export interface PublicKey {
-  /** The SHA-256 of the key in DER: base64url, without its end. */
+  /** The SHA-256 hash of the DER-encoded key, in base64url without padding. */
   readonly id: string
   readonly algorithm: 'ES256' | 'RS256'
-  /** As JSON Web Keys have it: `kty`, and `crv`, `x`, `y` or `n`, `e`. */
+  /** The key as a JSON Web Key. It has `kty`, and either `crv`, `x` and `y`, or `n` and `e`. */
   readonly jwk: Readonly<Record<string, string>>
 }

@@ -1,18 +1,18 @@
-// Passwords: their hashes, and tokens that nobody may guess.
+// Defines the messages of the crypto port that hash passwords and generate unguessable tokens.
 //
-// A hash is ASCII text that says how it was made, with a salt of its own: the same password never gives the same hash twice. A password
-// is in the request, and nowhere else.
+// A hash is ASCII text that includes its parameters and a random salt, so the same password never gives the same hash
+// twice. The password appears only in the request and is never stored.
 
 export interface PasswordProtocol {
-  /** Refused `overloaded` while `hashesMax` are being made. */
+  /** Hashes a password. Rejects with `overloaded` while `hashesMax` hashes are in progress. */
   hash(secret: { readonly password: string }): string
-  /** False, too, of a hash that is none. Refused `overloaded` as `hash`. */
+  /** Checks a password against a hash. Returns false if the hash is malformed. Rejects with `overloaded`, as `hash` does. */
   matches(secret: { readonly password: string; readonly hash: string }): boolean
-  /** Letters, at least 96 bits of chance. */
+  /** Generates a token of random letters, with at least 96 bits of entropy. */
   token(): string
 }
 
-/** At once. Each takes some 50 ms of a processor and 16 MiB. */
+/** The limit on hashes in progress. Each takes about 50 ms of CPU time and 16 MiB. */
 export const hashesMax = 64
 export const tokenLength = 20
-export const tokenLetters = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ' // 5.7 bits each.
+export const tokenLetters = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ' // Each letter adds 5.7 bits of entropy.

@@ -1,4 +1,5 @@
-// crypto: a port for what must cost time, and for what nobody may guess: hashes of passwords, signatures, ciphers, certificates.
+// Defines the crypto port, for operations that are deliberately slow or need secure randomness: password hashes,
+// signatures, ciphers and certificates.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 import type { CipherProtocol } from './ciphers.js'
@@ -6,6 +7,6 @@ import type { JwsProtocol } from './jws.js'
 import type { PasswordProtocol } from './passwords.js'
 import type { X509Protocol } from './x509.js'
 
-export const cryptoPort: PortKind<CryptoProtocol> = { name: 'secrets' } // Traces and rosters know it by this name.
+export const cryptoPort: PortKind<CryptoProtocol> = { name: 'secrets' } // Traces and actor catalogs refer to the port as "secrets".
 
 export interface CryptoProtocol extends PasswordProtocol, JwsProtocol, CipherProtocol, X509Protocol {}

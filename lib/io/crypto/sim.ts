@@ -1,5 +1,5 @@
-// The simulated crypto port. Its chance is the seed's, and its hashes are cheap: they take time, but
-// no processor, and say nothing of how hard a password is to guess.
+// Implements the crypto port for the simulator. Its randomness comes from the seed. Its hashes take simulated time but
+// almost no CPU time, so they do not make a password hard to guess.
 
 import { type Actor, type Flow, refuse, sleep } from '../../runtime/actor/index.js'
 import { hexOf, sha256 } from '../../runtime/std/index.js'
@@ -34,7 +34,7 @@ export function secretsPortOf(): Actor<CryptoProtocol, void, null> {
       sign: (_ctx, _state, { keyPem, text }) => signatureOf(keyPem, text),
       isSigned: (_ctx, _state, { keyPem, text, signature }) => signature === signatureOf(keyPem, text),
       isSignedBy: () => false,
-      isForged: () => false, // A simulated world has no keys to check by.
+      isForged: () => false, // The simulator has no real keys to verify the request with.
       publicKey: (_ctx, _state, { keyPem }) => {
         const jwk = { kty: 'EC', crv: 'P-256', x: signatureOf(keyPem, 'x'), y: signatureOf(keyPem, 'y') }
         return { id: signatureOf(keyPem, 'id'), algorithm: 'ES256', jwk }

@@ -1,50 +1,59 @@
-// X.509: certificates that are issued, requested and examined.
+// Defines the messages of the crypto port that issue and inspect X.509 certificates and certificate signing requests (CSRs).
 
 export interface X509Protocol {
-  /** A new key, and a certificate of it for these names and addresses. Nobody's authority signs it. */
+  /** Generates a key and a certificate for these host names and addresses. No trusted CA signs the certificate. */
   certificate(of: { readonly hosts: readonly string[] }): KeyPair
-  /** A certificate as ordered, of a new key. Refused `invalid`, with what is wrong with the order; `overloaded` while `hashesMax` hashes or keys are being made. */
+  /**
+   * Generates a key and issues a certificate that matches the spec. Rejects with `invalid` and the reason if the spec
+   * is wrong, and with `overloaded` while `hashesMax` hashes or keys are in progress.
+   */
   issue(order: IssueOrder): IssuedCertificate
-  /** What a certificate says. Refused `invalid`: it is none, or not of that key. */
+  /** Parses a certificate. Rejects with `invalid` if it is malformed or does not match the private key. */
   examine(of: ExaminedCertificate): CertificateFacts
-  /** The certificate that was requested, in PEM. Refused `invalid`: that is no request, or not signed by its own key. */
+  /** Signs a CSR and returns the certificate in PEM. Rejects with `invalid` if the CSR is malformed or is not signed by its own key. */
   certify(order: CertificateOrder): string
-  /** Whether a request in PEM is not signed by its own key. False, too, if its algorithm is not known here: another signer may know it. With `needsProof` that is true. */
+  /**
+   * Returns true if a CSR in PEM is not signed by its own key. For an unsupported algorithm it returns false, because
+   * another signer may support it. If `needsProof` is set, any CSR that cannot be verified counts as forged.
+   */
   isForged(of: { readonly requestPem: string; readonly needsProof?: boolean }): boolean
-  /** A new key, and a request for it that names nobody. Refused as `issue` is. */
+  /** Generates a key and a CSR with an empty subject. Rejects in the same cases as `issue`. */
   stubRequest(key: KeyOrder): StubRequest
 }
 
 export type KeyOrder = Omit<IssueOrder['key'], 'encoding'>
 
 export interface StubRequest {
-  /** PKCS #8. */
+  /** The private key in PKCS #8 format. */
   readonly keyPem: string
-  /** PKCS #10, as DER in base64. */
+  /** The PKCS #10 request, as DER in base64. */
   readonly request: string
 }
 
 export interface CertificateOrder {
-  /** The authority's own certificate and its key, on P-256. */
+  /** The CA's certificate and its P-256 key. */
   readonly authority: KeyPair
-  /** PKCS #10. */
+  /** The CSR in PKCS #10 format. */
   readonly requestPem: string
-  /** As Kubernetes names them: `client auth`. */
+  /** The key usages by their Kubernetes names, such as `client auth`. */
   readonly usages: readonly string[]
   readonly fromMs: number
-  /** It never outlives its authority. */
+  /** The expiry time. It is capped at the expiry time of the CA's certificate. */
   readonly untilMs: number
 }
 
 export interface IssueOrder {
-  /** Who signs it, with those above it. Absent: its own key does. */
+  /** The signing CA and its chain. Without it, the certificate is self-signed. */
   readonly authority?: KeyPair & { readonly caPem?: string }
   readonly subject: CertificateSubject
   readonly names: readonly CertificateName[]
   readonly isAuthority: boolean
-  /** As Kubernetes names them: `client auth`. */
+  /** The key usages by their Kubernetes names, such as `client auth`. */
   readonly usages: readonly string[]
-  /** `sizeBits`: of RSA 2048 to 8192, of ECDSA 256, 384 or 521; Ed25519 has one size. `keyPem`: no new one is made. */
+  /**
+   * The key to generate. `sizeBits` is 2048 to 8192 for RSA, is 256, 384 or 521 for ECDSA, and is ignored for Ed25519.
+   * If `keyPem` is set, that key is used instead of a new one.
+   */
   readonly key: {
     readonly algorithm: 'RSA' | 'ECDSA' | 'Ed25519'
     readonly sizeBits: number
@@ -60,7 +69,7 @@ export interface KeyPair {
   readonly keyPem: string
 }
 
-/** RFC 5280's attributes of a name, by Go's words. */
+/** The attributes of a distinguished name (RFC 5280), named as in Go. */
 export type CertificateSubject = Partial<Readonly<Record<SubjectPart, readonly string[]>>>
 export type SubjectPart =
   | 'countries'
@@ -73,19 +82,19 @@ export type SubjectPart =
   | 'commonName'
   | 'serialNumber'
 
-/** Whom it is good for. */
+/** A name or address that the certificate is valid for. */
 export interface CertificateName {
   readonly kind: 'dns' | 'email' | 'uri' | 'ip'
   readonly value: string
 }
 
 export interface IssuedCertificate extends KeyPair {
-  /** The highest authority that is known. `certPem` has those between it and the certificate. */
+  /** The topmost known CA certificate. Intermediate certificates are included in `certPem`. */
   readonly caPem: string
 }
 
 export interface ExaminedCertificate extends KeyPair {
-  /** What it should be. */
+  /** The spec to compare the certificate with. */
   readonly order?: Pick<IssueOrder, 'subject' | 'names' | 'isAuthority' | 'usages' | 'key'>
 }
 
@@ -93,6 +102,6 @@ export interface CertificateFacts {
   readonly fromMs: number
   readonly untilMs: number
   readonly isAuthority: boolean
-  /** What is not as ordered. */
+  /** The fields in which the certificate differs from the expected spec. */
   readonly differs: readonly ('subject' | 'names' | 'isAuthority' | 'usages' | 'key')[]
 }

@@ -1,4 +1,4 @@
-// disk: the port for logs and files that outlive their actor.
+// Exports the disk port, which stores journals and files that outlive their actor.
 
 export * from './protocol.js'
 export { diskPort } from './sim.js'

@@ -1,59 +1,73 @@
-// Disk: what an actor keeps. Each actor has a volume of its own: a journal, which `ctx.save` appends to, and
-// a few files. This port reads the journal back, trims it, and handles the files.
+// Defines the disk port, an actor's persistent storage. Each actor has its own volume, with a journal that `ctx.save`
+// appends to and a few files. This port reads and trims the journal, and manages the files.
 //
-// Guarantee: what was saved and what was answered survives every crash, power loss included. What was under
-// way then may survive whole, in part, or not at all; files survive whole in their old or new version.
-// It does not detect decay: the owner's checksums do. Nor does it detect loss, but it keeps a mark apart from the volume, by which
-// the owner notices a journal that is shorter than it was, or gone.
+// Completed saves and acknowledged requests survive every crash, including power loss. A write that was in progress may
+// survive fully, partly or not at all. A file always survives whole, in its old or its new version. The port does not
+// detect corruption, which is left to the owner's checksums. It does not detect data loss either, but it stores a mark
+// of the journal's end outside the volume. The mark lets the owner notice that the journal was truncated or deleted.
 //
-// A life of an owner that uses its journal calls `recover` first. The bytes of the last segment may end in what
-// was never saved whole: zeros of the space set aside, sectors lost, a record torn. The owner finds where the good
-// bytes end and calls `repair` with it, and only then saves. After a failed save the actor is dead, and so this
-// order holds for failures too.
+// Each incarnation of an owner that uses the journal must call `recover` first. The last segment may end in incomplete
+// data, such as preallocated zeros, lost sectors or a torn record. The owner finds the end of the valid data, passes it
+// to `repair`, and only then saves. A failed save kills the actor, so the same sequence also follows a failure.
 
 import type { FilePart, Mark, PortKind, Segment } from '../../runtime/actor/index.js'
 
 export interface DiskProtocol {
   /**
-   * The segments of the journal, oldest first, its mark (neither before the first save), and the names of the files. Files begun and not
-   * committed are gone. Each save and each repair moves the mark.
+   * Returns the journal's segments (oldest first), its end mark, and the names of the files. Before the first save
+   * there are no segments and no mark. Every save and repair updates the mark. Uncommitted files are discarded.
    */
   recover(): { readonly segments: readonly Segment[]; readonly files: readonly { readonly name: string }[]; readonly mark?: Mark }
-  /** Null if there is no such segment. */
+  /** Returns null if the segment does not exist. */
   readSegment(which: { readonly sequence: number }): Uint8Array | null
-  /** Cuts the last segment at `length`: later saves append there. Refused `invalid` for another segment, or beyond its end. */
+  /**
+   * Truncates the last segment to `length`, where later saves will append. Rejects with `invalid` for any other
+   * segment, or if `length` is beyond the end.
+   */
   repair(at: { readonly sequence: number; readonly length: number }): void
-  /** What is saved after the answer goes to a new segment, of this sequence. It lies behind the mark, even if segments were lost. */
+  /**
+   * Starts a new segment for all saves that follow the reply, and returns its sequence number. The number is greater
+   * than the mark's, even if segments were lost.
+   */
   rotate(): { readonly sequence: number }
-  /** Deletes the segments before that sequence; the last one always stays. */
+  /** Deletes the segments with a sequence number below `before`. The last segment is always retained. */
   release(to: { readonly before: number }): void
   /**
-   * Sets space aside, so that saves of so many bytes in all, from now on, find room whatever else fills the disk; one segment
-   * may be begun by them. What was set aside outlives every crash. The answer says how much there is: less than was asked for if
-   * the disk is full.
+   * Reserves space, so that the next `bytes` bytes of saves succeed even if something else fills the disk. Those saves
+   * may start one new segment. The reservation survives crashes. Returns the reserved size, which is less than
+   * requested if the disk is full.
    */
   reserve(room: { readonly bytes: number }): { readonly bytes: number }
-  /** Replaces the file, atomically: written aside, synced, renamed. Refused `invalid` for a name that is not a plain one. */
+  /**
+   * Replaces a file atomically, by writing, syncing and renaming a temporary file. Rejects with `invalid` unless the
+   * name is a plain file name.
+   */
   writeFile(file: { readonly name: string; readonly bytes: Uint8Array }): void
-  /** The same in parts, so that nothing waits for a large file. Nothing of it is seen before it is committed; beginning again drops what was begun. */
+  /**
+   * Starts writing a file in chunks, so that a large file does not block other requests. The content is invisible until
+   * it is committed. Starting again discards the uncommitted content.
+   */
   beginFile(file: { readonly name: string }): void
-  /** Durable when answered. Refused `invalid` if none was begun, `offset` is not its length so far, or the part is over `filePartBytesMax`. */
+  /**
+   * Appends a chunk, which is durable when the reply arrives. Rejects with `invalid` if the file was not started, if
+   * `offset` is not its current length, or if the chunk exceeds `filePartBytesMax`.
+   */
   appendFile(part: { readonly name: string; readonly offset: number; readonly bytes: Uint8Array }): void
-  /** Replaces the file of that name, atomically, by what was appended. Refused `invalid` if that is not `length` bytes. */
+  /** Atomically replaces the file with the appended chunks. Rejects with `invalid` if they do not add up to `length` bytes. */
   commitFile(file: { readonly name: string; readonly length: number }): void
-  /** Drops what was begun, if anything was. */
+  /** Discards the uncommitted content of the file, if there is any. */
   abandonFile(file: { readonly name: string }): void
   files(): { readonly files: readonly { readonly name: string }[] }
   readFile(file: { readonly name: string }): Uint8Array | null
-  /** Refused `invalid` if more than `filePartBytesMax` is asked for. */
+  /** Reads a range of a file. Rejects with `invalid` if `length` exceeds `filePartBytesMax`. */
   readPart(part: { readonly name: string; readonly offset: number; readonly length: number }): FilePart | null
-  /** Nothing happens if there is none. */
+  /** Does nothing if the file does not exist. */
   removeFile(file: { readonly name: string }): void
 }
 
 export const disk: PortKind<DiskProtocol> = { name: 'disk' }
 
-/** Codes of refusals; a failed `save` fails the actor with the same words. */
+/** These are the port's rejection codes. A failed `save` fails the actor with the same codes. */
 export const noSpace = 'no space'
 export const ioError = 'io'
 export const invalid = 'invalid'

@@ -1,4 +1,4 @@
-// Disk port: the simulated implementation of lib/io/disk/protocol.ts, over a volume of the machine.
+// Implements the disk port (lib/io/disk/protocol.ts) for the simulator, on a volume of the simulated machine.
 
 import {
   type Actor,

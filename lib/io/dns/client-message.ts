@@ -1,6 +1,7 @@
-// Writes a DNS query and reads its response (RFC 1035, section 4). Pure.
+// Encodes a DNS query and parses its response (RFC 1035, section 4). The functions are pure.
 //
-// The server may be any pod, so a response is not trusted: every read is checked, and a name has a limited number of labels and pointers.
+// The server may be any pod, so a response is not trusted. Every read is bounds-checked, and the number of labels and
+// pointers in a name is limited.
 
 import { formatIp } from '../../runtime/std/index.js'
 import { type DnsAnswer, type DnsQuestion, type DnsRecord, dnsTypes } from './protocol.js'
@@ -15,7 +16,7 @@ const typeNames = new Map([...typeNumbers].map(([name, number]) => [number, name
 
 const words = (...values: readonly number[]): number[] => values.flatMap(value => [value >> 8, value & 255])
 
-/** Undefined: no message can hold this name or type. */
+/** Returns undefined if the name or the type cannot be encoded in a DNS message. */
 export function writeQuery(id: number, { name, type }: DnsQuestion): Uint8Array | undefined {
   const labels = (name === '' ? [] : name.split('.')).map(label => new TextEncoder().encode(label))
   const bytes = [...labels.flatMap(label => [label.length, ...label]), 0]
@@ -25,7 +26,10 @@ export function writeQuery(id: number, { name, type }: DnsQuestion): Uint8Array 
   return Uint8Array.from([...words(id, flags.recursionDesired, 1, 0, 0, 0), ...bytes, ...words(number, 1)])
 }
 
-/** Reads the answer section, and skips types that `DnsRecord` lacks. Undefined: it is no valid response to the query `id`. */
+/**
+ * Parses the answer section, and skips record types that `DnsRecord` lacks. Returns undefined if the bytes are not a
+ * valid response to the query `id`.
+ */
 export function readResponse(id: number, bytes: Uint8Array): DnsAnswer | 'truncated' | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   try {
@@ -74,7 +78,7 @@ function recordAt(view: DataView, name: string, type: DnsRecord['type'] | undefi
   }
 }
 
-/** A string with its length in the byte before it. */
+/** Reads a string that is prefixed with a one-byte length. */
 const stringAt = (view: DataView, at: number): string =>
   String.fromCharCode(...Array.from({ length: view.getUint8(at) }, (_, index) => view.getUint8(at + 1 + index)))
 

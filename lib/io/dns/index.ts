@@ -1,4 +1,4 @@
-// dns: the port that serves DNS, and a resolver for actors.
+// Exports the port that serves DNS, and a resolver for actors.
 
 export * from './protocol.js'
 export { namesToTry, type Resolving, readResolvConf } from './resolv-conf.js'

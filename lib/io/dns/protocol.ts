@@ -1,7 +1,7 @@
-// dns: a port that speaks DNS (RFC 1035), over UDP and TCP, for an owner who knows names.
+// Defines the port that serves DNS (RFC 1035) over UDP and TCP. The actor that owns the port resolves the names.
 //
-// The port reads and writes the messages; the owner is asked one question at a time and answers with records as plain data.
-// An answer that is too long for a datagram is cut after a whole record, and its client asks again over TCP.
+// The port parses and encodes the messages. It sends each question to the owner, which replies with records as plain
+// data. A response that does not fit in a datagram is truncated at a record boundary, and the client retries over TCP.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 import { formatIp, type Ip, isFour, parseIp } from '../../runtime/std/index.js'
@@ -12,33 +12,36 @@ export const dnsPort: PortKind<DnsProtocol> = { name: 'dns' }
 export const nameServerPort = 53
 export const dnsTypes = { A: 1, NS: 2, CNAME: 5, SOA: 6, PTR: 12, MX: 15, TXT: 16, AAAA: 28, SRV: 33, ANY: 255 } as const
 
-/** In a network namespace of the cluster's own, slirp4netns and pasta pass what is asked here on to the host's name server. */
+/** When the cluster has its own network namespace, slirp4netns and pasta forward queries for this address to the host's name server. */
 export const worldNameserver = '10.0.2.3'
 
 export interface DnsProtocol {
-  /** Refused as `listen` of the sockets port is. It listens until its owner's life ends. */
+  /** Listens until the owner exits. Rejects in the same cases as `listen` of the sockets port. */
   serve(at: SocketAddress): SocketAddress & { readonly moved: boolean }
 }
 
-/** What an owner that serves must accept. */
+/** The messages that an owner must handle after it calls `serve`. */
 export interface DnsOwner {
   question(question: DnsQuestion): DnsAnswer
 }
 
 export interface DnsQuestion {
-  readonly name: string // Fully qualified, as it was asked for, without a final dot.
-  readonly type: string // `A`, `SRV`, ...
+  readonly name: string // The fully qualified name as the client spelled it, without a trailing dot.
+  readonly type: string // The record type, such as `A` or `SRV`.
 }
 
 export interface DnsAnswer {
-  /** NXDOMAIN: there is no such name. Without records NOERROR says that it has none of that type. */
+  /** NXDOMAIN means that the name does not exist. NOERROR without records means that the name has no records of that type. */
   readonly status: 'NOERROR' | 'NXDOMAIN' | 'REFUSED' | 'SERVFAIL'
   readonly records: readonly DnsRecord[]
-  /** For a negative response: the zone's SOA record, which says how long to cache it (RFC 2308, section 3). */
+  /** In a negative response, this holds the zone's SOA record, which says how long to cache the response (RFC 2308, section 3). */
   readonly authority?: readonly DnsRecord[]
-  /** What its client would ask next. */
+  /** Records that the client would otherwise query next. */
   readonly additional: readonly DnsRecord[]
-  /** The name, or the alias that the records end with, is not the owner's. Where pods are real, the port asks `worldNameserver`; for other machines, the host's. */
+  /**
+   * Set if the name, or the final CNAME target, is outside the owner's zones. The port then forwards the query to
+   * `worldNameserver` if pods are real, or to the host's name server for clients on other machines.
+   */
   readonly isForeign?: true
 }
 
@@ -51,14 +54,14 @@ export type DnsRecord =
 
 const [reverseFour, reverseSix] = ['.in-addr.arpa', '.ip6.arpa']
 
-/** The name under which it is asked whose an address is (RFC 1035, 3.5; RFC 3596, 2.5). */
+/** Returns the name for a reverse lookup of the address (RFC 1035, 3.5; RFC 3596, 2.5). */
 export function reverseNameOf(address: string): string {
   const ip = parseIp(address)
   if (ip === undefined || isFour(ip)) return `${address.split('.').reverse().join('.')}${reverseFour}`
   return `${[...hexOf(ip)].reverse().join('.')}${reverseSix}`
 }
 
-/** Undefined: that is no such name. */
+/** Returns the address in a reverse lookup name, or undefined if the name is not in a reverse zone. */
 export function addressOfReverse(name: string): string | undefined {
   if (name.endsWith(reverseFour)) return name.slice(0, -reverseFour.length).split('.').reverse().join('.')
   if (!name.endsWith(reverseSix)) return undefined
@@ -69,9 +72,12 @@ export function addressOfReverse(name: string): string | undefined {
 
 const hexOf = (ip: Ip): string => ip.map(word => word.toString(16).padStart(8, '0')).join('')
 
-/** As kubeadm sets it for CoreDNS. */
+/** This is the TTL that kubeadm configures for CoreDNS. */
 export const dnsTtlSeconds = 30
-/** Serial, refresh, retry, expire, and how long a negative answer holds. The times are CoreDNS's; nobody copies the zone, so the serial stays. */
+/**
+ * The SOA record's serial, refresh, retry, expire and negative-caching TTL. The times match CoreDNS. The serial is
+ * constant, because the zone is never transferred.
+ */
 export const dnsSoaTimes: readonly number[] = [1, 7200, 1800, 86_400, dnsTtlSeconds]
-/** As CoreDNS gives every SRV record. */
+/** CoreDNS gives every SRV record this priority. */
 export const dnsPriority = 0

@@ -1,4 +1,4 @@
-// ResolvConf: how a short name is looked up, as resolv.conf(5) has it. Pure.
+// Parses resolv.conf(5) and expands short names with its search list. The functions are pure.
 
 export interface Resolving {
   readonly servers: readonly string[]
@@ -14,7 +14,10 @@ export function readResolvConf(text: string): Resolving {
   }
 }
 
-/** Fully qualified names in the order in which to try them: a short one with each suffix first (ndots), others as they are first. */
+/**
+ * Returns the fully qualified names to try, in order. A name with fewer than `ndots` dots is tried with the search
+ * suffixes first. Any other name is tried unchanged first.
+ */
 export function namesToTry(name: string, { search, ndots }: Resolving): readonly string[] {
   const bare = name.replace(/\.$/, '')
   if (name.endsWith('.')) return [bare]

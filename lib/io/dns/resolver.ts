@@ -1,13 +1,14 @@
-// A stub resolver for actors: it asks name servers in turn over UDP, and over TCP if the response does not fit a datagram.
+// Implements a stub resolver for actors. It queries each name server in turn over UDP, and retries over TCP if the
+// response is truncated.
 
 import { ask, type Flow, type Ref, sleep } from '../../runtime/actor/index.js'
 import type { SocketsProtocol, Transport } from '../sockets/index.js'
 import { readResponse, writeQuery } from './client-message.js'
 import { type DnsAnswer, type DnsQuestion, nameServerPort } from './protocol.js'
 
-/** The time that all attempts of one lookup share. */
+/** The total timeout for all attempts of one lookup. */
 const lookupMs = 4_500
-/** After a refusal. A pod may start a moment before the Service `kube-dns` listens. */
+/** The delay after "connection refused". A pod may start just before the Service `kube-dns` listens. */
 const pauseMs = 500
 const graceMs = 1_000
 const bodyBytesMax = 2 + 65_535
@@ -24,7 +25,7 @@ export class StubResolver {
     this.#attempts = servers.length === 1 ? [...servers, ...servers] : servers
   }
 
-  /** Undefined: no server responded. */
+  /** Returns undefined if no server responded. */
   *lookup(question: DnsQuestion): Flow<DnsAnswer | undefined> {
     const id = ++this.#lastId & 0xffff
     const query = writeQuery(id, question)

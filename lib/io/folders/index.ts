@@ -1,3 +1,3 @@
-// folders: the port that makes and removes folders of the host.
+// Exports the port that creates and removes directories on the host.
 
 export * from './protocol.js'

@@ -1,17 +1,17 @@
-// folders: a port for the directory of the host that a kubelet shares with its drivers: places for what they mount, and what the kubelet must still
-// know of them when it starts anew.
+// Defines the port for the host directory that a kubelet shares with its drivers. The directory holds their mount
+// points, and the state that the kubelet needs after a restart.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 
 export const foldersPort: PortKind<FoldersProtocol> = { name: 'folders' }
 
 export interface FoldersProtocol {
-  /** Makes it, and those above. Refused `io`. */
+  /** Creates the directory and its parents. Rejects with `io` on failure. */
   make(folder: { readonly path: string }): void
-  /** If it is empty, or a link; what holds anything stays. Answers whether it is gone. */
+  /** Removes an empty directory or a link, but never a directory with content. Returns true if the path no longer exists. */
   remove(folder: { readonly path: string }): boolean
-  /** The whole file, or nothing of it. Refused `io`. */
+  /** Writes the file atomically. Rejects with `io` on failure. */
   write(file: { readonly path: string; readonly text: string }): void
-  /** Null: there is none. */
+  /** Returns null if the file does not exist. */
   read(file: { readonly path: string }): string | null
 }

@@ -1,4 +1,4 @@
-// grpc-client: the port that calls a gRPC server.
+// Exports the port that calls gRPC servers.
 
 export {
   type GrpcClientProtocol,

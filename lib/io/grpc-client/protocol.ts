@@ -1,9 +1,9 @@
-// grpc-client: a port that calls gRPC servers: unary calls and streams, each at the endpoint that its owner names.
+// Defines the port that makes unary and streaming gRPC calls, each to an endpoint that the port's owner chooses.
 //
-// HTTP/2, TLS, framing and connections are the port's; which endpoint to ask, what bytes mean and what to do after a failure is the
-// owner's. Nothing is sent twice. A failure has gRPC's code (`UNAVAILABLE`) and text. It is definite where the server says that it
-// declined, and where it is known that nothing was sent: no connection could be made. A deadline, a connection that broke and every
-// other code are indefinite: the server may have done it, or may yet.
+// The port handles HTTP/2, TLS, framing and connections. The owner chooses the endpoint, encodes the messages and
+// handles failures. The port never retries. A failure has a gRPC code (such as `UNAVAILABLE`) and a message. It is
+// definite if the server rejected the call, or if nothing was sent because no connection could be made. Deadlines,
+// broken connections and all other codes are indefinite: the server may have executed the call, or may still do so.
 
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
 
@@ -11,40 +11,41 @@ export const grpcClientPort: PortKind<GrpcClientProtocol> = { name: 'grpc-client
 
 export interface GrpcClientProtocol {
   /**
-   * Names the servers. Connections are made when they are first needed, and made again when they broke. Asked again, it replaces
-   * what there was: streams end, unary calls under way go on. Refused with `invalid`: no URL, or certificates that cannot be read.
+   * Sets the endpoints. Connections are opened on first use and reopened after they break. A second call replaces the
+   * endpoints, which ends open streams but lets unary calls finish. Rejects with `invalid` if a URL or a certificate
+   * cannot be parsed.
    */
   connect(options: GrpcConnectOptions): void
-  /** One request, one answer. The deadline is the asker's. */
+  /** Sends one request and returns the response. The call inherits the caller's deadline. */
   unary(call: GrpcUnaryCall): Uint8Array
-  /** What the server sends, message by message. It ends with the server's status; closing it cancels the call. */
+  /** Opens a stream of the server's messages, which ends with the server's status. Closing the stream cancels the call. */
   stream(call: GrpcStreamCall): Stream<Uint8Array>
-  /** One more message to the server of that stream; lost if the stream is over. */
+  /** Sends another message on a stream. The message is dropped if the stream has ended. */
   send(message: { readonly stream: number; readonly message: Uint8Array }): void
-  /** How each connection stands. */
+  /** Returns the state of each connection. */
   state(): readonly { readonly endpoint: string; readonly state: GrpcConnectionState }[]
 }
 
 export type GrpcConnectionState = 'idle' | 'connecting' | 'ready' | 'failing'
 
 export interface GrpcConnectOptions {
-  /** `http://host:port` or `https://host:port`. */
+  /** Each endpoint is `http://host:port` or `https://host:port`. */
   readonly endpoints: readonly string[]
-  /** For https. By default, the system's CAs are trusted and no client certificate is sent. */
+  /** The TLS settings for https endpoints. By default, the system's CAs are trusted and no client certificate is sent. */
   readonly tls?: { readonly caPem?: string; readonly certPem?: string; readonly keyPem?: string }
-  /** Sent with every call, such as a token. */
+  /** Metadata to send with every call, such as a token. */
   readonly metadata?: Readonly<Record<string, string>>
 }
 
 export interface GrpcUnaryCall {
   readonly endpoint: string
-  readonly method: string // `/etcdserverpb.KV/Range`
+  readonly method: string // For example, `/etcdserverpb.KV/Range`.
   readonly message: Uint8Array
   readonly metadata?: Readonly<Record<string, string>>
 }
 
 export interface GrpcStreamCall {
-  /** The owner's name for it, to `send` to; not one that is in use. */
+  /** An id that the owner chooses and later passes to `send`. It must not be in use. */
   readonly stream: number
   readonly endpoint: string
   readonly method: string

@@ -1,3 +1,3 @@
-// grpc-health: the port that asks a gRPC server for its health.
+// Exports the port that checks the health of a gRPC server.
 
 export { type GrpcHealthAnswer, type GrpcHealthProtocol, type GrpcHealthQuery, grpcChecksMax, grpcHealthPort } from './protocol.js'

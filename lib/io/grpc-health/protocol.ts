@@ -1,6 +1,8 @@
-// grpc-health: a port that asks a gRPC server how it is: one call of grpc.health.v1.Health/Check, on a connection of its own.
+// Defines the port that checks the health of a gRPC server. Each check calls grpc.health.v1.Health/Check on a new
+// connection.
 //
-// It goes where the cluster's sockets go: from the asker's address, to where a moved port is really served, and not through a cut.
+// The connection is routed like the cluster's other sockets. It comes from the caller's address, follows port
+// remappings, and is blocked by network partitions.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 import type { SocketAddress } from '../sockets/index.js'
@@ -8,19 +10,22 @@ import type { SocketAddress } from '../sockets/index.js'
 export const grpcHealthPort: PortKind<GrpcHealthProtocol> = { name: 'grpc-health' }
 
 export interface GrpcHealthProtocol {
-  /** What the server said. Refused with `unreachable`: no connection, or whoever listens speaks no gRPC; with `timeout`: no answer. */
+  /**
+   * Returns the server's response. Rejects with `unreachable` if the connection fails or the server does not support
+   * gRPC, and with `timeout` if it does not respond.
+   */
   check(query: GrpcHealthQuery): GrpcHealthAnswer
 }
 
 export interface GrpcHealthQuery extends SocketAddress {
-  readonly service: string // Empty: the server as a whole.
+  readonly service: string // An empty name checks the server as a whole.
   readonly from?: string
   readonly userAgent?: string
   readonly timeoutMs: number
 }
 
 export interface GrpcHealthAnswer {
-  readonly code: number // As in `grpcCodes`. Unless it is 0, the server has not judged.
+  readonly code: number // One of `grpcCodes`. `status` is only meaningful if this is 0.
   readonly text: string
   readonly status: number // HealthCheckResponse.ServingStatus: 0 UNKNOWN, 1 SERVING, 2 NOT_SERVING, 3 SERVICE_UNKNOWN.
 }

@@ -1,13 +1,13 @@
-// Frames: how gRPC's messages stand in a stream: a byte that says whether it is compressed, four of length, and the message.
+// Implements gRPC's message framing. Each frame has a one-byte compression flag, a four-byte length and the message.
 //
-// https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md is what it follows.
+// See https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
 
 import { concatBytes } from '../../runtime/std/index.js'
 import { type GrpcStatus, grpcCodes } from './protocol.js'
 
 export const frameHeaderBytes = 5
 
-/** Writes the header of a message that stands in `bytes` from `frameHeaderBytes` on. */
+/** Fills in the frame header. The message must start at offset `frameHeaderBytes` of `bytes`. */
 export function writeFrameHeader(bytes: Uint8Array): void {
   const length = bytes.length - frameHeaderBytes
   bytes[0] = 0
@@ -24,7 +24,7 @@ export function frameOf(message: ArrayLike<number>): Uint8Array {
   return frame
 }
 
-/** Cuts the chunks of a stream into messages, for servers and clients. */
+/** Splits a byte stream into messages. Both servers and clients use it. */
 export class FrameReader {
   readonly #messageBytesMax: number
   #chunks: Uint8Array[] = []
@@ -39,11 +39,11 @@ export class FrameReader {
     return this.#bytes > 0
   }
 
-  /** Hands over each message that is whole now. A status says why the stream cannot be read on. */
+  /** Passes each complete message to `take`. Returns an error status if the stream cannot be read any further. */
   read(chunk: Uint8Array, take: (message: Uint8Array) => void): GrpcStatus | undefined {
     let bytes = chunk
     if (this.#bytes > 0) {
-      // Chunks are joined only once a whole message is there: a large one comes in many.
+      // A large message arrives in many chunks, so join them only once the message is complete.
       this.#chunks.push(chunk)
       this.#bytes += chunk.length
       if (this.#bytes < this.#bytesWanted) return undefined
@@ -67,7 +67,7 @@ export class FrameReader {
     return undefined
   }
 
-  // The texts are grpc-go's, which clients of etcd know.
+  // The error messages match grpc-go's, because etcd clients recognize them.
   #fault(compressed: number, length: number): GrpcStatus | undefined {
     if (length > this.#messageBytesMax)
       return { code: grpcCodes.resourceExhausted, text: `grpc: received message larger than max (${length} vs. ${this.#messageBytesMax})` }

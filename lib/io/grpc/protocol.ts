@@ -1,26 +1,34 @@
-// grpc: a port that serves gRPC on a real socket, and hands calls to its owner: whole ones of unary methods, messages of streams.
+// Defines the port that serves gRPC on a real socket. It passes unary calls to its owner whole, and streams message by
+// message.
 //
-// HTTP/2, TLS, framing, deadlines and limits are the port's; what a message means is the owner's. Messages that arrive are bare
-// bytes. Messages that leave are framed (`frameHeaderBytes`: no compression, length), so that they are written as they are, the same
-// bytes to any number of streams.
+// The port handles HTTP/2, TLS, framing, deadlines and limits, and the owner interprets the messages. Incoming messages
+// have no frame header. Outgoing messages already include one (`frameHeaderBytes`, without compression), so the same
+// bytes can be written unchanged to any number of streams.
 //
-// Guarantee: of each call that was told, either the owner finishes it, or `grpcClosed` comes, once: the client gave up, its deadline
-// passed, or it broke the protocol. After either nothing of that call comes any more.
+// Every call that reaches the owner is either finished by the owner or followed by exactly one `grpcClosed`, which
+// means that the client cancelled, exceeded its deadline or violated the protocol. After that, the owner receives
+// nothing more for the call.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 import type { ListeningProtocol, ServerOptions } from '../sockets/index.js'
 
 export const grpcPort: PortKind<GrpcProtocol> = { name: 'grpc' }
 
-/** What the owner asks of the port. A call is named by the `id` it came with; of one that is over, everything is ignored. */
+/** The messages that the owner sends to the port. They identify a call by its `id`, and are ignored if the call has ended. */
 export interface GrpcProtocol extends ListeningProtocol<GrpcListenOptions> {
-  /** The one message of an answer, and status OK. */
+  /** Sends a single response message and ends the call with status OK. */
   respond(response: { readonly id: number; readonly frame: Uint8Array }): void
-  /** As `respond`, of a large one: answered once the client has all of it or is gone. One that is slower than `withinMs` has its stream reset. */
+  /**
+   * Works like `respond`, for a large response. Replies once the client has received it or has disconnected. If that
+   * takes longer than `withinMs`, the stream is reset.
+   */
   deliver(response: { readonly id: number; readonly frame: Uint8Array; readonly withinMs: number }): object
-  /** The same message to every stream. One that has `bufferedMessageBytesMax` waiting for its client is told as stalled. */
+  /**
+   * Sends the same message on each stream. A stream that buffers more than `bufferedMessageBytesMax` is reported with
+   * `grpcStalled`.
+   */
   send(fanout: { readonly ids: readonly number[]; readonly frame: Uint8Array }): void
-  /** Ends a call with a status; what was sent before arrives before it. */
+  /** Ends a call with a status, which arrives after all earlier messages. */
   finish(end: { readonly id: number } & GrpcStatus): void
 }
 
@@ -29,22 +37,22 @@ export interface GrpcStatus {
   readonly text: string
 }
 
-/** With `clientCaPem`, clients must show a certificate that one of these signed; a connection without is closed. */
+/** If `clientCaPem` is set, clients must present a certificate signed by one of its CAs. Other connections are closed. */
 export interface GrpcListenOptions extends ServerOptions {
-  /** By path, `/etcdserverpb.KV/Put`. Any other is answered Unimplemented by the port. */
+  /** The served methods by path, such as `/etcdserverpb.KV/Put`. The port responds to any other method with Unimplemented. */
   readonly methods: Readonly<Record<string, { readonly requestStream: boolean }>>
-  readonly messageBytesMax: number // Received; a larger one ends its call.
+  readonly messageBytesMax: number // The size limit for a received message. A larger message ends its call.
 }
 
-/** What the owner must accept. All of it comes as tells. */
+/** The messages that the port's owner must handle. All are sent with `tell`. */
 export interface GrpcOwner {
   grpcCall(call: GrpcCall): void
-  /** One more message of a client's stream. */
+  /** Delivers the next message of a client stream. */
   grpcMessage(message: { readonly id: number; readonly message: Uint8Array }): void
-  /** The client sends no more; it still reads. */
+  /** The client has finished sending, but still reads responses. */
   grpcHalfClosed(call: { readonly id: number }): void
   grpcClosed(call: { readonly id: number }): void
-  /** The stream's client does not read. `grpcDrained` follows when it has caught up, unless the call ends before. */
+  /** The client is not reading the stream. `grpcDrained` follows when it catches up, unless the call ends first. */
   grpcStalled(call: { readonly id: number; readonly bufferedBytes: number }): void
   grpcDrained(call: { readonly id: number }): void
 }
@@ -54,13 +62,13 @@ export interface GrpcCall {
   readonly method: string
   /** The request of a unary or server-streaming method. Null for other methods, whose messages follow. */
   readonly message: Uint8Array | null
-  readonly timeoutMs: number // Infinity: no deadline. The port ends the call when it is over.
-  readonly metadata: Readonly<Record<string, string>> // The headers that are the client's own: not HTTP/2's, not gRPC's.
+  readonly timeoutMs: number // The port ends the call after this time. Infinity means that there is no deadline.
+  readonly metadata: Readonly<Record<string, string>> // The client's custom headers, excluding those of HTTP/2 and gRPC.
   /** The common name of a verified client certificate. */
   readonly client: string | null
 }
 
-/** The status codes, as gRPC numbers them. */
+/** The standard gRPC status codes. */
 export const grpcCodes = {
   ok: 0,
   cancelled: 1,
@@ -81,10 +89,10 @@ export const grpcCodes = {
   unauthenticated: 16
 } as const
 
-/** `deadlineExceeded` of 4. */
+/** Returns the name of a status code, such as `deadlineExceeded` for 4. */
 export const grpcCodeName = (code: number): string | undefined => Object.keys(grpcCodes)[code]
 
 export const bufferedMessageBytesMax = 4 << 20
 
-/** What a client holds of a stream that its owner has not taken; over it the server is made to wait. */
+/** The number of unread stream messages that a client port buffers for its owner before it applies backpressure to the server. */
 export const grpcStreamMessagesMax = 64

@@ -1,4 +1,4 @@
-// http: the port that serves HTTP, and streams over it.
+// Exports the port that serves HTTP and the streaming protocols on top of it.
 
 export * from './protocol.js'
 export { httpPortOf } from './sim.js'

@@ -1,7 +1,7 @@
-// http: a port that serves HTTP/1.1 and HTTP/2 on a real socket, and hands whole requests to its owner.
+// Defines the port that serves HTTP/1.1 and HTTP/2 on a real socket, and passes complete requests to its owner.
 //
-// TLS, framing, body limits and back-pressure are the port's; what to answer is the owner's. Bodies are bytes.
-// The port keeps at most `bufferedBytesMax` a stream; a stream over it is told as stalled, once, and may be aborted.
+// The port handles TLS, framing, body limits and backpressure, and the owner decides how to respond. Bodies are raw
+// bytes. A stream that buffers more than `bufferedBytesMax` is reported once as stalled, and may be aborted.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 import type { HeaderFields, ListeningProtocol, SentHeaders, ServerOptions, SocketAddress } from '../sockets/index.js'
@@ -9,22 +9,26 @@ import type { HttpStreamsProtocol } from './streams.js'
 
 export const httpPort: PortKind<HttpProtocol> = { name: 'http' }
 
-/** What the owner asks of the port. A request is named by the `id` it came with. */
+/** The messages that the owner sends to the port. They identify a request by its `id`. */
 export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<HttpListenOptions> {
-  /** From its next connection on, a listener over TLS shows that certificate. */
+  /** Replaces the certificate that a TLS listener presents to new connections. */
   identify(listener: SocketAddress & { readonly certPem: string; readonly keyPem: string }): void
-  /** The whole answer. Asked, it is answered once the client has taken it, or is gone. */
+  /** Sends a complete response. With `ask`, the reply comes once the client has received the response or has disconnected. */
   respond(response: HttpResponse): void
-  /** The head of an answer whose body follows by `write` and `end`. */
+  /** Sends the response headers. The body follows with `write` and `end`. */
   begin(response: Omit<HttpResponse, 'body'>): void
   /**
-   * The same bytes to every stream: one call, whatever their number. Told, a stream over `bufferedBytesMax` is stalled.
-   * Asked, it is answered once every stream has taken the bytes: how one writes much without stalling anybody.
+   * Writes the same bytes to any number of streams. With `tell`, a stream that exceeds `bufferedBytesMax` is reported
+   * as stalled. With `ask`, the reply comes once every stream has accepted the bytes, so the owner can write a lot
+   * without stalling a stream.
    */
   write(fanout: { readonly ids: readonly number[]; readonly bytes: Uint8Array }): void
   end(streams: { readonly ids: readonly number[] }): void
   abort(streams: { readonly ids: readonly number[] }): void
-  /** The client of that request has proved who he is: its connection is no longer a stranger's. */
+  /**
+   * Reports that the request's client has authenticated. The limits for unauthenticated connections then no longer
+   * apply to its connection.
+   */
   authenticated(request: { readonly id: number }): void
   /** Resets the TCP connection on which that request came, with all other requests on it. */
   resetConnection(request: { readonly id: number }): void
@@ -32,12 +36,18 @@ export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<Htt
   dropConnection(request: { readonly id: number }): void
 }
 
-/** With `clientCaPem`, client certificates are asked for, and accepted if one of these signed them. */
+/** If `clientCaPem` is set, the server requests client certificates, and accepts those signed by one of its CAs. */
 export interface HttpListenOptions extends ServerOptions {
   readonly bodyBytesMax: number
-  /** A request without a body may ask to go on in another protocol: its owner answers it, or takes its streams. Default: such a wish is overheard. */
+  /**
+   * Allows a request without a body to ask for a protocol upgrade. The owner then either responds normally or takes
+   * over its streams. By default the `Upgrade` header is ignored.
+   */
   readonly upgrades?: true
-  /** Connections from other machines have tight limits (node/strangers.ts) until a client certificate is accepted, or the owner sends `authenticated`. */
+  /**
+   * Applies strict limits (`strangers.ts`) to connections from other machines, until a client certificate is accepted
+   * or the owner sends `authenticated`.
+   */
   readonly awaitsProof?: true
 }
 
@@ -45,41 +55,41 @@ export interface HttpResponse {
   readonly id: number
   readonly status: number
   readonly headers: SentHeaders
-  /** The port compresses the body, and says so in the head. */
+  /** Makes the port compress the body and set `Content-Encoding`. */
   readonly encoding?: 'gzip'
-  /** Several pieces stand one after the other. */
+  /** An array of chunks is sent in order, as one body. */
   readonly body: Uint8Array | readonly Uint8Array[]
 }
 
-/** What the owner must accept. All of it comes as tells. */
+/** The messages that the port's owner must handle. All are sent with `tell`. */
 export interface HttpOwner {
   httpRequest(request: HttpRequest): void
-  /** The client went away before it was answered whole (by `respond` or `end`). Nothing more will be sent to it. */
+  /** The client disconnected before `respond` or `end` completed the response. Nothing more will be sent to it. */
   httpClosed(stream: { readonly id: number }): void
-  /** The stream's client does not read: `bufferedBytes` wait for it. */
+  /** The client is not reading the stream, and `bufferedBytes` are queued for it. */
   httpStalled(stream: { readonly id: number; readonly bufferedBytes: number }): void
 }
 
 export interface HttpRequest extends HeaderFields {
   readonly id: number
   readonly method: string
-  readonly path: string // With its query, as sent.
+  readonly path: string // The raw path, including the query string.
   readonly body: Uint8Array
-  /** The subject of a verified client certificate: common name and organizations; and the SHA-256 of the certificate, in hex. */
+  /** The common name and organizations of the verified client certificate, and its SHA-256 digest in hex. */
   readonly client: { readonly commonName: string; readonly organizations: readonly string[]; readonly digest?: string } | null
-  /** The common name of a certificate that is a proxy's. */
+  /** The common name of the client certificate, if the front proxy CA signed it. */
   readonly proxy?: string
-  /** The URIs of a certificate that `podCaPem` vouches for. */
+  /** The URIs in the client certificate, if `podCaPem` signed it. */
   readonly podUris?: readonly string[]
-  /** It showed a certificate that none of the listener's authorities signed, or whose time is over. */
+  /** True if the client presented a certificate that has expired or that none of the listener's CAs signed. */
   readonly refusedCertificate?: boolean
-  /** Nobody has authenticated on its connection yet (`awaitsProof`). */
+  /** Set if the request's connection has not authenticated yet. See `awaitsProof`. */
   readonly isOfStranger?: true
   readonly remoteAddress: string
   readonly remotePort?: number
   readonly localAddress: string
   readonly localPort?: number
-  /** `too large`: the body was over the limit and was not kept. */
+  /** Set if the body exceeded the size limit and was discarded. */
   readonly fault?: 'too large'
 }
 

@@ -1,10 +1,10 @@
-// The simulated http port. In a world, clients are actors and speak by message, so nobody comes in over HTTP.
+// Implements the HTTP port for the simulator. Simulated clients are actors that send messages, so no HTTP request ever arrives.
 
 import type { Actor, Refusal } from '../../runtime/actor/index.js'
 import { refuse } from '../../runtime/actor/index.js'
 import type { HttpProtocol } from './protocol.js'
 
-/** Listens wherever it is asked to, and never has a request to hand over. */
+/** Creates a port that accepts every `listen` and never delivers a request. */
 export function httpPortOf(): Actor<HttpProtocol, void, null> {
   const nobody = (): void => undefined
   const absent = (): Refusal => refuse('not found', 'nobody asks over HTTP here')

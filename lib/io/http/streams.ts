@@ -1,27 +1,35 @@
-// HttpStreams: what the http port does with a request that asks to go on in another protocol: a remote command, forwarded ports, or whatever
-// another server makes of it. It speaks WebSocket (`*.channel.k8s.io`, SPDY within it) and SPDY/3.1, so that its owner sees only streams.
+// Defines how the HTTP port handles upgrade requests: remote commands, port forwarding, and upgrades relayed to another
+// server. The port implements WebSocket (`*.channel.k8s.io` and tunneled SPDY) and SPDY/3.1, so its owner only sees
+// streams.
 //
-// Guarantee: nobody is ahead of who reads: a client that sends more than `heardBytesMax` waits, and `say` is answered when its bytes have left.
-// A conversation is an address: whoever knows the port and the id may hear and say, in whatever thread he is.
+// Both directions have backpressure. A client is blocked once `heardBytesMax` of its input is unread, and `say` replies
+// only after its bytes are sent. A session is identified by the port and an id, so an actor in any thread can read and
+// write it.
 
 import type { Ref } from '../../runtime/actor/index.js'
 import type { Destination, SentHeaders, Trust } from '../sockets/index.js'
 
 export interface HttpStreamsProtocol {
   /**
-   * Sends the request on to another server, and back what that answers: a body of any length, or an upgrade with all that follows. The owner has
-   * nothing more to do with it, and gets `httpClosed` when it is over. Refused with the system's code if nobody answers there: then it is still the
-   * owner's to answer.
+   * Proxies the request to another server and relays the response, which may be a body of any length or an upgraded
+   * connection. The owner has nothing more to do, and receives `httpClosed` at the end. Rejects with the system's error
+   * code if the server does not respond, in which case the owner must still respond to the client.
    */
   relay(way: HttpRelay): HttpRelayed
-  /** Begins a conversation, once the client has opened its streams. `invalid`: it speaks none of these protocols; it was told so. */
+  /**
+   * Starts a remote command session, and replies once the client has opened its streams. Rejects with `invalid` if the
+   * client supports none of the protocols. The client has then already received an error.
+   */
   converse(wanted: WantedStreams): void
-  /** What the client sends next. */
+  /** Waits for the client's next input. */
   hear(at: { readonly id: number }): Heard
   say(said: { readonly id: number; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
-  /** How it ended, as a Status; `text` is for clients that know no such thing. */
+  /** Ends the session and reports the result as a `Status`. Clients whose protocol has no `Status` receive `text` instead. */
   conclude(end: { readonly id: number; readonly status: object; readonly text: string }): void
-  /** Connects the client to ports of that address, for as long as it likes. `ports`: for clients that name them in the request. */
+  /**
+   * Forwards the client's connections to ports at the address, until the client disconnects. `ports` is for clients
+   * that list the ports in the request.
+   */
   forward(to: HttpForward): void
 }
 
@@ -30,7 +38,7 @@ export interface HttpForward {
   readonly address: string
   readonly pod: string
   readonly ports: readonly number[]
-  /** The path of the pod's network namespace: localhost there is dialled instead of `address`. */
+  /** The path of the pod's network namespace. If it is set, the port connects to localhost in that namespace instead of `address`. */
   readonly networkNamespace?: string | undefined
 }
 
@@ -39,30 +47,31 @@ export interface HttpRelay extends Destination {
   readonly scheme: 'http' | 'https'
   readonly method: string
   readonly path: string
-  /** Those for the other server (`endToEnd`); the port adds those of the connection. */
+  /** The end-to-end headers to forward (see `endToEnd`). The port adds the hop-by-hop headers. */
   readonly headers: SentHeaders
   readonly body: Uint8Array
-  /** Who must answer over TLS, and how the port shows who it is. Absent: anybody. */
+  /** How to verify the server over TLS, and which client certificate to present. By default any server is accepted. */
   readonly trust?: Trust
-  /** Fields that the client is told besides those of the answer. An upgrade is passed on as it is. */
+  /** Headers to add to the relayed response. An upgrade response is relayed unchanged. */
   readonly marks?: Readonly<Record<string, string>>
-  /** For the other server to begin its answer. */
+  /** How long to wait for the other server to start its response. */
   readonly timeoutMs: number
   /**
-   * Only the body of a 200 is wanted, which the client gets under this head, also over WebSocket. Any other answer is the owner's: see
-   * `HttpRelayed`.
+   * If this is set, only the body of a 200 response is relayed, with these headers or over WebSocket. Any other
+   * response is returned to the owner in `HttpRelayed`.
    */
   readonly bodyUnder?: SentHeaders
   /**
-   * The other server is upstream's kubelet, and this a remote command with these streams, or forwarded ports. What clients speak over WebSocket
-   * and the kubelet does not is translated to SPDY. An answer that is neither an upgrade nor an error is the owner's.
+   * Set if the other server is an upstream kubelet and the request is a remote command with these streams, or port
+   * forwarding. WebSocket protocols that the kubelet does not support are translated to SPDY. A response that is
+   * neither an upgrade nor an error is returned to the owner.
    */
   readonly translates?: Omit<WantedStreams, 'id'> | 'ports'
 }
 
 export interface HttpRelayed {
   readonly status: number
-  /** The beginning of an answer that was not passed on: the request is still the owner's to answer. */
+  /** The start of a response body that was not relayed. If this is set, the owner must still respond to the client. */
   readonly withheld?: string
 }
 
@@ -80,16 +89,16 @@ export type Heard =
   | { readonly kind: 'resize'; readonly columns: number; readonly rows: number }
   | { readonly kind: 'gone' }
 
-/** Where to find the other end of a conversation. */
+/** Identifies a remote command session on an HTTP port. */
 export interface ConversationRef {
   readonly port: Ref<HttpStreamsProtocol>
   readonly id: number
 }
 
-/** Sent by a client and not heard yet. */
+/** The limit on client input that has been received but not yet read. */
 export const heardBytesMax = 256 << 10
 
-/** As upstream tells how a command ended: its exit code, or why there is none. */
+/** Builds the `Status` that upstream reports when a command ends. `end` is the exit code, or an error message if there is none. */
 export function conclusionOf(end: number | string): { readonly status: object; readonly text: string } {
   if (end === 0) return { status: { metadata: {}, status: 'Success' }, text: '' }
   if (typeof end === 'string') {

@@ -1,3 +1,3 @@
-// local-grpc: the port that speaks gRPC over Unix sockets.
+// Exports the port that makes gRPC calls over Unix sockets.
 
 export { type LocalGrpcProtocol, type LocalSocket, localAnswerBytesMax, localGrpcPort } from './protocol.js'

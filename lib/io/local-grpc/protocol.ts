@@ -1,34 +1,37 @@
-// local-grpc: a port that asks programs of this machine by gRPC, through their Unix sockets: the plugins of a kube-apiserver and of kubelets.
+// Defines the port that makes gRPC calls over Unix sockets, to the plugins of kube-apiserver and the kubelets.
 //
-// A call waits for its program until its time is over, as Go's clients do with `WaitForReady`. A refusal has the words of Go's client, since people
-// look for them. Nothing is sent twice.
+// A call waits for the plugin until its timeout, as Go's clients do with `WaitForReady`. Error messages match those of
+// Go's client, because people search for them. A request is never sent twice.
 
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
 
 export const localGrpcPort: PortKind<LocalGrpcProtocol> = { name: 'local-grpc' }
 
 export interface LocalGrpcProtocol {
-  /** One request, one answer. The deadline is the asker's. Refused `rpc`: its detail says why. */
+  /** Makes a unary call with the caller's timeout. On failure it rejects with `rpc` and gives the reason in the detail. */
   call(call: LocalGrpcCall): Uint8Array
-  /** One request, and what the program says from then on, until one of both ends it. Its end is told as `call` tells a refusal. */
+  /** Makes a server-streaming call, which lasts until either side ends it. Failures are reported as for `call`. */
   follow(call: Omit<LocalGrpcCall, 'timeoutMs'>): Stream<Uint8Array>
-  /** The sockets in that directory and below it, the oldest first, but for names that begin with a dot. Refused with `not found`. */
+  /**
+   * Lists the sockets in a directory and its subdirectories, oldest first, and skips names that start with a dot.
+   * Rejects with `not found` if the directory cannot be read.
+   */
   sockets(of: { readonly directory: string }): readonly LocalSocket[]
 }
 
 export interface LocalSocket {
   readonly path: string
-  /** Differs for each socket that is made at that path. */
+  /** An id that changes whenever a new socket is created at the path. */
   readonly file: string
 }
 
 export interface LocalGrpcCall {
-  /** A file; `@name`: a socket of Linux that is none. */
+  /** The socket's path, or `@name` for an abstract socket on Linux. */
   readonly socket: string
-  readonly method: string // `/v2.KeyManagementService/Status`
+  readonly method: string // For example, `/v2.KeyManagementService/Status`.
   readonly message: Uint8Array
   readonly timeoutMs: number
 }
 
-/** As gRPC has it by default. */
+/** This is gRPC's default size limit. */
 export const localAnswerBytesMax = 4 << 20

@@ -1,3 +1,3 @@
-// named-files: the port that reads and writes files which the user has named.
+// Exports the port that reads and writes files at paths that the user specified.
 
 export * from './protocol.js'

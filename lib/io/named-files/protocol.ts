@@ -1,16 +1,17 @@
-// named-files: a port for files that the user names by options of the command: settings, which are read anew while the program runs, and logs,
-// which grow. It touches no other file.
+// Defines the port for files that the user specifies in command-line options. These are configuration files, which are
+// reloaded at run time, and log files. The port accesses no other files.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 
 export const namedFilesPort: PortKind<NamedFilesProtocol> = { name: 'named-files' }
 
 export interface NamedFilesProtocol {
-  /** The whole of it. Refused `io` or `too large`. */
+  /** Reads the whole file. Rejects with `io` or `too large`. */
   read(file: { readonly path: string }): string
   /**
-   * Appends whole lines; the file and its directory are made if they are missing. `-` is standard output. A file that would grow beyond its bound is set aside first,
-   * its name with the time in it, and the oldest of those are deleted. Refused `io`: then nothing, or a part, was written.
+   * Appends whole lines, and creates the file and its directory if needed. The path `-` means standard output. A file
+   * that would exceed its size limit is first rotated to a timestamped name, and the oldest backups are deleted.
+   * Rejects with `io`, in which case part of the text may have been written.
    */
   append(piece: { readonly path: string; readonly text: string; readonly rotation: LogRotation }): void
 }

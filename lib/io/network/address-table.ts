@@ -1,31 +1,33 @@
-// AddressTable: what every thread of a cluster must agree on about addresses, in shared memory: where a listener
-// really listens, which addresses are the cluster's, and on which machine they are.
+// The address table is shared memory through which all threads of a cluster agree on where each listener is really
+// bound, which addresses belong to the cluster, and which machine has them.
 //
-// Any address of IPv4 and IPv6 can be noted. One that this host does not have is a name inside the cluster: who listens there listens on
-// a port of 127.0.0.1, and whoever dials from inside is led to it. An address may have a twin of loopback (RangePlace): then it is served
-// there, and dialling either leads to the same place.
+// Any IPv4 or IPv6 address can be recorded. An address that the host lacks is virtual: its listeners bind a port of
+// 127.0.0.1, and connections from inside the cluster are redirected there. An address may also have a loopback alias
+// (see `RangePlace`). It is then served on the alias, and both addresses reach the same listener.
 //
-// A client of another machine is a guest: whoever passes its connection on dials from a loopback address that is lent to it, and `nameOf`
-// tells the server who that is.
+// A client on another machine is assigned a loopback alias, which a proxy uses as the source address when it forwards
+// the client's connection. `nameOf` translates the alias back for the server.
 //
-// Guarantee: what one thread noted, another finds at once, even if the first died since. No thread waits for another: a slot that one
-// is writing is passed over by all others, and one that dies in the midst of it costs no more than that slot.
+// An entry is visible to all threads immediately, and survives the thread that wrote it. No thread waits for another.
+// Other threads skip a slot that is being written, so a thread that dies during a write only leaks that slot.
 //
-// Everything the cluster listens on is noted, moved or not. What is not is none of its own: on Linux a program of the host
-// that listens on all addresses would answer for a pod that does not listen.
+// Every listener of the cluster is recorded, even if its port was not remapped, and an unrecorded port counts as not
+// the cluster's. Otherwise, on Linux, a host program that listens on all addresses would receive the connections for a
+// pod that is not listening.
 
 import { formatIp, type Ip, type IpRange, ipAt, isFour, isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { Listener, RangePlace, SocketAddress, Transport } from '../sockets/index.js'
 import { Handshakes, handshakeWords } from './handshakes.js'
 
-const listenersMax = 16_384 // 2^14: see `homeOf`.
-const listenerWords = 6 // Its state, the address, transport and port.
-// How far from its home an entry may be. Slots of closed listeners never become empty again, so nothing else ends a search;
-// with half the slots in use, an entry that finds no place within it is rarer than 1 in 10^9.
+const listenersMax = 16_384 // `homeOf` relies on this being 2^14.
+const listenerWords = 6 // A slot holds the state (1 word), the address (4), and the transport and port (1).
+// The limit on linear probing. Slots of closed listeners never become empty again, so a search needs this limit to end.
+// With half the slots in use, fewer than 1 in 10^9 insertions find no free slot within it.
 const probesMax = 128
 const rangesMax = 2048
 const nameBytesMax = 60
-// What it is (0: not there yet), its first address, its bits, its twin, the length of its machine's name, and that name.
+// A range entry holds its kind (0 until it is written), first address, prefix length and loopback alias, and the length
+// and bytes of its machine's name.
 const rangeWords = 8 + nameBytesMax / 4
 const rangesAt = listenersMax * listenerWords
 const rangesCountAt = rangesAt + rangesMax * rangeWords
@@ -36,26 +38,27 @@ const exposedAt = routedAt + 1
 const changesAt = exposedAt + 1
 const guestRangeAt = changesAt + 1
 const guestsAt = guestRangeAt + 1
-const guestsMax = 16_384 // 2^14, as `listenersMax`.
+const guestsMax = 16_384 // This must equal `listenersMax`, because both tables use `homeOf`.
 const guestProbesMax = 16
 const handshakesAt = guestsAt + guestsMax
 export const addressTableBytes = (handshakesAt + handshakeWords) * 4
 
 const placed = 1
-const placedFirst = 2 // RangePlace.isFirst
+const placedFirst = 2 // See `RangePlace.isFirst`.
 
-// The state of a slot: 0 if it was never used, else a number of its own for each use, what it says, and the port really bound.
+// A slot's state is 0 if the slot was never used. Otherwise it packs a generation number, the flags below, and the port
+// that is really bound.
 const portMask = 0xffff
-const elsewhere = 1 << 16 // Bound on 127.0.0.1, not on the address itself.
-const held = 1 << 17 // Somebody is writing it.
+const elsewhere = 1 << 16 // The listener is bound on 127.0.0.1 instead of its own address.
+const held = 1 << 17 // A thread is writing the slot.
 const refusing = 1 << 18
-const proxied = 1 << 19 // The listener passes connections on, and confirms their handshakes.
+const proxied = 1 << 19 // The listener is a proxy, which confirms handshakes (see `handshakes.ts`).
 const useUnit = 1 << 20
 const usesMax = 2047
 
 /** The one loopback address that every system has. */
 export const loopback = '127.0.0.1'
-/** An alias of `loopback` that tells a client inside the cluster from the host (host-clients.ts). */
+/** An alias of `loopback` that distinguishes clients inside the cluster from host programs (see `host-clients.ts`). */
 export const insideClient = '127.0.0.254'
 
 export class AddressTable {
@@ -73,8 +76,8 @@ export class AddressTable {
   }
 
   /**
-   * Declares that every placed range can be bound and that no host program competes for its ports. Real pods listen there too, but they are
-   * not in this table and do not use it.
+   * Declares that every registered range can be bound and that no host program competes for its ports. Real pods listen
+   * there too, but they are not in this table and do not use it.
    */
   route(): void {
     Atomics.store(this.#words, routedAt, 1)
@@ -98,7 +101,7 @@ export class AddressTable {
     return Atomics.load(this.#words, guestRangeAt) !== 0
   }
 
-  /** Whether the client with this name is on another machine. */
+  /** Whether the client with this address is on another machine. */
   isGuest(name: string): boolean {
     return this.hasGuests && !isLoopback(name) && !this.isPlaced(name)
   }
@@ -108,12 +111,15 @@ export class AddressTable {
     return Atomics.load(this.#words, changesAt)
   }
 
-  /** Resolves when that counter has another value. */
+  /** Resolves when the change counter differs from the given value. */
   async changedFrom(changes: number): Promise<void> {
     await Atomics.waitAsync(this.#words, changesAt, changes).value
   }
 
-  /** Returns a loopback address that represents a guest. It is reassigned once enough other guests have arrived. */
+  /**
+   * Returns a loopback address that represents a client on another machine. It is reassigned once enough other clients
+   * have connected.
+   */
   lend(address: string): string | undefined {
     const ip = parseIp(address)
     if (!this.hasGuests || ip === undefined || !isFour(ip) || ip[3] === 0) return undefined
@@ -128,7 +134,7 @@ export class AddressTable {
     return lent(home)
   }
 
-  /** The placed ranges within 127.0.0.0/8. */
+  /** Returns the registered ranges within 127.0.0.0/8. */
   loopbackRanges(): readonly string[] {
     const ranges: string[] = []
     for (let at = rangesAt; at < this.#rangesEnd(); at += rangeWords) {
@@ -156,14 +162,14 @@ export class AddressTable {
     return bound === 0 ? undefined : { address: (state & elsewhere) === 0 ? this.twinOf(address) : loopback, port: bound }
   }
 
-  /** Where a connection to this address goes, if the address or another address of the same owner was recorded. */
+  /** Returns the real destination of a connection, if a listener was recorded for the address or one of its aliases. */
   wayTo(transport: Transport, address: string, port: number): SocketAddress | undefined {
     const own = this.placeOf(transport, address, port)
     if (own !== undefined || (!address.includes(':') && Atomics.load(this.#words, namedAt) === 0)) return own
     return this.placeOf(transport, this.twinOf(address), port) ?? this.placeOf(transport, this.nameOf(address), port)
   }
 
-  /** The ports with a listener on this address, as they were requested. */
+  /** Returns the ports that have a listener on this address, before any remapping. */
   portsOf(address: string): readonly { readonly transport: Transport; readonly port: number }[] {
     const first = parseIp(address)
     const found = first === undefined ? [] : this.listenersIn({ first, bits: 128 })
@@ -188,8 +194,8 @@ export class AddressTable {
   }
 
   /**
-   * Records the port that is actually bound, and `on` which address. 'refused' makes connections fail wherever they would lead, and null
-   * means that the listener is closed. Returns false if the table is full or the address is invalid.
+   * Records the port and address that a listener is really bound to. If `bound` is 'refused', all connections to it
+   * fail, and null means that the listener has closed. Returns false if the table is full or the address is invalid.
    */
   note(transport: Transport, address: string, port: number, bound: number | 'refused' | null, on = this.standIn(address)): boolean {
     const key = keyOf(transport, address, port)
@@ -221,8 +227,8 @@ export class AddressTable {
     for (let i = 0, slot = homeOf(key); i < probesMax; i++, slot = (slot + 1) % listenersMax) {
       const at = slot * listenerWords
       const old = Atomics.load(this.#words, at)
-      if ((old & (portMask | held | refusing)) !== 0) continue // In use; a closed listener's slot is taken over.
-      if (Atomics.compareExchange(this.#words, at, old, nextUse(old) | held) !== old) continue // Another thread was faster.
+      if ((old & (portMask | held | refusing)) !== 0) continue // Skip slots that are in use. A closed listener's slot is reused.
+      if (Atomics.compareExchange(this.#words, at, old, nextUse(old) | held) !== old) continue // Another thread claimed the slot first.
       key.forEach((word, index) => void Atomics.store(this.#words, at + 1 + index, word))
       Atomics.store(this.#words, at, nextUse(old) | says)
       return true
@@ -230,7 +236,7 @@ export class AddressTable {
     return false
   }
 
-  /** Placing a range again moves it. Returns false if the range is invalid or the table is full. */
+  /** Registers a range, or updates it if it already exists. Returns false if the range is invalid or the table is full. */
   place({ range, machine = '', twin, isFirst = false, isForGuests = false }: RangePlace): boolean {
     const parsed = parseIpRange(range)
     const name = new TextEncoder().encode(machine)
@@ -261,7 +267,7 @@ export class AddressTable {
     return new TextDecoder().decode(new Uint8Array(this.#words.buffer, (at + 8) * 4, length).slice())
   }
 
-  /** The address by which the cluster knows this address's owner. Usually it is the same address. */
+  /** Translates an alias to the primary address that the cluster uses. Most addresses are returned unchanged. */
   nameOf(address: string): string {
     if (address === insideClient) return loopback
     const twin = this.twinOf(address)
@@ -278,7 +284,7 @@ export class AddressTable {
     return twin
   }
 
-  /** The equivalent address that is actually served. Usually it is the same address. */
+  /** Returns the loopback alias on which an address is served, or the address itself if it has none. */
   twinOf(address: string): string {
     if (!address.includes(':') && !this.hasGuests) return address
     const at = this.#nearest(address)
@@ -300,7 +306,8 @@ export class AddressTable {
       const state = Atomics.load(this.#words, at)
       if (state === 0) return undefined
       if ((state & held) !== 0 || !key.every((word, index) => Atomics.load(this.#words, at + 1 + index) === word)) continue
-      if (Atomics.load(this.#words, at) === state) return { at, state } // Else it was taken over while we read it.
+      // A changed state means that the slot was reused while we read it.
+      if (Atomics.load(this.#words, at) === state) return { at, state }
     }
     return undefined
   }
@@ -320,7 +327,7 @@ export class AddressTable {
     return rangesAt + Math.min(Atomics.load(this.#words, rangesCountAt), rangesMax) * rangeWords
   }
 
-  /** The smallest range that has it. */
+  /** Returns the offset of the smallest range that contains the address. */
   #nearest(address: string): number | undefined {
     const ip = parseIp(address)
     if (ip === undefined) return undefined
@@ -335,7 +342,7 @@ export class AddressTable {
     return nearest
   }
 
-  /** Whether it shares that many bits with the range there. */
+  /** Whether the first `bits` bits of `ip` match the range stored at `at`. */
   #begins(at: number, ip: Ip, bits: number): boolean {
     if (Atomics.load(this.#words, at) === 0) return false
     for (let index = 0, left = bits; left > 0; index++, left -= 32) {
@@ -346,7 +353,7 @@ export class AddressTable {
   }
 }
 
-/** The address, transport and port, as signed words. */
+/** The address, transport and port, packed as signed 32-bit words. */
 type Key = readonly number[]
 
 const transports: Readonly<Record<Transport, number>> = { TCP: 0, UDP: 1 }
@@ -357,7 +364,7 @@ function keyOf(transport: Transport, address: string, port: number): Key | undef
   return [...ip.map(word => word | 0), (transports[transport] << 16) | port]
 }
 
-// The top bits of multiplicative hashes: neighbouring pods listen on the same port, so the low bits of keys are alike.
+// Uses the top bits of a multiplicative hash. The low bits of keys are similar, because neighbouring pods listen on the same port.
 function homeOf(key: Key): number {
   let hash = 0
   for (const word of key) hash = Math.imul(hash ^ word ^ (hash >>> 15), 0x9e3779b1)

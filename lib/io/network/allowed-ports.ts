@@ -13,7 +13,7 @@ export async function allowHostPorts(directory: PortServices['directory'], ports
   if (hasOwnNetwork()) await forwardToHost(hostAlias.address, ports)
 }
 
-/** Returns undefined for any other address, and if no port is allowed. */
+/** Resolves a connection to `hostAlias`. Returns undefined for any other address, or if no host ports are allowed. */
 export function wayToHost({ published }: PortServices, transport: Transport, { address, port }: SocketAddress): Way | undefined {
   const ports = address === hostAlias.address ? (published.get(publishedName) as readonly number[] | undefined) : undefined
   if (ports === undefined) return undefined

@@ -1,13 +1,15 @@
-// Bind: which port a listener really gets: the first that lib/io/sockets/host-port.ts names and the system gives.
+// Binds a listener to the first available port among the candidates from lib/io/sockets/host-port.ts.
 //
-// Decided by trying, never by who the user is. An address that this host does not have, or may not be asked for, stands for any free port
-// of 127.0.0.1, and the table knows which; an IPv6 address that has a twin of loopback stands for that. Where there is one loopback address (macOS), so do all others of the cluster.
+// Availability is found by trying, never by checking the user's privileges. If the host lacks the address or we may not
+// use it, the listener gets any free port of 127.0.0.1, which is recorded in the address table. On systems with a
+// single loopback address (macOS), that applies to all other cluster addresses. An IPv6 address with a loopback alias
+// is bound on the alias.
 
 import { hostPorts, type Listener, realNodePorts, type SocketAddress } from '../sockets/index.js'
 import { type AddressTable, isLoopback, loopback } from './address-table.js'
 import { socketError } from './network.js'
 
-/** Opens a socket there (port 0: any) and tells which port it got; throws what the system said. */
+/** Opens a socket and returns the bound port. Port 0 means any free port. Rejects with the system's error. */
 export type TryBind<S> = (address: string, port: number) => Promise<{ readonly socket: S; readonly port: number }>
 
 export interface Bound<S> extends SocketAddress {
@@ -18,20 +20,22 @@ export interface Bound<S> extends SocketAddress {
 type Wanted = Listener & { readonly mayMove?: boolean; readonly promised?: boolean }
 
 /**
- * A port taken by this cluster is refused: two containers of a pod that listen on one port are a mistake their user must see.
- * What it says is noted in the table, until somebody notes that nobody listens there.
+ * Binds a listener and records it in the address table, where it stays until the caller records that it has closed.
+ * Fails if this cluster already uses the port, because two containers of a pod that listen on the same port are a
+ * mistake that the user must see.
  */
 export async function bind<S extends { close(): unknown }>(
   addresses: AddressTable,
   { transport, address, port, mayMove = true, promised = false }: Wanted,
   tryBind: TryBind<S>
 ): Promise<Bound<S>> {
-  // A thread that died leaves its notes behind: an entry is believed only if the port it names is really taken.
+  // A thread that died leaves stale entries, so an entry only counts if its port is really in use.
   const known = addresses.placeOf(transport, address, port)
   const own = { address: addresses.standIn(address), port }
-  const isForRealNode = addresses.hasGuests && realNodePorts.includes(port) // This machine may join its own cluster.
+  // This machine may join its own cluster as a real node, which needs these ports.
+  const isForRealNode = addresses.hasGuests && realNodePorts.includes(port)
   const others = mayMove ? placesFor(addresses.twinOf(address), port, own.address, promised && !isForRealNode) : []
-  // Real pods know no table: they look at the very port.
+  // Real pods do not use the address table, so they connect to the exact port.
   const isOwnFirst = !mayMove || (addresses.isRouted && addresses.isPlaced(address))
   const tries = known !== undefined ? [known] : isOwnFirst ? [own, ...others] : others
   for (const [index, place] of tries.entries()) {
@@ -50,12 +54,12 @@ export async function bind<S extends { close(): unknown }>(
   throw socketError('EADDRINUSE', `no free port on ${address}`)
 }
 
-/** What a system says of an address or a port that it does not give. */
+/** The error codes which mean that an address or port is not available. */
 const unavailable = ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']
 
 /**
- * Where to try. Only what programs of the host are promised is looked for on an address of its network: a service whose address is by
- * chance that of this host is none of its neighbours'.
+ * Returns the endpoints to try, in order. Only listeners that are meant for host programs may bind a non-loopback
+ * address. A Service whose address happens to be the host's must not be exposed to the host's network.
  */
 function placesFor(address: string, port: number, standIn: string, promised: boolean): SocketAddress[] {
   const stranded = { address: loopback, port: 0 }

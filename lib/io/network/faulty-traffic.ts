@@ -1,13 +1,14 @@
-// FaultyTraffic: what the faults of a link between two machines do to the connections and datagrams that cross it.
+// Applies the injected faults of a link between two machines to the connections and datagrams that cross it.
 //
-// All is done at the end that dialled, for both directions, unless that is another process. A socket is not touched until a fault hits it.
-// TCP hides what is doubled or reordered, and turns a loss into a wait. Guarantee: bytes arrive whole and in order, or the connection ends.
+// The connecting side applies the faults of both directions, unless it is another process. A socket is left untouched
+// until a fault affects it. As in real TCP, duplication and reordering are invisible, and packet loss becomes a delay.
+// Bytes arrive complete and in order, or the connection ends.
 
 import type * as net from 'node:net'
 import { drawArrivals, drawDelayMs, type LinkCondition } from '../../runtime/actor/index.js'
 import { DelayLine, type PortServices } from '../../runtime/threads/index.js'
 
-/** The link from whoever dials to the other end, and the one back. */
+/** The conditions of the link from the connecting side to its peer, and of the link back. */
 export interface Route {
   readonly out: LinkCondition
   readonly back: LinkCondition
@@ -15,13 +16,13 @@ export interface Route {
 
 /** Bytes in flight per direction of a connection before the sender has to wait. */
 const windowBytes = 1 << 20
-/** A smaller piece counts as this much, which bounds their number. */
+/** Smaller chunks count as this size, which bounds the number of chunks in flight. */
 const pieceBytesMin = 64
-/** What TCP sends while no acknowledgement comes: ten segments (RFC 6928). */
+/** Without acknowledgements, TCP sends at most ten segments (RFC 6928). */
 const unacknowledgedBytesMax = 14_600
-/** As Linux: the first retransmission after 200 ms, each later one after twice as long, up to two minutes. */
+/** As in Linux, the retransmission timeout starts at 200 ms and doubles up to two minutes. */
 const retransmitMs = { min: 200, max: 120_000 }
-/** Datagrams that wait in one thread; more are lost. */
+/** The limit on delayed datagrams per thread. Further datagrams are dropped. */
 const datagramsMax = 1 << 14
 
 const whole: Route = { out: {}, back: {} }
@@ -29,7 +30,7 @@ let datagrams = 0
 
 export const passesNothing = ({ cut, loss }: LinkCondition): boolean => cut === true || loss === 1
 
-/** Calls `arrive` when a datagram has crossed that link: never, once or twice. */
+/** Calls `arrive` when the datagram has crossed the link. It is never called for a lost datagram, and twice for a duplicated one. */
 export function carryDatagram(link: LinkCondition | undefined, arrive: () => void): void {
   if (link === undefined) return arrive()
   for (const { delayMs } of drawArrivals(link, Math.random)) {
@@ -43,7 +44,7 @@ export function carryDatagram(link: LinkCondition | undefined, arrive: () => voi
   }
 }
 
-/** Subjects a socket that is about to connect to the faults of its route, now and later. Answers how long its handshake takes. */
+/** Applies the route's current and future faults to a socket that is about to connect. Returns the delay of its handshake. */
 export function carryConnection(socket: net.Socket, routeNow: () => Route | undefined, services: Pick<PortServices, 'onFaults'>): number {
   const first = routeNow()
   const handshakeMs = first === undefined ? 0 : segmentMs(first.out) + segmentMs(first.back)
@@ -57,17 +58,17 @@ export function carryConnection(socket: net.Socket, routeNow: () => Route | unde
   return handshakeMs
 }
 
-/** The same for a connection that another process dialled. `out` is the link to it. Its handshake is over by now. */
+/** Applies faults to an established connection that another process opened. The route's `out` is the link to that process. */
 export function carryAccepted(socket: net.Socket, routeNow: () => Route | undefined, services: Pick<PortServices, 'onFaults'>): void {
   let reroute: ((route: Route) => void) | undefined
   const changed = (): void => {
     const route = routeNow()
     if (reroute !== undefined) return reroute(route ?? whole)
     if (route === undefined) return
-    // Node's parser of HTTP/1 reads past the stream until somebody else listens.
+    // Node's HTTP/1 parser bypasses the stream until a `data` listener is added.
     if ((socket as { parser?: unknown }).parser) socket.on('data', () => undefined)
     reroute = holdBack(socket, route, 0)
-    // What a client has given up during a cut never arrives. Otherwise each of its retries would, at the end of the cut.
+    // Discard the data of a client that gives up during a partition. Otherwise all its retries would arrive when the partition heals.
     const { push } = socket
     socket.push = chunk => (chunk === null && passesNothing(routeNow()?.back ?? {}) ? socket.destroy().readable : push(chunk))
   }
@@ -75,14 +76,14 @@ export function carryAccepted(socket: net.Socket, routeNow: () => Route | undefi
   socket.once('close', services.onFaults(changed))
 }
 
-/** How long a segment takes, with the times that it is sent again. */
+/** Returns a random delay for one TCP segment, including retransmissions. */
 function segmentMs(link: LinkCondition): number {
   let delayMs = drawDelayMs(link, Math.random)
   for (let waitMs = retransmitMs.min; waitMs < retransmitMs.max && Math.random() < (link.loss ?? 0); waitMs *= 2) delayMs += waitMs
   return delayMs
 }
 
-/** Answers how it is told of another route. */
+/** Intercepts the socket's reads and writes. Returns a function that updates the link conditions. */
 function holdBack(socket: net.Socket, { out, back }: Route, handshakeMs: number): (route: Route) => void {
   const sent = new Direction(out, back, handshakeMs)
   const received = new Direction(back, out, handshakeMs)
@@ -100,19 +101,19 @@ function holdBack(socket: net.Socket, { out, back }: Route, handshakeMs: number)
 
 type Done = (error?: Error | null) => void
 
-/** It replaces the methods by which a stream hands its bytes to the system, so it works below HTTP and above TLS alike. */
+/** Replaces the stream's low-level write methods, so that it works both underneath HTTP and on top of TLS. */
 function holdWrites(socket: net.Socket, direction: Direction): void {
   const write = socket._write.bind(socket)
   const final = socket._final.bind(socket)
   let heldBytes = 0
-  let goOn: Done | undefined // The writer that waits for room.
+  let goOn: Done | undefined // The callback of the write that waits for space in the window.
   let written = Promise.resolve()
-  // One at a time: TLS takes no second write while one is under way.
+  // Run one write at a time, because TLS does not allow concurrent writes.
   const inTurn = (act: (done: Done) => void, then: Done) => (): void => {
     written = written.then(() => new Promise<Error | null | undefined>(done => void (socket.destroyed || act(done)))).then(then, then)
   }
   const send = (pieces: readonly { readonly chunk: Uint8Array | string; readonly encoding: BufferEncoding }[], done: Done): void => {
-    // A copy, since the writer may use its memory again once it is told `done`.
+    // Copy the data, because the writer may reuse its buffer after `done`.
     const bytes = Buffer.concat(pieces.map(({ chunk, encoding }) => (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)))
     const size = Math.max(bytes.length, pieceBytesMin)
     const left: Done = error => {
@@ -141,7 +142,8 @@ function holdReads(socket: net.Socket, direction: Direction): void {
   let heldBytes = 0
   let hasEnded = false
   socket._read = size => {
-    if (heldBytes < windowBytes && !hasEnded) read(size) // Else it is asked again after the next piece has arrived.
+    // If we skip this read, Node calls `_read` again after the next chunk is delivered.
+    if (heldBytes < windowBytes && !hasEnded) read(size)
   }
   socket.push = (chunk: Buffer | null) => {
     if (hasEnded) return false
@@ -152,13 +154,16 @@ function holdReads(socket: net.Socket, direction: Direction): void {
       heldBytes -= size
       if (socket.destroyed) return
       push(chunk)
-      if (chunk === null) socket.read(0) // As Node does: the end is told even if nobody reads.
+      if (chunk === null) socket.read(0) // Like Node, emit `end` even if nothing reads the stream.
     })
     return heldBytes + socket.readableLength < windowBytes
   }
 }
 
-/** One direction of a connection. Its acknowledgements go the other way, so a cut there stalls it too, a little later. */
+/**
+ * One direction of a connection. A partition of the opposite direction also stalls it after a while, because
+ * acknowledgements are lost.
+ */
 class Direction {
   readonly #line = new DelayLine<() => void>(arrive => arrive())
   #stalled: { readonly bytes: number; readonly arrive: () => void }[] = []

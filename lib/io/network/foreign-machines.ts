@@ -1,5 +1,5 @@
-// Foreign machines: those whose links have a fault, though nothing of them runs in this process. Their connections are known by address or by
-// certificate.
+// Tracks external machines, which do not run in this process, while their links have faults. Their connections are
+// recognized by address or by client certificate.
 
 import { isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { PortServices } from '../../runtime/threads/index.js'
@@ -9,13 +9,13 @@ export interface ForeignMachine {
   readonly name: string
   /** The common name in the machine's client certificate. */
   readonly commonName: string
-  /** Its addresses, and the ranges of its pods. */
+  /** The machine's addresses and pod CIDRs. */
   readonly ranges: readonly string[]
 }
 
 const publishedName = 'foreign machines'
 
-/** An address of this machine is left out: other programs have it, too. */
+/** Addresses of the local host are omitted, because other programs use them too. */
 export function placeForeign(directory: PortServices['directory'], machines: readonly ForeignMachine[]): Promise<void> {
   const placed = machines.map(one => ({ ...one, ranges: one.ranges.filter(range => range.includes('/') || !isHostAddress(range)) }))
   return directory.publish(publishedName, placed.length === 0 ? undefined : placed)

@@ -38,7 +38,10 @@ export class Handshakes {
     return Atomics.load(this.#words, countAt)
   }
 
-  /** Holds back the socket's `connect` event, and so its writes. `refusal` makes the error that replaces a reset. */
+  /**
+   * Delays the socket's `connect` event, and so its writes, until the proxy confirms. `refusal` creates the error that
+   * replaces a reset.
+   */
   hold(socket: net.Socket, since: number, refusal: () => Error): void {
     const emit = socket.emit.bind(socket) as (event: string, ...args: unknown[]) => boolean
     let key: number | undefined

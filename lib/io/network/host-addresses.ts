@@ -1,9 +1,9 @@
-// HostAddresses: the addresses at which a connection or a datagram would come to a program of this machine.
+// Recognizes the addresses at which a connection or a datagram would reach a program on this machine.
 
 import { networkInterfaces } from 'node:os'
 import { type Ip, type IpRange, isInRange, isSame, parseIp, parseIpRange } from '../../runtime/std/index.js'
 
-/** The ranges are read when first asked about: every thread with sockets loads this file. */
+/** The ranges are parsed on first use, because every thread with sockets loads this file. */
 function within(...texts: readonly string[]): (ip: Ip) => boolean {
   let ranges: readonly IpRange[] | undefined
   return ip => {
@@ -13,15 +13,15 @@ function within(...texts: readonly string[]): (ip: Ip) => boolean {
 }
 
 /**
- * Whether a program that dials it means the machine that it runs on. Systems take the unspecified addresses for their own. No cluster claims
- * 127.0.0.0/16.
+ * Whether connecting to the address means connecting to the local machine. Operating systems treat the unspecified
+ * addresses as local. No cluster claims 127.0.0.0/16.
  */
 export const isLocalhost = within('127.0.0.0/16', '0.0.0.0', '::1', '::')
 
-// `::/96` holds the old way to write IPv4 as IPv6. Multicast and broadcast reach whoever listens on all addresses.
+// `::/96` holds the deprecated IPv4-compatible addresses. Multicast and broadcast reach any program that listens on all addresses.
 const isAlwaysLocal = within('127.0.0.0/8', '0.0.0.0/8', '::/96', '224.0.0.0/4', '255.255.255.255', 'ff00::/8')
 
-/** What cannot be told counts as the host's. */
+/** Also returns true if it cannot be determined whether the address is the host's. */
 export function isHostAddress(address: string): boolean {
   const ip = parseIp(address)
   if (ip === undefined || isAlwaysLocal(ip)) return true
@@ -32,11 +32,12 @@ export function isHostAddress(address: string): boolean {
   }
 }
 
-// 127.0 is everybody's; 127.1 is what `ping 127.1` users know; above 127.250 little is left to probe.
+// A cluster claims a range 127.N.0.0/16 with N between these bounds. 127.0 is shared by all programs, 127.1 is familiar
+// from `ping 127.1`, and above 127.250 few ranges are left to probe.
 export const octetFirst = 2
 export const octetLast = 250
 
-/** Whether the address is of a /16 that a cluster may claim. */
+/** Whether the address is in a /16 range that a cluster may claim. */
 export function isClaimed(address: string): boolean {
   const [first, second, ...rest] = address.split('.').map(Number)
   return first === 127 && second !== undefined && second >= octetFirst && second <= octetLast && rest.length === 2

@@ -1,7 +1,8 @@
-// Applies link faults to programs of the host that connect straight to a pod's loopback address.
+// Applies link faults to host programs that connect directly to a pod's loopback address.
 //
-// No code of the cluster opens such a connection, so the server's end holds its data back. The host comes from 127.0.0.1. While any fault
-// is active, clients inside the cluster that have no address of their own use `insideClient` instead, because they apply faults themselves.
+// The cluster does not open these connections, so the server side delays their data. Host programs connect from
+// 127.0.0.1. While any fault is active, clients inside the cluster that have no address of their own use `insideClient`
+// instead, because they apply faults themselves.
 
 import { subscribe } from 'node:diagnostics_channel'
 import type * as net from 'node:net'

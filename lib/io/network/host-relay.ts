@@ -1,8 +1,10 @@
-// HostRelay: how any thread uses the host's network. A cluster with real containers has a network namespace of its own; the process that
-// started it stays outside, and dials and listens for it (lib/cluster/namespaces). Any other cluster is on the host's network itself.
+// Gives any thread access to the host's network. A cluster with real containers has its own network namespace. The
+// process that started it stays outside, and connects and listens on its behalf (lib/cluster/namespaces). Other
+// clusters use the host's network directly.
 //
-// Each request is a connection to an abstract Unix socket: a line of JSON each way, then the bytes, if it is a dial. What was granted lasts as
-// long as that connection, so a thread that dies leaves nothing behind. Pods with `hostNetwork` see that socket, but not the token.
+// Each request opens a connection to an abstract Unix socket and exchanges one line of JSON each way. For a dial, the
+// relayed bytes follow. A granted resource lasts as long as that connection, so a thread that dies leaks nothing. Pods
+// with `hostNetwork` can see the socket, but do not have the token.
 
 import * as net from 'node:net'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
@@ -15,11 +17,11 @@ export interface RelayAccess {
 
 export interface HostListenRequest {
   readonly transport: Transport
-  /** The first of them that the host gives is taken. */
+  /** The candidate endpoints. The first one that is available on the host is used. */
   readonly places: readonly SocketAddress[]
-  /** Where its clients come in the cluster's namespace. Absent: the port is only held. */
+  /** Where to forward connections inside the cluster's namespace. Without a target, the port is only reserved. */
   readonly target?: SocketAddress
-  /** Only for the API's advertised address: the place need not be on loopback, and the target learns each client's address. */
+  /** Set only for the API's advertised address. It allows a non-loopback endpoint, and passes each client's address to the target. */
   readonly isAdvertised?: boolean
 }
 
@@ -32,7 +34,7 @@ export type RelayRequest =
 export type RelayReply<V> = { readonly value: V } | { readonly code: string; readonly message: string }
 
 export interface HostListener extends SocketAddress {
-  /** Resolves when the host has the port back. Open connections go on. */
+  /** Resolves when the host's port is released. Established connections stay open. */
   close(): Promise<void>
 }
 
@@ -47,15 +49,16 @@ const newline = 10
 
 const accessOf = (): RelayAccess | undefined => getEnvironmentData(accessKey) as RelayAccess | undefined
 
-/** For this thread, and all that it starts from now on. */
+/** Configures the relay for this thread and for all threads that it starts afterwards. */
 export const useRelay = (access: RelayAccess): void => setEnvironmentData(accessKey, access)
 
 /** Whether this process is in a cluster's own network namespace. */
 export const hasOwnNetwork = (): boolean => accessOf() !== undefined
 
 /**
- * A TCP connection made from the host's network, where a name is also looked up. Rejects with the system's error and its `code`. It has no
- * timeout of its own. Only for what an administrator named, and for registries: it reaches the host's loopback.
+ * Resolves the name and opens a TCP connection from the host's network, without a timeout. Rejects with the system's
+ * error and its `code`. It can reach the host's loopback, so use it only for registries and for addresses that an
+ * administrator configured.
  */
 export function dialHost(host: string, port: number, signal?: AbortSignal): Promise<net.Socket> {
   return new Promise((resolve, reject) => {
@@ -71,14 +74,20 @@ export function dialHost(host: string, port: number, signal?: AbortSignal): Prom
   })
 }
 
-/** The same with a socket of the caller's, which is destroyed with the error if it fails. Nothing may be written to it before `connected`. */
+/**
+ * Works like `dialHost` with the caller's socket, which is destroyed with the error on failure. Do not write to the
+ * socket before `connected` is called.
+ */
 export function connectToHost(socket: net.Socket, { host, port }: { host: string; port: number }, connected: () => void): void {
   if (!hasOwnNetwork()) return void socket.connect({ host, port, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
-  socket.resetAndDestroy = () => socket.destroy() // A Unix socket has no reset.
+  socket.resetAndDestroy = () => socket.destroy() // A Unix socket cannot be reset.
   request(socket, { dial: { host, port } }, connected)
 }
 
-/** Only with `hasOwnNetwork`. Rejects with what the system said of the last place. It keeps no thread alive. */
+/**
+ * Listens on the host, without keeping the thread alive. Requires `hasOwnNetwork`. If no endpoint is available, rejects
+ * with the system's error for the last one.
+ */
 export function listenOnHost(listen: HostListenRequest): Promise<HostListener> {
   return new Promise((resolve, reject) => {
     const socket = new net.Socket().on('error', reject)
@@ -94,14 +103,17 @@ export function listenOnHost(listen: HostListenRequest): Promise<HostListener> {
   })
 }
 
-/** Only with `hasOwnNetwork`: forwards these TCP ports of `address` to the host's 127.0.0.1, for as long as the cluster runs. */
+/** Forwards these TCP ports of `address` to the host's 127.0.0.1, for as long as the cluster runs. Requires `hasOwnNetwork`. */
 export function forwardToHost(address: string, ports: readonly number[]): Promise<void> {
   const socket = new net.Socket()
   const granted = new Promise<void>((resolve, reject) => request(socket.on('error', reject), { forward: { address, ports } }, resolve))
   return granted.finally(() => socket.destroy())
 }
 
-/** Only with `hasOwnNetwork`: runs one of Docker's credential helpers, and no other program, as the user on the host. Rejects with `ENOENT`. */
+/**
+ * Runs a Docker credential helper as the user on the host. No other program is allowed. Requires `hasOwnNetwork`.
+ * Rejects with `ENOENT` if the helper is missing.
+ */
 export function runOnHost(argv: readonly string[], input: string): Promise<Ran> {
   const socket = new net.Socket()
   const ran = new Promise<Ran>((resolve, reject) => request(socket.on('error', reject), { run: { argv, input } }, resolve))
@@ -118,7 +130,7 @@ function request<V>(socket: net.Socket, asked: RelayRequest, granted: (value: V)
   })
 }
 
-/** What follows the line stays to be read. Without a line the socket is destroyed with an error. */
+/** Reads one line and leaves the remaining data in the socket. If no complete line arrives, the socket is destroyed with an error. */
 export function readLine(socket: net.Socket, read: (line: string) => void): void {
   let bytes = Buffer.alloc(0)
   const fail = (): void => void socket.destroy(Object.assign(new Error('the relay to the host hung up'), { code: 'ECONNRESET' }))

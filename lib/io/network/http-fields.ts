@@ -1,4 +1,5 @@
-// HttpFields: header fields between text, as owners have them, and Node's HTTP/1.1, which knows them as bytes, a character for each.
+// Converts header values between the Unicode strings that actors use and the strings of Node's HTTP/1.1, which have one
+// character per byte.
 
 import type { IncomingMessage } from 'node:http'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
@@ -6,7 +7,7 @@ import type { HeaderFields, SentHeaders } from '../sockets/index.js'
 
 const decoded = (value: string): string => (/[\x80-\xff]/.test(value) ? Buffer.from(value, 'latin1').toString() : value)
 
-/** `read` makes text of a value's bytes. */
+/** `read` converts the raw bytes of a value to text. */
 export function fieldsOf(message: IncomingMessage, read: (bytes: string) => string = decoded): HeaderFields {
   const headers: Record<string, string> = {}
   let count = 0
@@ -19,7 +20,7 @@ export function fieldsOf(message: IncomingMessage, read: (bytes: string) => stri
   const repeated: Record<string, readonly string[]> = {}
   for (const [name, lines = []] of Object.entries(message.headersDistinct)) {
     const values = lines.map(read)
-    // Node keeps only the first of a field that may come once, and joins the crumbs of a cookie as one.
+    // Node keeps only the first value of a single-value header, and joins all cookie headers into one.
     if (values.length > 1 && name !== 'cookie' && Object.hasOwn(headers, name) && getOwn(headers, name) !== values[0])
       setOwn(repeated, name, values)
   }
@@ -27,8 +28,8 @@ export function fieldsOf(message: IncomingMessage, read: (bytes: string) => stri
 }
 
 /**
- * Text as the bytes of its UTF-8, as Go sends it; what would end the field is a space, and none is at its ends. Node refuses all else, and
- * the other side would wait.
+ * Encodes header values as UTF-8, as Go does. Control characters become spaces and the value is trimmed. Node would
+ * otherwise reject the header, which would leave the peer waiting.
  */
 export function encoded(headers: SentHeaders): Record<string, string | string[]> {
   const bytes: Record<string, string | string[]> = {}

@@ -1,4 +1,4 @@
-// network: what the real ports share of the network: addresses, binding, dialling, trust.
+// Exports the networking code that the real ports share, for addresses, binding, connecting and TLS trust.
 
 export { AddressTable, addressTableBytes, loopback } from './address-table.js'
 export { allowHostPorts } from './allowed-ports.js'

@@ -1,4 +1,4 @@
-// Listening: what a listener does with its socket, whatever is spoken on it.
+// Manages listening sockets and their connections, independent of the protocol that they serve.
 
 import type { Server as NetServer, Socket } from 'node:net'
 import { type Refusal, refuse } from '../../runtime/actor/index.js'
@@ -9,8 +9,9 @@ import { hasOwnNetwork, listenOnHost } from './host-relay.js'
 const connectionsMax = 4096
 
 /**
- * How many streams of one connection a client may give up at once, and a second, before the connection ends (CVE-2023-44487). Whoever
- * closes a thousand watches at a time is no attacker. Node knows the options from 22.10 on; before, 1,000 and 33 hold.
+ * How many streams a client may reset in a burst and per second before its connection is closed (CVE-2023-44487). The
+ * limits let a legitimate client close a thousand watches at once. Node supports these options since 22.10, and earlier
+ * versions use 1,000 and 33.
  */
 export const resetLimits = { streamResetBurst: 16_384, streamResetRate: 4096 }
 
@@ -20,8 +21,8 @@ export interface Listening {
 }
 
 /**
- * Closed when the thread ends. Otherwise their sockets are still read, and HTTP/2 without any code left to run aborts the whole process
- * (Node 20: `onread->IsFunction()`).
+ * These listeners are closed when the thread exits. Otherwise their sockets would still be read, and HTTP/2 would abort
+ * the whole process because no JavaScript can run (Node 20: `onread->IsFunction()`).
  */
 const open = new Set<Listening>()
 process.on('exit', () => {
@@ -31,7 +32,7 @@ process.on('exit', () => {
 export const opened = (listener: Listening): void => void open.add(listener)
 export const closed = (listener: Listening): void => void open.delete(listener)
 
-/** The connections it has, no more than so many. What goes wrong on one ends that one. */
+/** Limits the server's connections and returns a live set of them. An error on one connection closes only that connection. */
 export function acceptedBy(server: NetServer): ReadonlySet<Socket> {
   const sockets = new Set<Socket>()
   server.maxConnections = connectionsMax
@@ -45,7 +46,7 @@ export function acceptedBy(server: NetServer): ReadonlySet<Socket> {
   return sockets
 }
 
-/** The listeners of one port, by where they listen. */
+/** The listeners of one port actor, keyed by address and port number. */
 export class Listeners<L extends Listening> {
   readonly #byPlace = new Map<string, L>()
 
@@ -57,7 +58,10 @@ export class Listeners<L extends Listening> {
     return this.#byPlace.get(keyOf(place))
   }
 
-  /** Binds it to that address and port, 0 for any, or to a Unix socket at that path, and says which port it got; if it cannot, it is closed, and the code is the system's. */
+  /**
+   * Binds the listener and reports the bound port. Port 0 means any free port, and an address that is a path means a
+   * Unix socket. On failure, the listener is closed and the rejection has the system's error code.
+   */
   listen(listener: L, { address, port }: SocketAddress, done: (outcome: { readonly port: number } | Refusal) => void): void {
     const { server } = listener
     const failed = (error: NodeJS.ErrnoException): void => {
@@ -72,7 +76,7 @@ export class Listeners<L extends Listening> {
       const got = typeof bound === 'object' && bound !== null ? bound.port : port
       this.#byPlace.set(keyOf({ address, port: got }), listener)
       if (address !== loopback || port === 0 || !hasOwnNetwork()) return done({ port: got })
-      // The API and etcd's: the host is told of that very port.
+      // This is the port of the API or of etcd. Host programs are given this exact number, so listen on the host too.
       listenOnHost({ transport: 'TCP', places: [{ address, port }], target: { address, port } }).then(there => {
         if (server.listening) server.once('close', there.close)
         else void there.close()

@@ -1,8 +1,8 @@
-// Network: what one thread knows of the cluster's network: where moved ports are, which links between machines
-// have a fault, and how a socket is bound to its owner's address.
+// Provides one thread's view of the cluster's network: which ports are remapped, which links between machines have
+// faults, and which source address a socket must bind.
 //
-// Guarantee: no way leads to a program of the host unless the destination allows it (`Destination`). `wayTo` is the one place that
-// decides this, and it judges the address that will really be dialled: however that was spelled, and whoever asks.
+// No connection reaches a host program unless its `Destination` allows that. Only `wayTo` makes this decision. It
+// checks the address that will really be dialled, regardless of how the address was spelled or who the caller is.
 
 import * as net from 'node:net'
 import { isRejecting, Refusal } from '../../runtime/actor/index.js'
@@ -31,10 +31,14 @@ import { isTakenEverywhere } from './wildcard.js'
 
 /** Timeout for a dial. Waiting longer is pointless on loopback, except for a partition. */
 export const connectTimeoutMs = 5000
-/** Where clouds answer with a machine's credentials. */
+/** Cloud metadata services, which give out a machine's credentials, are in this range. */
 const linkLocalRange = '169.254.0.0/16'
 
-/** What to connect to, and from where, or why nobody comes there. `unknown`: it is a name, not an address. `isRelayed`: it is dialled from the host's network. */
+/**
+ * The real destination and source address of a connection, or the reason why it fails. `unknown` means that the
+ * destination is a host name instead of an address. `isRelayed` means that the connection is opened from the host's
+ * network.
+ */
 export type Way =
   | { readonly host: string; readonly port: number; readonly localAddress?: string; readonly isRelayed?: true }
   | 'cut'
@@ -42,7 +46,7 @@ export type Way =
   | 'dropped'
   | 'unknown'
 
-/** Returns how long the faults of the socket's route delay its handshake. */
+/** Applies the route's faults to a socket, and returns how long they delay its handshake. */
 export type Carry = (socket: net.Socket) => number
 
 export class Network {
@@ -61,25 +65,25 @@ export class Network {
     return (this.services.published.get(firewallName) as Firewall | undefined) ?? noFirewall
   }
 
-  /** Where that address is really served. */
+  /** Returns the address and port at which an endpoint is really served. */
   locate(transport: Transport, { address, port }: SocketAddress): SocketAddress {
     const { addresses } = this
     return addresses.wayTo(transport, address, port) ?? { address: addresses.standIn(address), port }
   }
 
   /**
-   * How whoever is at `from` comes there; `machine` is where the dialler is if its address does not say. All who dial from inside the cluster
-   * ask this first.
+   * Resolves a connection from `from` to the destination. Every client inside the cluster must call this before it
+   * dials. `machine` is the client's machine, for when its address does not identify one.
    */
   wayTo(transport: Transport, asked: Destination, from: string | undefined, machine?: string): Way {
     const { allowsHost = false } = asked
     const to = allowsHost ? asked : this.#meant(transport, asked, from)
     if (to === undefined) return 'unknown'
-    // A real node writes the status of its pods, and could name the page as one of them.
+    // A real node writes the status of its pods, so it could report the dashboard's address as a pod IP.
     if (!allowsHost && to.address === loopback && from !== undefined && this.addresses.isGuest(from)) return 'refused'
     const route = this.routeTo({ ...asked, ...to }, from, machine)
     if (isCut(route)) return 'cut'
-    // A handshake needs both directions, and nobody tells the dialler that one of them is gone.
+    // A handshake needs both directions. If only one is down, the client gets no error and times out.
     if (transport === 'TCP' && route !== undefined && (passesNothing(route.out) || passesNothing(route.back))) return 'dropped'
     if (this.#isVacant(transport, to)) return 'refused'
     const { firewall, addresses } = this
@@ -89,7 +93,7 @@ export class Network {
     }
     const toHost = wayToHost(this.services, transport, to)
     if (toHost !== undefined) return toHost
-    // An administrator who names 127.0.0.1 means the program that has the port, not a pod that asked for it and was moved.
+    // An administrator who specifies 127.0.0.1 means the program that holds the port, not a pod whose port of that number was remapped.
     const { address: host, port } = allowsHost && to.address === loopback ? to : this.locate(transport, to)
     const isOfCluster = addresses.wayTo(transport, to.address, to.port) !== undefined || addresses.isPlaced(host)
     if (!allowsHost && !isOfCluster && isHostAddress(host)) return 'refused'
@@ -103,8 +107,9 @@ export class Network {
   }
 
   /**
-   * To another machine. A pod or node is seen there by its own address, which this machine must have for that. Other clients, and those of what
-   * an administrator has named outside the pods' range, are seen as this machine, as if masqueraded.
+   * Resolves a connection to another machine. A pod or node connects from its own address, which must be configured on
+   * this machine. Other clients use this machine's address, as if masqueraded. So do connections to destinations
+   * outside the pod range that an administrator configured.
    */
   #wayOut(host: string, port: number, from: string, allowsHost: boolean): Way {
     if (!allowsHost && (host.includes(':') || contains(linkLocalRange, host))) return 'refused'
@@ -113,8 +118,9 @@ export class Network {
   }
 
   /**
-   * The address in its one spelling, which policies and the table know. Localhost is the dialler's own pod or node; a node also finds there
-   * what the cluster serves on 127.0.0.1. Undefined: it is a name, which only the host could look up, and the host may answer anything.
+   * Returns the address in the canonical form that policies and the address table use. Localhost means the client's own
+   * pod or node, although a node also reaches what the cluster serves on 127.0.0.1. Returns undefined for a host name,
+   * because only the host could resolve it, and the result could be any address.
    */
   #meant(transport: Transport, { address, port }: SocketAddress, from: string | undefined): SocketAddress | undefined {
     const ip = parseIp(address.toLowerCase() === 'localhost' ? loopback : address)
@@ -125,43 +131,50 @@ export class Network {
   }
 
   /**
-   * Whether nobody listens there, though a connection might be taken: a pod that does not listen refuses, and no program of the
-   * host that listens on all addresses answers in its place; what no Service has leaves the machine no more than what one has.
+   * Whether the connection must be refused because the cluster has no listener there. A host program that listens on
+   * all addresses must not accept it in place of a pod, and traffic for an unused Service address must not leave the
+   * machine.
    */
   #isVacant(transport: Transport, { address, port }: SocketAddress): boolean {
     const { addresses } = this
     if (addresses.isRefused(transport, address, port)) return true
-    // Where real pods listen, only the system knows.
+    // Only the kernel knows where real pods listen.
     if (addresses.isRouted || addresses.wayTo(transport, address, port) !== undefined) return false
     const twin = addresses.twinOf(address)
     if (isClaimed(twin)) return addresses.standIn(twin) !== twin || isTakenEverywhere(transport, port)
     return addresses.isPlaced(twin)
   }
 
-  /** Whether that is an address of the cluster, or somebody listens there for it. */
+  /** Whether the address belongs to the cluster, or the cluster serves that endpoint. */
   isOurs(transport: Transport, { address, port }: SocketAddress): boolean {
     const { addresses } = this
     if (isClaimed(address) || addresses.isPlaced(address) || addresses.isRefused(transport, address, port)) return true
     return (addresses.placeOf(transport, address, port) ?? wayToHost(this.services, transport, { address, port })) !== undefined
   }
 
-  /** What to bind before dialling: a loopback address can only be dialled from another, and the default needs no bind. */
+  /**
+   * Returns the source address to bind before dialling, or undefined for the system's default. A loopback address can
+   * only be dialled from another loopback address.
+   */
   localAddress(from: string | undefined, to = loopback): string | undefined {
     const { addresses } = this
     const own = from === undefined ? loopback : addresses.standIn(from)
     if (!isLoopback(own) && addresses.isRouted && addresses.isPlaced(own)) return own
-    // A lent address is on loopback, which real pods and other machines cannot respond to.
+    // A remote client's alias is a loopback address, which real pods and other machines cannot respond to.
     if (!isLoopback(own))
       return addresses.isRouted && (this.machineOf(to) !== undefined || addresses.isGuest(to)) ? undefined : addresses.lend(own)
     return own === loopback || (addresses.isRouted && !isLoopback(to)) ? undefined : own
   }
 
-  /** Under which address a client is passed on. A real pod takes no packet from its own, so it gets its node's, as from kube-proxy. */
+  /**
+   * Returns the source address for a proxied connection. A real pod drops packets from its own address, so hairpin
+   * traffic uses the node's address, as with kube-proxy.
+   */
   sourceFor(client: string, { address }: SocketAddress): string {
     return this.addresses.isRouted && client === address && this.machineOf(client) !== undefined ? client.replace(/\d+$/, '1') : client
   }
 
-  /** Who a socket's other end is, as the cluster knows him. */
+  /** Returns the cluster address and the port of a socket's peer. */
   clientOf({ remoteAddress = '', remotePort = 0 }: Pick<net.Socket, 'remoteAddress' | 'remotePort'>): SocketAddress {
     return { address: this.addresses.nameOf(plainAddress(remoteAddress)), port: remotePort }
   }
@@ -176,8 +189,8 @@ export class Network {
   }
 
   /**
-   * Finds the way for a TCP connection, after waiting for a partition to heal. `dial` must pass its socket to `carry` before that has
-   * connected: it then gets the faults of its route. Returns a function that cancels the wait.
+   * Waits for any partition to heal, and then resolves the target of a TCP connection. `dial` must pass its socket to
+   * `carry` before it connects, so that the route's faults apply. Returns a function that cancels the wait.
    */
   approach(
     to: Destination,
@@ -190,7 +203,7 @@ export class Network {
     const routeNow = (): Route | undefined => this.routeTo(to, from, machine)
     const begin = (): void => {
       const way = this.wayTo('TCP', to, from, machine)
-      // 127.0.0.1 may stand for the client's own pod, or for the host.
+      // 127.0.0.1 is excluded because it may mean either the client's own pod or the host.
       const isProxied = to.address !== loopback && addresses.isProxy(to.address, to.port)
       const since = addresses.handshakes.count
       dial(way, socket => {
@@ -201,14 +214,17 @@ export class Network {
     return afterPartition(services, routeNow, begin, timeoutMs)
   }
 
-  /** To be called by a server of `machine` for each connection. That of a foreign machine then feels the faults of their link. */
+  /** A server on `machine` calls this for each accepted connection, so that link faults apply to clients outside this process. */
   accept(socket: net.Socket, commonName: string | undefined, machine: string): void {
     const { address } = this.clientOf(socket)
     carryAccepted(socket, () => this.routes.toForeign(machine, address, commonName), this.services)
     carryHostClient(this, socket)
   }
 
-  /** Opens a connection from `from`, through the table; `machine` is where the dialler is if its address does not say. */
+  /**
+   * Opens a TCP connection from `from`, using the address table. `machine` is the client's machine, for when its
+   * address does not identify one.
+   */
   connect(to: Destination, from: string | undefined, machine: string | undefined, timeoutMs: number, done: Connected): net.Socket {
     const timers: NodeJS.Timeout[] = []
     const socket = new net.Socket({ allowHalfOpen: true })
@@ -230,7 +246,7 @@ export class Network {
     const cancel = this.approach(to, from, machine, (way, carry) => {
       if (!open || socket.destroyed) return
       const handshakeMs = typeof way === 'string' ? 0 : Math.min(carry(socket), synTimeoutMs)
-      // A proxy may be waiting for a partition, and has timeouts of its own.
+      // A proxy may be waiting for a partition to heal, and has its own timeouts.
       if (typeof way === 'string' || !this.addresses.isProxy(to.address, to.port)) timeOutIn(connectTimeoutMs + handshakeMs)
       if (way === 'dropped') return
       if (typeof way === 'string') return void setImmediate(() => finish(faultOf(way, to)))
@@ -251,24 +267,30 @@ export class Network {
 const isSelfConnected = (socket: net.Socket): boolean =>
   socket.localPort !== undefined && socket.localPort === socket.remotePort && socket.localAddress === socket.remoteAddress
 
-/** Both ways: then whoever dials is told at once. */
+/** Whether the route is cut in both directions, in which case a dial fails immediately. */
 export const isCut = (route: Route | undefined): boolean => isRejecting(route?.out, route?.back)
 
 export const firewallName = 'firewall'
-/** Published with an owner's address after it: its listeners that real pods would not find, for the kernel to lead them there. */
+/** An actor publishes its remapped listeners under this prefix plus its address, so that the kernel can redirect real pods to them. */
 export const movedName = 'moved '
 /** A `NatUpdate` that is published under this name goes to the kernel, not to the threads. */
 export const natName = 'nat'
 /** A node publishes its cgroup to the kernel under this name, before it starts a real `hostNetwork` pod. */
 export const hostNetworkName = 'host network'
 
-/** From now on all who dial keep to it, in every thread. One that isolates nobody is not kept, so that dialling then costs nothing. */
+/**
+ * Applies the firewall to new connections in all threads. A firewall that isolates no pod is not stored, so that it
+ * adds no cost to a dial.
+ */
 export const setFirewall = (directory: PortServices['directory'], firewall: Firewall): Promise<void> =>
   directory.publish(firewallName, Object.keys(firewall.pods).length === 0 ? undefined : firewall)
 
 export type Connected = (error: NodeJS.ErrnoException | undefined, socket: net.Socket) => void
 
-/** What a system says to who dials there. A cable that is cut swallows the first packet, and a policy every one: who waits longer is told later. */
+/**
+ * Returns the system error for a failed dial. A cut link gives EHOSTUNREACH. Dropped packets, as under a network
+ * policy, give ETIMEDOUT.
+ */
 export function faultOf(way: Exclude<Way, object>, { address, port }: SocketAddress): NodeJS.ErrnoException {
   const at = joinHostPort(address, port)
   if (way === 'refused') return socketError('ECONNREFUSED', `connect ECONNREFUSED ${at}`)
@@ -280,14 +302,17 @@ export function socketError(code: string, detail: string): NodeJS.ErrnoException
   return Object.assign(new Error(`${code}: ${detail}`), { code })
 }
 
-/** A pod may answer anything. Passed on, such a status would make Node throw, or leave the client waiting for another. */
+/**
+ * The error for an unexpected status below 200, which any pod could send. Relaying that status would make Node throw,
+ * or leave the client waiting for a final one.
+ */
 export const noFinalStatus = (status: number): Error => socketError('EPROTO', `it answered with the status ${status}`)
 
-/** As a definite failure: nothing was sent. */
+/** Converts an error to a definite failure, which means that nothing was sent. */
 export function refusalOf(error: unknown): Refusal {
   const { code, message } = error as NodeJS.ErrnoException
   return new Refusal(code ?? 'failed', message ?? String(error))
 }
 
-/** IPv4 in the form the cluster uses, whatever form the socket gives. */
+/** Converts an IPv4-mapped IPv6 address to plain IPv4. */
 const plainAddress = (address: string): string => address.replace(/^::ffff:/, '')

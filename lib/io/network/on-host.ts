@@ -1,9 +1,12 @@
-// OnHost: which listeners of a cluster with its own network namespace the host reaches, and how requests go the other way (host-relay.ts).
+// For a cluster with its own network namespace, exposes listeners to the host and sends requests from the host's
+// network (see `host-relay.ts`).
 //
-// The host reaches what listens on a loopback address, as load balancers and Ingresses do, and what it is promised. There a port moves by the rule
-// of lib/io/sockets/host-port.ts. It has no way to the addresses of nodes, pods and Services.
+// The host can reach listeners on loopback addresses, such as load balancers and Ingresses, and ports that are meant
+// for host programs. On the host, ports are remapped as described in lib/io/sockets/host-port.ts. The host cannot reach
+// the addresses of nodes, pods and Services.
 //
-// Guarantee: whoever may create pods or Services gets no address of the host but 127.0.0.1 and the cluster's own, and of 127.0.0.1 no port below 1024.
+// A user who can create pods or Services can only bind the host's 127.0.0.1 and the cluster's own addresses, and no
+// port below 1024 on 127.0.0.1.
 
 import type { ClientRequestArgs } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -13,13 +16,16 @@ import { type AddressTable, isLoopback, loopback } from './address-table.js'
 import { dialHost, hasOwnNetwork, listenOnHost } from './host-relay.js'
 import type { Way } from './network.js'
 
-/** Where programs of the host find a listener. */
+/** The address at which host programs reach a listener. */
 export interface Served extends SocketAddress {
   readonly moved: boolean
   close(): void
 }
 
-/** `bound`: where it listens in this namespace. It is closed with the result, and at once if the host has no port for it. */
+/**
+ * Exposes `bound`, a listener in this namespace, to the host. `bound` is closed together with the result, or
+ * immediately if the host has no port for it.
+ */
 export async function serveOnHost(
   addresses: AddressTable,
   asked: Listener & { readonly promised?: boolean },
@@ -43,7 +49,7 @@ export async function serveOnHost(
   return { address: there.address, port: there.port, moved: there.address !== address || there.port !== port, close }
 }
 
-/** Options of Node's `request` for a connection of its own on that way. */
+/** Returns options for Node's `request` that open a dedicated connection to the target. */
 export function connectionOf(way: Extract<Way, object>, isSecure: boolean): ClientRequestArgs {
   if (way.isRelayed !== true) return { ...way, agent: false }
   const createConnection = (options: ClientRequestArgs, done: (error: Error | null, socket: Duplex) => void): undefined =>
@@ -52,7 +58,7 @@ export function connectionOf(way: Extract<Way, object>, isSecure: boolean): Clie
         try {
           done(null, isSecure ? connectSecurely({ ...(options as ConnectionOptions), socket }) : socket)
         } catch (error) {
-          done(error as Error, socket.destroy()) // Such as a client certificate that cannot be read.
+          done(error as Error, socket.destroy()) // For example, the client certificate cannot be parsed.
         }
       },
       error => done(error, undefined as never)

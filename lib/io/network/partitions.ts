@@ -1,4 +1,4 @@
-// What a partition does to connections that this process opens: they wait until it heals, as TCP does by sending its SYN again.
+// Makes the connections that this process opens during a partition wait until it heals, as TCP does by retransmitting its SYN.
 
 import type * as net from 'node:net'
 import type { PortServices } from '../../runtime/threads/index.js'

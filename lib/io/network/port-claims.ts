@@ -1,4 +1,4 @@
-// PortClaims: ports of this machine that are kept for a program of the user's, until it listens there and while it restarts.
+// Reserves host ports for a user's program, until it starts listening and while it restarts.
 
 import { createSocket } from 'node:dgram'
 import * as net from 'node:net'
@@ -8,12 +8,18 @@ export interface ClaimedPort {
   release: () => Promise<void>
 }
 
-/** Below node ports, and below those that the system gives to outgoing connections, which could take one while the program is down. */
+/**
+ * The range is below the NodePort range and below the ephemeral ports, which an outgoing connection could take while
+ * the program is down.
+ */
 const portFirst = 20_000
 const portEnd = 30_000
 const triesMax = 100
 
-/** A free TCP port, kept from other programs of kabuki by holding the UDP port of that number. So the program may listen on all addresses. */
+/**
+ * Finds a free TCP port, and reserves it against other kabuki processes by binding the UDP port of the same number. The
+ * program can therefore still listen on all addresses.
+ */
 export async function claimProgramPort(): Promise<ClaimedPort> {
   for (let tries = 0; tries < triesMax; tries++) {
     const port = portFirst + Math.floor(Math.random() * (portEnd - portFirst))
@@ -24,7 +30,10 @@ export async function claimProgramPort(): Promise<ClaimedPort> {
   throw new Error(`no port from ${portFirst} to ${portEnd - 1} is free for a program`)
 }
 
-/** A claim that needs no second loopback address, which macOS lacks. Nothing here uses UDP on the ports that are claimed. */
+/**
+ * Binds a UDP port as a lock. This needs no second loopback address, which macOS lacks. kabuki does not otherwise use
+ * UDP on claimed ports.
+ */
 export function holdDatagrams(port: number): Promise<ClaimedPort['release']> {
   return new Promise((resolve, reject) => {
     const socket = createSocket('udp4')

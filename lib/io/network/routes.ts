@@ -15,11 +15,11 @@ import { isClaimed, isLocalhost } from './host-addresses.js'
 export const trafficName = 'pod traffic'
 /** An `AddressAssignment` that is published under this name goes only to the main thread. */
 export const assignmentName = 'address assignment'
-/** So does a `Bypass`. */
+/** A `Bypass` that is published under this name goes only to the main thread. */
 export const bypassName = 'link bypass'
 const serversName = 'servers'
 
-/** Publishes the machine of each server whose address does not show it, by `address:port`. */
+/** Publishes the machine of each server whose address does not identify one, keyed by `address:port`. */
 export const placeServers = (directory: PortServices['directory'], machines: Readonly<Record<string, string>>): Promise<void> =>
   directory.publish(serversName, machines)
 
@@ -51,7 +51,7 @@ export class Routes {
     )
   }
 
-  /** Returns undefined if no fault applies. `machine` is where the client is, if its address does not show that. */
+  /** Returns undefined if no fault applies. `machine` is the client's machine, for when its address does not identify one. */
   to(to: Destination, from: string | undefined, machine?: string): Route | undefined {
     if (!this.hasFaults) return undefined
     const direct = this.#hop(to, from, machine)
@@ -63,7 +63,7 @@ export class Routes {
     return hops.reduce(worstRoute, direct)
   }
 
-  /** The route from a server on `machine` to a client, if that is on a real node. */
+  /** Returns the route from a server on `machine` to a client, if the client is on a real node. */
   toForeign(machine: string, address: string, commonName: string | undefined): Route | undefined {
     const foreign = this.hasFaults ? foreignAt(this.#services, address, commonName) : undefined
     return foreign === undefined ? undefined : this.#between([machine], [foreign])

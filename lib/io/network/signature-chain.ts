@@ -1,7 +1,8 @@
-// Signature chain: verifies a peer's certificates by their signatures, in the order in which it shows them.
+// Verifies a peer's certificate chain by its signatures, in the order in which the peer presented it.
 //
-// OpenSSL finds issuers by name, so it refuses a chain whose subjects are all empty. Go accepts one, and upstream's test signer of pod
-// certificates makes them. Name constraints, path lengths and usages are not checked: this is for stand-in images only.
+// OpenSSL finds issuers by name, so it rejects a chain whose subjects are all empty. Go accepts such chains, and
+// upstream's test signer for pod certificates creates them. Name constraints, path lengths and usages are not checked,
+// so use this for stand-in images only.
 
 import { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'

@@ -1,11 +1,11 @@
-// Trust: whom a port of this process believes over TLS, in the words of Node's clients.
+// Converts `Trust` settings into options for Node's TLS clients.
 
 import type { RequestOptions } from 'node:https'
 import { isIP } from 'node:net'
 import { checkServerIdentity, type PeerCertificate } from 'node:tls'
 import type { Trust } from '../sockets/index.js'
 
-/** A certificate may vouch for itself: who tests a webhook often gives its own, without an authority. */
+/** The trusted certificate need not be a CA, because people who test a webhook often provide the server's own certificate. */
 export function trusting(trust: Trust | undefined): RequestOptions & { readonly allowPartialTrustChain?: boolean } {
   if (trust === undefined) return { rejectUnauthorized: false }
   const { serverName, caPem, client } = trust
@@ -19,7 +19,7 @@ export function trusting(trust: Trust | undefined): RequestOptions & { readonly 
 const checking = ({ serverName, commonNames }: Trust, caPem: string) => ({
   ...(caPem !== '' && { ca: caPem }),
   allowPartialTrustChain: true,
-  // As Go: the common name never stands in for the server's name.
+  // As in Go, the common name is never used as a fallback for the server name.
   checkServerIdentity: (_host: string, certificate: PeerCertificate) =>
     certificate.subjectaltname === undefined
       ? Object.assign(new Error('certificate relies on legacy Common Name field, use SANs instead'), { code: nameFault })
@@ -33,7 +33,7 @@ function checkCommonName(names: Trust['commonNames'], { subject }: PeerCertifica
 }
 
 const nameFault = 'ERR_TLS_CERT_ALTNAME_INVALID'
-/** Codes of OpenSSL for a certificate that is not good; all others are of the connection. */
+/** Matches OpenSSL's codes for an invalid certificate. All other codes are connection errors. */
 const distrust = /^(?:ERR_TLS_CERT_|CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|INVALID_(?:CA|PURPOSE))/
 
 export const distrustOf = (error: NodeJS.ErrnoException): Error =>

@@ -1,3 +1,3 @@
-// process: the port that tells what this process uses.
+// Exports the port that reports this process's resource usage.
 
 export * from './protocol.js'

@@ -1,4 +1,4 @@
-// process: a port that tells what the process of this host uses of the machine, as all its threads together do.
+// Defines the port that reports the resource usage of this process, across all its threads.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 
@@ -8,11 +8,11 @@ export interface ProcessProtocol {
   usage(): ProcessUsage
 }
 
-/** What the machine does not tell is left out. */
+/** Values that the operating system does not report are omitted. */
 export interface ProcessUsage {
   readonly cpuSeconds: number
   readonly residentBytes: number
-  readonly startedSeconds: number // Since 1970.
+  readonly startedSeconds: number // Seconds since the Unix epoch.
   readonly virtualBytes?: number
   readonly openFiles?: number
   readonly openFilesMax?: number

@@ -1,4 +1,4 @@
-// resources: the port that reads the files which the package ships.
+// Exports the port that reads the data files shipped with the package.
 
 export * from './protocol.js'
 export { resourcesPortOf } from './sim.js'

@@ -1,12 +1,12 @@
-// resources: a port that reads what the build generated from upstream's packages: schemas, OpenAPI documents.
+// Defines the port that reads the schemas and OpenAPI documents which the build generates from upstream's packages.
 //
-// Read only, the same for everybody, and large: an actor asks for what it needs when it needs it.
+// The files are read-only, shared and large, so actors load them on demand.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 
 export const resourcesPort: PortKind<ResourcesProtocol> = { name: 'resources' }
 
 export interface ResourcesProtocol {
-  /** The whole of a file by its path: `schemas.json`, `openapi/v2.json`. Refused with `not found` or `invalid`. */
+  /** Reads a whole file, such as `schemas.json` or `openapi/v2.json`. Rejects with `not found` or `invalid`. */
   read(file: { readonly name: string }): Uint8Array
 }

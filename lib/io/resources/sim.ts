@@ -1,4 +1,4 @@
-// The simulated resources port. What was generated at build time is handed to it as data.
+// Implements the resources port for the simulator, which passes in the generated files as a map.
 
 import { type Actor, type Refusal, refuse } from '../../runtime/actor/index.js'
 import type { ResourcesProtocol } from './protocol.js'

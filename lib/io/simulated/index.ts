@@ -1,4 +1,4 @@
-// simulated: the tables of simulated ports that a world is handed, by kind.
+// Provides the sets of simulated ports that a simulated world uses, keyed by port name.
 
 import type { PortMaker } from '../../runtime/sim/index.js'
 import { secretsPortOf } from '../crypto/index.js'
@@ -7,13 +7,13 @@ import { httpPortOf } from '../http/index.js'
 import { resourcesPortOf } from '../resources/index.js'
 import { SimulatedSockets } from '../sockets/index.js'
 
-/** What a member of the store uses. */
+/** The ports that a store member needs. */
 export const storePorts: Readonly<Record<string, PortMaker>> = {
   disk: (owner, _post, { machine }) => diskPort(machine.disk, owner),
   secrets: secretsPortOf
 }
 
-/** What a whole cluster uses. Each call makes a network of its own. */
+/** Returns the ports that a whole cluster needs. Each call creates a separate network. */
 export const clusterPorts = (resources: ReadonlyMap<string, Uint8Array>): Readonly<Record<string, PortMaker>> => ({
   ...storePorts,
   http: httpPortOf,

@@ -1,4 +1,4 @@
-// FetchFault: why a request got no answer, as Go's client says it, since people look for those words.
+// Describes a failed HTTP request with the messages of Go's client, because people search for them.
 
 import type { Failure } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'

@@ -1,7 +1,8 @@
-// Firewall: who may talk to whom, by addresses and ports, as data for whoever dials. NetworkPolicies are translated into it. Pure.
+// Defines and evaluates the firewall that NetworkPolicies are translated into. It is plain data about addresses and
+// ports, which clients check before they dial. The functions are pure.
 //
-// An address that is not isolated may be reached by all, and reach all. What is kept out is dropped, as a packet is: the dialler waits
-// until its time is over.
+// An address that is not isolated has no restrictions. Blocked traffic is dropped, so the client waits until it times
+// out.
 
 import { isFour, isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { SocketAddress, Transport } from './protocol.js'
@@ -23,7 +24,7 @@ export interface Isolation {
 
 /** Allows these peers on these ports. An absent list allows all. */
 export interface FirewallRule {
-  readonly peers?: readonly string[] // Addresses.
+  readonly peers?: readonly string[] // The IP addresses of the peers.
   readonly blocks?: readonly AddressBlock[]
   readonly ports?: readonly PortSpan[]
 }
@@ -41,7 +42,10 @@ export interface PortSpan {
 
 export const noFirewall: Firewall = { gates: [], pods: {}, services: {} }
 
-/** Only pods are kept in: what has another address is a node, or a client from outside, unless a rule names its block. A guest is on another machine, and passes for no node. */
+/**
+ * Whether the firewall blocks a connection. Only pods are isolated. Any other address is a node or an outside client,
+ * which a rule can match by CIDR block. A client on another machine (`isGuest`) never counts as a node.
+ */
 export function isKeptOut(firewall: Firewall, transport: Transport, from: string | undefined, to: SocketAddress, isGuest = false): boolean {
   const { pods, services } = firewall
   if (pods === noFirewall.pods) return false
@@ -50,12 +54,13 @@ export function isKeptOut(firewall: Firewall, transport: Transport, from: string
     return behind.length > 0 && behind.every(endpoint => isKeptOut({ ...firewall, services: {} }, transport, from, endpoint, isGuest))
   if (from === to.address) return false
   const out = from === undefined ? undefined : pods[from]?.out
-  // Nodes always reach the pods on them (upstream's documentation of network policies); here, those on others, too.
+  // According to upstream's documentation of network policies, a node can always reach its own pods. Here it can reach
+  // the pods of other nodes too.
   const into = from === undefined || ((isGateway(from) || isProbeClient(from)) && !isGuest) ? undefined : pods[to.address]?.into
   return !isAllowed(firewall, out, transport, to.address, to.port) || !isAllowed(firewall, into, transport, from ?? '', to.port)
 }
 
-/** Whether one of the rules `open` allows that peer at that port. */
+/** Whether any of the rules at the given indexes allows the peer and port. */
 export function isAllowed(
   { gates: rules }: Firewall,
   open: readonly number[] | undefined,
@@ -79,10 +84,10 @@ export function contains(cidr: string, address: string): boolean {
   return range !== undefined && ip !== undefined && isFour(range.first) === isFour(ip) && isInRange(range, ip)
 }
 
-/** The last byte of the address from which probes call on each node. No pod gets it, and NetworkPolicies do not apply to it. */
+/** The last byte of the source address of probes on each node. No pod gets that address, and NetworkPolicies do not apply to it. */
 export const probeClientByte = 255
 const isProbeClient = (address: string): boolean =>
   address.endsWith(address.includes(':') ? `:${probeClientByte.toString(16)}` : `.${probeClientByte}`)
 
-/** The first address of a subnet is that of the machine which has the subnet. */
+/** The first address of a subnet belongs to the machine that owns the subnet. */
 export const isGateway = (address: string): boolean => address.endsWith(address.includes(':') ? ':1' : '.1')

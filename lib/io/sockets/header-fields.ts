@@ -1,29 +1,32 @@
-// HeaderFields: the fields of an HTTP message as ports hand them over, and which of them a proxy passes on. Pure.
+// Defines how ports represent HTTP headers, and which headers a proxy forwards. The functions are pure.
 
 export interface HeaderFields {
-  /** Names are in lower case. The values of a field that came several times are joined by `, `. */
+  /** Names are in lower case. The values of a repeated header are joined with `, `. */
   readonly headers: Readonly<Record<string, string>>
-  /** Those values one by one, since not all can be split again: a cookie's date has a comma, and so may the name of a group. */
+  /**
+   * The separate values of each repeated header. Joined values cannot always be split again, because a cookie's date or
+   * a group name may contain a comma.
+   */
   readonly repeated?: Readonly<Record<string, readonly string[]>> | undefined
 }
 
-/** A field that is there several times has a list. */
+/** A repeated header has an array of values. */
 export type SentHeaders = Readonly<Record<string, string | readonly string[]>>
 
-/** One value for each time that the field came. */
+/** Returns one value for each occurrence of the header. */
 export function fieldValues({ headers, repeated }: HeaderFields, name: string): readonly string[] {
   if (repeated !== undefined && Object.hasOwn(repeated, name)) return repeated[name] as readonly string[]
   return Object.hasOwn(headers, name) ? [headers[name] as string] : []
 }
 
-// RFC 9110, 7.6.1 and 11.7. The port that took the request has met its `Expect`.
+// See RFC 9110, 7.6.1 and 11.7. `Expect` is included because the port that received the request has already handled it.
 const hopByHop: ReadonlySet<string> = new Set(
   'connection expect keep-alive proxy-authenticate proxy-authorization proxy-connection te trailer transfer-encoding upgrade'.split(' ')
 )
 
 /**
- * The fields as they came, without those that concern only one connection. A proxy adds its own afterwards, so that no client has them taken
- * out by naming them in `Connection`.
+ * Returns the headers without the hop-by-hop ones. A proxy must add its own headers afterwards, so that a client cannot
+ * remove them by listing them in `Connection`.
  */
 export function endToEnd(
   { headers, repeated }: HeaderFields,

@@ -1,29 +1,29 @@
-// HostPort: behind which port of this machine a port of the cluster stands. Pure.
+// Maps the ports of the cluster to ports of this machine. The functions are pure.
 //
-// Pods and services listen on loopback addresses of their own, but Linux refuses a program `:8080` (all addresses) while
-// anybody listens on one address with that port, and refuses the one address while a program has all of them. So a manager
-// on :8080, :8081 or :9443 and a pod with that port would keep each other out, whoever came first. Nothing tells that a bind
-// failed, so nobody could make room in time. Therefore what the cluster listens on stands where users' programs do not:
+// Pods and Services listen on their own loopback addresses. But Linux does not allow a listener on all addresses
+// (`:8080`) and a listener on one address to share a port. So a user's controller manager on :8080, :8081 or :9443
+// would conflict with a pod that uses the same port. We cannot detect that another program's bind failed, so we could
+// not free the port in time. The cluster therefore avoids the ports that users' programs use:
 //
-// - below 1024 at that very port, if the system gives it: programs of ordinary users cannot have it, so it costs them
-//   nothing, and `curl http://SERVICE-IP` works from the host. Otherwise, and if it is taken, 50,000 higher: 80 -> 50080;
-// - up to 15535 always 50,000 higher: 8080 -> 58080;
-// - above that, and if the one wanted is taken, at any free port.
+// - A port below 1024 is used as it is, if possible. Ordinary users' programs cannot bind it anyway, and
+//   `curl http://SERVICE-IP` then works from the host. Otherwise 50,000 is added: 80 -> 50080.
+// - Other ports up to 15535 always have 50,000 added: 8080 -> 58080.
+// - For higher ports, or if the remapped port is taken, any free port is used.
 //
-// A port that programs of the host are promised stays where it is: NodePorts, and everything on 127.0.0.1. It moves by the
-// same rule only if it is taken. Whoever dials from inside the cluster goes through the table of addresses (lib/io/network/address-table.ts)
-// and sees no difference; whoever dials from the host is told by an Event of the Pod or Service, and by `kabuki status`.
+// Ports that host programs rely on, which are NodePorts and all ports of 127.0.0.1, are only remapped if they are
+// taken. Clients inside the cluster use the address table (lib/io/network/address-table.ts) and notice no difference.
+// Users on the host find the real port in an Event of the Pod or Service, and in `kabuki status`.
 
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { SocketAddress } from './protocol.js'
 
 export const movedBy = 50_000
-export const privilegedMax = 1023 // As net.ipv4.ip_unprivileged_port_start, unless somebody changed it.
+export const privilegedMax = 1023 // This matches the default of net.ipv4.ip_unprivileged_port_start.
 /** Upstream's kubelet and kube-proxy bind these ports on all addresses, which fails if any address has a listener. */
 export const realNodePorts: readonly number[] = [10_250, 10_256]
 const portMax = 65_535
 
-/** What events say of a port that is not where it was asked for. `name`: `Port 8080 of container app`. */
+/** Returns the Event message for a remapped port. `name` is a phrase such as `Port 8080 of container app`. */
 export function movedText(name: string, port: number, promised: boolean, at: { readonly address: string; readonly port: number }): string {
   const why =
     at.port === port
@@ -36,11 +36,11 @@ export function movedText(name: string, port: number, promised: boolean, at: { r
   return `${name} ${why} and is served on ${joinHostPort(at.address, at.port)}; the cluster finds it there`
 }
 
-/** The same of an address that this host does not have. */
+/** Returns the Event message for a listener whose address does not exist on this host. */
 export const strandedText = (listener: SocketAddress, at: SocketAddress): string =>
   `Port ${listener.port} of ${listener.address}, an address that the cluster does not have on this host, is served on ${joinHostPort(at.address, at.port)}; the cluster finds it there`
 
-/** The ports to try on the host, in turn; 0 is any free one. `promised`: programs of the host count on it. */
+/** Returns the host ports to try, in order, where 0 means any free port. `promised` means that host programs rely on the exact port. */
 export function hostPorts(port: number, promised: boolean): readonly number[] {
   const moved = port + movedBy <= portMax ? [port + movedBy, 0] : [0]
   return port > 0 && (promised || port <= privilegedMax) ? [port, ...moved] : port === 0 ? [0] : moved

@@ -1,4 +1,4 @@
-// sockets: the port for TCP, UDP and HTTP requests.
+// Exports the sockets port, which provides TCP, UDP and HTTP requests.
 
 export { fetchFault } from './fetch-fault.js'
 export {

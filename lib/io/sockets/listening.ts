@@ -1,9 +1,12 @@
-// Listening: what ports that serve on real sockets have in common: where they listen, and what they show.
+// Defines the listen messages and TLS options that all server ports share.
 
 import type { SocketAddress } from './protocol.js'
 
 export interface ListeningProtocol<O extends ServerOptions> {
-  /** An address that begins with a slash is the path of a Unix socket, without a port. Refused with `EADDRINUSE`, `EACCES`, `EADDRNOTAVAIL` or `invalid`. `port` 0: any free one. */
+  /**
+   * Starts listening. Port 0 means any free port. An address that starts with a slash is the path of a Unix socket, and
+   * needs no port. Rejects with `EADDRINUSE`, `EACCES`, `EADDRNOTAVAIL` or `invalid`.
+   */
   listen(options: O): { readonly port: number }
   closeListener(listener: SocketAddress): void
 }
@@ -12,13 +15,16 @@ export interface ServerOptions extends SocketAddress {
   readonly tls?: {
     readonly certPem: string
     readonly keyPem: string
-    /** One that is shown instead to whoever asks for a name that it is for. */
+    /** A second certificate, for clients that request one of its names through SNI. */
     readonly other?: { readonly certPem: string; readonly keyPem: string } | undefined
-    /** Who signs the certificates of clients. The port says whether a client must have one. */
+    /** The CAs for client certificates. Each port documents whether it requires a certificate. */
     readonly clientCaPem?: string
-    /** Who signs those of proxies that say whom they speak for, where that is asked. It may be the same. */
+    /** The CAs for front proxies, which make requests on behalf of users. They may be the same as `clientCaPem`. */
     readonly proxyCaPem?: string
-    /** Instead of both, for HTTP: who signs the certificates of pods, which name a URI (network/signature-chain.ts). */
+    /**
+     * The CAs for pod certificates, which contain a URI (see `signature-chain.ts`). This is for HTTP only, and replaces
+     * the two options above.
+     */
     readonly podCaPem?: string
   }
 }

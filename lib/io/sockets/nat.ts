@@ -2,16 +2,16 @@
 
 import type { Listener, SocketAddress } from './protocol.js'
 
-/** What happens to a new connection. `proxy` leaves it to whoever listens on the address. */
+/** How a new connection is handled. `proxy` leaves it to the listener on that address. */
 export type NatTarget = readonly SocketAddress[] | 'reject' | 'drop' | 'proxy'
 
 export interface NatRule {
   readonly listener: Listener
   /** Rules with the same value share their session affinity. */
   readonly servicePort: string
-  /** For the node's own pods. */
+  /** The target for connections from this node's pods. */
   readonly inside: NatTarget
-  /** For the pods of other nodes. Only the node's own address has it. */
+  /** The target for connections from the pods of other nodes. It is only set for the node's own address. */
   readonly outside?: NatTarget
   readonly pick: 'round robin' | 'random' | 'source hash'
   /** 0 turns session affinity off. */
@@ -24,8 +24,8 @@ export interface NatUpdate {
   readonly node: string
   /** The node's pods are in the /24 of this address. */
   readonly nodeAddress: string
-  /** By namespace/name. An empty list removes a Service. */
+  /** The rules of each Service, keyed by namespace/name. An empty list removes the Service. */
   readonly services: Readonly<Record<string, readonly NatRule[]>>
-  /** Services that are not listed are removed. */
+  /** If true, Services that are not listed are removed. */
   readonly isComplete: boolean
 }

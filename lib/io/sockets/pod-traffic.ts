@@ -10,7 +10,7 @@ export interface AddressAssignment {
 
 /** Reports traffic of the pod at this address that link faults cannot reach. */
 export interface Bypass {
-  /** If set, only the faults of these kinds that are active now miss the traffic. */
+  /** If this is set, the traffic only bypasses the currently active faults of these kinds. */
   readonly actions?: readonly string[]
   readonly address: string
   /** A noun phrase, such as `UDP datagrams`. */
@@ -20,9 +20,9 @@ export interface Bypass {
 /** The active traffic rules, as threads and the kernel receive them. */
 export interface PodTraffic {
   readonly rules: readonly TrafficRule[]
-  /** By address, the selections that a pod matches. Pods that match none are left out. */
+  /** Maps each pod's address to the selections that the pod matches. Pods that match none are omitted. */
   readonly pods: Readonly<Record<string, readonly string[]>>
-  /** The address of the built-in DNS server, which counts as outside. */
+  /** The address of the built-in DNS server, which link faults treat as outside the cluster. */
   readonly dnsAddress?: string
 }
 

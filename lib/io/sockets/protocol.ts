@@ -1,10 +1,10 @@
-// sockets: a port that dials, listens and pipes on real TCP and UDP sockets (loopback).
+// Defines the port that dials, listens and proxies on real TCP and UDP sockets on loopback.
 //
-// Bytes do not pass through turns: the owner decides where a connection goes, and the port pipes. Every dial from
-// inside the cluster is bound to the dialler's own address and goes through the cluster's table of moved ports.
+// Proxied data does not pass through actor turns. The owner decides where a connection goes, and the port pipes it.
+// Every dial from inside the cluster uses the client's own source address and the cluster's table of remapped ports.
 //
-// Guarantee: what the port holds is closed before its owner's next life starts; a connection between machines that
-// are cut off from each other is refused, and an open one broken. In a partition, both wait.
+// The port's sockets are closed before its owner's next incarnation starts. If the link between two machines is cut,
+// new connections are refused and open ones are reset. During a partition, they wait instead.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 import type { Firewall } from './firewall.js'
@@ -22,15 +22,21 @@ export interface SocketAddress {
 }
 
 /**
- * Where a connection goes. It comes to no program of the host, and a name is not looked up, unless `allowsHost` says so: who may create a pod
- * names addresses in many places, and none of them has to think of it.
+ * The destination of a connection. Unless `allowsHost` is set, it cannot reach a host program and host names are not
+ * resolved. Anyone who can create a pod can specify addresses in many fields, and this default protects all of them.
  */
 export interface Destination extends SocketAddress {
-  /** An administrator named this place: in a flag, a webhook, an APIService, a Node, or Endpoints that stand for no pod. */
+  /**
+   * Set if an administrator specified the destination, in a flag, a webhook, an APIService, a Node, or Endpoints that
+   * refer to no pod.
+   */
   readonly allowsHost?: true
-  /** It is a server of the cluster itself: where that has a network namespace, it is in there. */
+  /** Set for the cluster's own servers, which are inside the cluster's network namespace if it has one. */
   readonly isOwn?: true
-  /** Set by a proxy: who connected to it, and where. The links to and from a NodePort's node are part of the route. */
+  /**
+   * A proxy sets this to its client and the listener that the client connected to. The links to and from a NodePort's
+   * node are part of the route.
+   */
   readonly via?: { readonly client: string; readonly listener: SocketAddress }
 }
 
@@ -51,67 +57,75 @@ export interface RangePlace {
   readonly machine?: string
   /** An IPv4 range of the same size on which the addresses of `range` are served, one for one. */
   readonly twin?: string
-  /** The cluster identifies the owner by its address in `range`, not by the one in `twin`. */
+  /** If true, the cluster identifies a pod or node by its address in `range`, not by the alias in `twin`. */
   readonly isFirst?: boolean
-  /** A loopback /16 whose addresses are lent to clients on other machines. Setting it makes other machines part of the cluster. */
+  /** Marks a loopback /16 that provides aliases for clients on other machines. Setting it makes other machines part of the cluster. */
   readonly isForGuests?: boolean
 }
 
-/** Has every pod that can be reached in a cluster on several machines: kubeadm's `podSubnet`, and kube-proxy's `clusterCIDR`. */
+/** The range of all reachable pods in a multi-machine cluster. It is kubeadm's `podSubnet` and kube-proxy's `clusterCIDR`. */
 export const clusterPodRange = '10.192.0.0/10'
 
 export interface SocketsProtocol {
   /**
-   * Listens, and for each connection (or UDP session) asks the owner (`SocketsOwner.connection`) where it goes.
-   * host-port.ts says where it really listens, so that the cluster takes no port of the host's programs; the cluster's
-   * table remembers it, and the answer tells it. A port that is taken by this cluster is refused.
-   * Refused with `EADDRINUSE`, `EADDRNOTAVAIL`, `EACCES`, `invalid`, or `overloaded` if the table is full.
+   * Listens, and asks the owner (`SocketsOwner.connection`) where to send each connection or UDP session. The port may
+   * be remapped to avoid conflicts with host programs (see `host-port.ts`). The real port is recorded in the address
+   * table and returned.
+   *
+   * Rejects with `EADDRINUSE` (also if this cluster already uses the port), `EADDRNOTAVAIL`, `EACCES`, `invalid`, or
+   * `overloaded` if the table is full.
    */
   listen(options: ListenOptions): SocketAddress & { readonly moved: boolean }
   /**
-   * Finds a place as `listen` does, notes it, and leaves it to somebody else to listen there at once. The note stays until
-   * `moved` takes it back.
+   * Chooses and records a port as `listen` does, but leaves it for the caller to bind immediately. The record stays
+   * until a `moved` message removes it.
    */
   reserve(listener: Listener & { readonly promised?: boolean }): SocketAddress & { readonly moved: boolean }
-  /** Replaces the list of awaited backends. The owner, a `BackendWaiter`, is told once for each entry when one of them listens. */
+  /**
+   * Replaces the list of awaited backends. The owner, a `BackendWaiter`, is notified once per entry, when one of the
+   * entry's backends listens.
+   */
   awaitBackends(list: { readonly awaited: readonly AwaitedBackends[] }): void
-  /** Open connections go on. */
+  /** Stops listening. Established connections stay open. */
   closeListener(listener: Listener): void
-  /** Whether that very port could be bound now. */
+  /** Returns whether this exact port can currently be bound. */
   probe(options: Listener): boolean
-  /** Where that port is really served, if it was moved; otherwise itself. */
+  /** Returns the real address and port of a listener, which may have been remapped. */
   locate(listener: Listener): SocketAddress
   /**
-   * Notes that `from` is really served at that port, so that dials from inside find it; `refused`: whoever dials it from inside is refused, even
-   * if it is an address of others. Null: no longer.
+   * Records that `from` is really served on port `to`, so that clients inside the cluster find it. With 'refused',
+   * their connections are refused, even if the address is not the cluster's. Null removes the record.
    */
   moved(entry: { readonly from: Listener; readonly to: number | 'refused' | null }): void
-  /** Notes that these addresses are the cluster's, and on which machine: cuts between machines act on them, and what nobody serves is refused. */
+  /**
+   * Records that an address range belongs to the cluster, and which machine has it. Link faults then apply to the
+   * range, and connections to its unused ports are refused.
+   */
   place(place: RangePlace): void
   /** Records which pod has an address. It responds once the link faults that match the pod apply to the address. */
   assign(assignment: AddressAssignment): void
-  /** From now on, all who dial in this cluster keep to this firewall. */
+  /** Sets the firewall for all new connections in this cluster. */
   fence(firewall: Firewall): void
   /** Writes a node's rules to the kernel, where they outlive the owner. Only clusters with real pods have such rules. */
   translate(update: NatUpdate): void
   /**
-   * From now on, while this machine has that range, other machines reach whoever listens in it. To be asked again and again: each time it looks for
-   * the range, and tries the ports that it could not get.
+   * Makes the listeners in the range reachable from other machines, while the range is configured on this machine. Send
+   * this periodically. Each call checks for the range and retries the ports that could not be bound.
    */
   expose(addresses: { readonly range: string }): Exposure
-  /** Opens and closes a TCP connection. Refused with `ECONNREFUSED`, `ETIMEDOUT`, ... */
+  /** Opens and closes a TCP connection. Rejects with a system error code such as `ECONNREFUSED` or `ETIMEDOUT`. */
   dial(options: Destination & { readonly from?: string; readonly timeoutMs: number }): void
   /**
-   * One HTTP request, redirects not followed. Refused as `dial` is, and with `untrusted` if the certificate is not that of `trust`; the body is cut
-   * at `bodyBytesMax`.
+   * Sends one HTTP request, without following redirects. The response body is truncated to `bodyBytesMax`. Rejects as
+   * `dial` does, or with `untrusted` if the certificate does not satisfy `trust`.
    */
   fetch(request: FetchRequest): FetchResponse
   /**
-   * Sends bytes, half-closes, and collects what comes back until the peer closes, `bodyBytesMax` or `timeoutMs` passed.
-   * Over UDP: one datagram, and the first that comes back; `ETIMEDOUT` without one.
+   * Sends bytes, half-closes, and collects the response until the peer closes or `bodyBytesMax` or `timeoutMs` is
+   * reached. Over UDP, it sends one datagram and returns the first response, or rejects with `ETIMEDOUT`.
    */
   exchange(request: ExchangeRequest): Uint8Array
-  /** Breaks open connections between these two addresses (null: any), in either direction: what a cut cable does. */
+  /** Resets the open connections between two addresses, in either direction, and returns their number. Null matches any address. */
   sever(between: { readonly from: string | null; readonly to: string | null }): number
   metrics(): SocketsMetrics
 }
@@ -127,46 +141,50 @@ export interface BackendWaiter {
   backendsListened(found: { readonly names: readonly string[] }): void
 }
 
-/** The last two bytes of the address, in the /16 of real pods, from which their ports are scanned. */
+/** The last two bytes of the source address for port scans of real pods. The address is in the pods' /16. */
 export const scanAddressEnd = '0.252'
 
 export interface Exposure {
   readonly isRouted: boolean
-  /** The first few, each with the system's code: `UDP 10.208.1.1:53 EACCES`. */
+  /** The first few listeners that could not be exposed, with their error codes, such as `UDP 10.208.1.1:53 EACCES`. */
   readonly failing: readonly string[]
 }
 
 export interface ListenOptions extends Listener {
-  readonly mayMove?: boolean // Default: true. Otherwise it is that very port, or refused.
-  /** Programs of the host count on that port: it moves only if it cannot be bound. Always so on 127.0.0.1. */
+  readonly mayMove?: boolean // Defaults to true. If false, the request is rejected unless the exact port is available.
+  /** Set if host programs rely on this port, so it is only remapped if it cannot be bound. This always applies on 127.0.0.1. */
   readonly promised?: boolean
   /**
-   * The port answers, and the owner is not asked where it goes: sends back what comes, or says this and hangs up. `owner`: what comes is
-   * told to the owner, a `SocketsHearer`, and what he answers is sent.
+   * Serves connections directly instead of proxying them. 'echo' sends the input back. A byte array is sent as a fixed
+   * response, and the connection is closed. 'owner' passes the input to the owner, a `SocketsHearer`, and sends its
+   * reply.
    */
   readonly serves?: 'echo' | 'owner' | Uint8Array
 }
 
-/** A datagram, or a chunk that the client of a connection sent. A connection's first piece is empty and signals that it is open. */
+/** A datagram, or a chunk that the client of a connection sent. A connection's first chunk is empty and signals that it is open. */
 export interface HeardPiece {
-  readonly connection: number // 0 for a datagram.
+  readonly connection: number // The connection's id, or 0 for a datagram.
   readonly transport: Transport
-  readonly listener: SocketAddress // As asked for.
+  readonly listener: SocketAddress // The requested address and port, before any remapping.
   readonly client: SocketAddress
   readonly bytes: Uint8Array
-  readonly isOver: boolean // Its client has nothing more to say.
+  readonly isOver: boolean // True if the client has finished sending.
 }
 
 export interface SocketsHearer {
-  /** `goesOnAfterMs`: it has more to say to a connection, and is asked again then, with no bytes. Until then nobody listens to the client. */
+  /**
+   * Returns the bytes to send to the client. To send more later, the owner sets `goesOnAfterMs`, and is called again
+   * after that delay with an empty chunk. The client's input is not read in the meantime.
+   */
   heard(piece: HeardPiece): { readonly bytes: Uint8Array; readonly hangsUp?: boolean | 'reset'; readonly goesOnAfterMs?: number }
 }
 
 export interface FetchRequest extends Destination {
   readonly scheme: 'http' | 'https'
-  /** Who must answer over TLS. Absent: anybody. */
+  /** How to verify the server over TLS. By default any server is accepted. */
   readonly trust?: Trust
-  /** Instead of the `caPem` of `trust`: who signs the certificates of pods (network/signature-chain.ts). */
+  /** The CAs for pod certificates, used instead of `trust.caPem` (see `signature-chain.ts`). */
   readonly podCaPem?: string
   readonly method: string
   readonly path: string
@@ -174,7 +192,7 @@ export interface FetchRequest extends Destination {
   readonly body?: Uint8Array
   readonly from?: string
   readonly timeoutMs: number
-  /** A limit for connecting alone. */
+  /** A separate timeout for establishing the connection. */
   readonly connectTimeoutMs?: number
   readonly bodyBytesMax: number
 }
@@ -184,7 +202,7 @@ export interface Trust {
   readonly serverName: string
   /** The CA, or the certificate itself. If empty, the system's CAs are used. If absent, neither signer nor name is verified. */
   readonly caPem?: string
-  /** With `caPem`: the certificate's common name must also be one of these. */
+  /** If `caPem` is set, the certificate's common name must also be one of these. */
   readonly commonNames?: readonly string[]
   /** The client certificate to present if the server asks for one. */
   readonly client?: { readonly certPem: string; readonly keyPem: string }
@@ -203,15 +221,15 @@ export interface ExchangeRequest extends Destination {
   readonly bodyBytesMax: number
 }
 
-/** What an owner that listens must accept. */
+/** The messages that an owner must handle after it calls `listen`. */
 export interface SocketsOwner {
   /**
-   * Where a new connection goes: endpoints to try in turn, or an empty list to refuse it. `from`: dial from there, not from the client's
-   * address. `isFewest`: only the one that has the fewest connections of this port is tried.
+   * Chooses the endpoints to try, in order, for a new connection. An empty list refuses it. `from` replaces the
+   * client's source address. With `isFewest`, only the endpoint with the fewest connections through this port is tried.
    */
   connection(request: {
     readonly transport: Transport
-    readonly listener: SocketAddress // As asked for, before any move.
+    readonly listener: SocketAddress // The requested address and port, before any remapping.
     readonly client: SocketAddress
     /** The machines that clients outside the cluster cannot reach. */
     readonly isolated?: readonly string[]
@@ -219,13 +237,13 @@ export interface SocketsOwner {
 }
 
 export interface SocketsMetrics {
-  readonly connections: number // Open now: TCP connections and UDP sessions.
+  readonly connections: number // The number of open TCP connections and UDP sessions.
   readonly accepted: number
   readonly refused: number
-  readonly broken: number // By faults, or severed.
+  readonly broken: number // The number of connections broken by faults or by `sever`.
 }
 
-/** How long a connection waits for its owner to say where it goes. */
+/** How long a new connection waits for the port's owner to choose its endpoints. */
 export const decisionTimeoutMs = 10_000
 /** Limit per port on waiting or piped connections, for TCP and UDP separately. Further connections are rejected. */
 export const connectionsMax = 8192

@@ -1,8 +1,8 @@
-// SimulatedSockets: one loopback network for a world, and the simulated sockets port of each actor on it.
+// Implements the loopback network of a simulated world, and the sockets port of each actor on it.
 //
-// A connection is one exchange: its bytes go there and back as messages between ports, so delay, loss and cuts of the
-// world's network befall them. Nothing stays open, so there is nothing to sever, and UDP loses what is refused. What
-// answers HTTP is an actor that was put at an address (`serve`).
+// A connection is a single request and response, sent as messages between ports, so the world's delays, losses and
+// partitions apply to it. No connection stays open, so `sever` does nothing. Refused UDP datagrams are lost. HTTP is
+// served by actors that are registered with `serve`.
 
 import { type Actor, type AnyActor, ask, type Flow, type Outcome, type Ref, type Refusal, refuse } from '../../runtime/actor/index.js'
 import { movedBy } from './host-port.js'
@@ -18,7 +18,7 @@ import {
   type SocketsProtocol
 } from './protocol.js'
 
-/** What an actor accepts that is put at an address. */
+/** The messages that an actor must handle to serve HTTP at an address. */
 export interface SimulatedServer {
   serveFetch(request: FetchRequest): FetchResponse
 }
@@ -35,14 +35,14 @@ type Payload =
   | { readonly kind: 'fetch'; readonly request: FetchRequest }
 
 interface Reach {
-  readonly listener: Listener // Where it really listens.
+  readonly listener: Listener // The listener's real address and port, after any remapping.
   readonly client: SocketAddress
   readonly payload: Payload
   readonly timeoutMs: number
 }
 
 interface ReachProtocol {
-  /** A connection comes in; what it is answered with. */
+  /** Handles an incoming connection and returns the response. */
   reach(connection: Reach): FetchResponse | Uint8Array | undefined
 }
 
@@ -52,25 +52,25 @@ const ephemeralFirst = 40_000
 const nameOf = ({ transport, address, port }: Listener): string => `${transport} ${address}:${port}`
 
 export class SimulatedSockets {
-  /** Ports that another process has, as `127.0.0.1:80`: listeners there are moved. */
+  /** Ports that count as taken by another process, such as `127.0.0.1:80`. Listeners that request them are remapped. */
   readonly taken = new Set<string>()
   readonly #listeners = new Map<string, Entry>()
   readonly #servers = new Map<string, Ref<SimulatedServer>>()
   readonly #moved = new Map<string, number>()
   #portLast = ephemeralFirst
 
-  /** HTTP at that address is answered by that actor. */
+  /** Registers the actor that serves HTTP at the address. */
   serve({ address, port }: SocketAddress, actor: Ref<SimulatedServer>): void {
     this.#servers.set(`TCP ${address}:${port}`, actor)
   }
 
-  /** For `WorldOptions.ports`. */
+  /** The port factory to pass in `WorldOptions.ports`. */
   readonly port = (owner: string): AnyActor => this.#actor(owner as Ref<SocketsOwner>) as unknown as AnyActor
 
   #actor(owner: Ref<SocketsOwner>): Actor<SocketsProtocol & ReachProtocol, void, Map<string, string>> {
     return {
       name: 'sockets',
-      init: () => new Map(), // What this life listens on: as asked -> as it is.
+      init: () => new Map(), // Maps the requested key of each of this incarnation's listeners to its real key.
       on: {
         listen: (ctx, mine, options) => {
           if (!/^\d+\.\d+\.\d+\.\d+$/.test(options.address) || !(options.port >= 0 && options.port <= 65_535)) {
@@ -99,7 +99,7 @@ export class SimulatedSockets {
           if (typeof to !== 'number') this.#moved.delete(nameOf(from))
           else this.#moved.set(nameOf(from), to)
         },
-        place: () => undefined, // The world knows where everything is.
+        place: () => undefined, // The simulator already knows the machine of every actor.
         assign: () => undefined, // Simulated pods have no traffic.
         awaitBackends: () => refuse('not supported', 'a simulated network has no host to refuse'),
         translate: () => refuse('not supported', 'a simulated network has no kernel'),
@@ -143,7 +143,7 @@ export class SimulatedSockets {
     return { address: listener.address, port: this.#moved.get(nameOf(listener)) ?? listener.port }
   }
 
-  /** Carries one exchange to whoever listens there. */
+  /** Sends one request to the listener or server at the address. */
   *#go(to: Listener, payload: Payload, from: string, timeoutMs: number): Flow<Answered> {
     const at = { transport: to.transport, ...this.#locate(to) }
     const server = this.#servers.get(nameOf(at))
@@ -174,7 +174,7 @@ export class SimulatedSockets {
       const answer = yield* this.#go({ ...endpoint, transport: listener.transport }, payload, from, timeoutMs)
       if (!isRefusal(answer) || answer.code !== 'ECONNREFUSED') return answer
     }
-    // The listener took the connection before it knew that nobody would: as a real one, it resets it.
+    // No endpoint is listening, but the proxy has already accepted the connection. Like a real proxy, it resets the connection.
     return payload.kind === 'dial' ? undefined : refuse('ECONNRESET', 'read ECONNRESET')
   }
 }
@@ -193,7 +193,7 @@ function settled(to: SocketAddress, outcome: Outcome<FetchResponse | Uint8Array 
   if (outcome.ok) return outcome.value
   const { code, detail } = outcome.error
   if (code === 'timeout') return refuse('ETIMEDOUT', `connect ETIMEDOUT ${to.address}:${to.port}`)
-  // Whoever listened there died without a word.
+  // The listening actor died without replying.
   if (code === 'unreachable' || code === 'down') return refuse('ECONNREFUSED', `connect ECONNREFUSED ${to.address}:${to.port}`)
   return refuse(code, detail)
 }

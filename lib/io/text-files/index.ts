@@ -1,3 +1,3 @@
-// text-files: the port that reads the text files of a folder.
+// Exports the port that reads the text files in a directory.
 
 export * from './protocol.js'

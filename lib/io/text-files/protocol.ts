@@ -1,18 +1,22 @@
-// text-files: a port that reads all files of a directory of the user's as text. It writes nothing.
+// Defines the read-only port that reads all files in a user's directory as text.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 
-export const textFilesPort: PortKind<TextFilesProtocol> = { name: 'manifests' } // Traces and rosters know it by this name.
+/** Traces and actor catalogs refer to the port as "manifests". */
+export const textFilesPort: PortKind<TextFilesProtocol> = { name: 'manifests' }
 
 export interface TextFilesProtocol {
-  /** What its files hold now, without those of directories in it; hidden files are none. A file may stand in its place. Refused with `not found`. */
+  /**
+   * Returns the current content of the directory's files, without subdirectories and hidden files. The path may also be
+   * a single file. Rejects with `not found` if it cannot be read.
+   */
   read(from: { readonly directory: string }): readonly TextFile[]
 }
 
 export interface TextFile {
   readonly file: string
   readonly text: string
-  /** Why it cannot be read; its text is empty then. */
+  /** The reason why the file cannot be read, in which case `text` is empty. */
   readonly fault?: string
 }
 

@@ -1,3 +1,3 @@
-// trace: the port that reads the trace of a running program.
+// Exports the port that reads the trace of a running program.
 
 export * from './protocol.js'

@@ -1,4 +1,4 @@
-// Assembly: the one place that makes the parts of an apiserver and hands each what it needs. All are made once, none for a request.
+// Creates all components of an apiserver and wires up their dependencies. Each is created once at startup, never per request.
 
 import { Joins } from '../../runtime/actor/index.js'
 import { AdmissionChain } from './admission/admission.js'
@@ -100,7 +100,7 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   return { ...forFilters, ctx, gates, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry }
 }
 
-/** The flags that were given, and three that every server has a value for. */
+/** Returns the flags that the user passed, plus three that have a value on every server. */
 const flagsOf = ({ ranges, issuers = [issuerDefault], allowsAll, settings }: ServerOptions): Monitoring['flags'] => ({
   ...(settings?.authorizers === undefined && { 'authorization-mode': allowsAll ? 'AlwaysAllow' : 'Node,RBAC' }),
   'service-account-issuer': issuers.join(),

@@ -1,4 +1,4 @@
-// apiserver: the API server as pure code: one request against storage, the watch cache, discovery.
+// Exports the API server, which does no I/O itself: request handling, storage access, the watch cache and discovery.
 
 export type { ServiceRanges } from './admission/services/addresses.js'
 export type { Delivery } from './audit/event-queue.js'

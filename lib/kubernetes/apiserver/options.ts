@@ -1,4 +1,4 @@
-// Options: all that can be set of an apiserver. No subfolder imports them: the assembly hands each part its share.
+// Defines all options of an apiserver. No subfolder imports them, because `assembly.ts` passes each component only what it needs.
 
 import type { Ref } from '../../runtime/actor/index.js'
 import type { StoreRef } from '../../store/storage/index.js'
@@ -16,38 +16,38 @@ import type { FindStores } from './storage/store-client.js'
 
 export interface ServerOptions {
   readonly kinds: readonly Kind[]
-  /** The open feature gates. `kinds` must have been made with the same. */
+  /** The enabled feature gates. `kinds` must have been created with the same gates. */
   readonly gates: Gates
   readonly stores: readonly StoreRef[]
-  /** Finds the current members of the store; none if they are not known. */
+  /** Returns the current members of the store, or none if they are unknown. */
   readonly findStores?: FindStores | undefined
-  /** Servers of other processes, with other clocks, may use the same store. */
+  /** Set if servers in other processes, with other clocks, may use the same store. */
   readonly isShared?: boolean | undefined
   readonly ranges: ServiceRanges
-  /** Signs the tokens of accounts; without it there are none. */
+  /** The key that signs service account tokens. Without it, no tokens are issued. */
   readonly signingKeyPem?: string | undefined
-  /** Service account tokens are issued by the first, and accepted from all. Default: upstream's usual address of the API. */
+  /** The accepted issuers of service account tokens. New tokens use the first. The default is upstream's usual URL of the API. */
   readonly issuers?: readonly string[] | undefined
-  /** The client certificate that it presents to kubelets. */
+  /** The client certificate that the server presents to kubelets. */
   readonly kubeletClient?: KubeletAccess | undefined
-  /** The client certificate that it presents to aggregated API servers. */
+  /** The client certificate that the server presents to aggregated API servers. */
   readonly frontProxy?: KubeletClient | undefined
-  /** The authority of client certificates. */
+  /** The CA that signs client certificates. */
   readonly clientCaPem?: string | undefined
-  /** Users who show a token of a file. */
+  /** The tokens and users from the static token file. */
   readonly listedTokens?: readonly ListedToken[] | undefined
-  /** Admission plugins that are there only where they are asked for. */
+  /** The optional admission plugins to enable. */
   readonly admissionPlugins?: readonly string[] | undefined
-  /** Admission plugins that are not there, though they are by default. */
+  /** The default admission plugins to disable. */
   readonly disabledAdmissionPlugins?: readonly string[] | undefined
-  /** How many of them a cluster may have. Only tests ask for less than the default. */
+  /** The cluster-wide limits on pods and events. Only tests lower them. */
   readonly limits?: { readonly podsMax?: number; readonly eventsMax?: number } | undefined
   readonly settings?: ApiserverSettings | undefined
-  /** Where the main thread answers for the group kabuki.dev. Absent: that group is not served. */
+  /** The socket on which the main thread serves the API group kabuki.dev. Without it, that group is not served. */
   readonly controlSocket?: string | undefined
-  /** Who is told of the requests that it serves. Absent: they are not recorded. */
+  /** The actor that records the served requests. Without it, they are not recorded. */
   readonly history?: Ref<HistoryProtocol> | undefined
-  /** Whoever no authorizer has an opinion on may do everything: upstream's authorization mode AlwaysAllow. */
+  /** Allows every request on which no authorizer has an opinion, like upstream's authorization mode AlwaysAllow. */
   readonly allowsAll?: boolean | undefined
 }
 

@@ -1,6 +1,8 @@
-// Server: the apiserver as handlers and flows: HTTP requests and messages come in, answers and watch events go out.
+// Implements the apiserver as handlers and flows. It receives HTTP requests and actor messages, and sends responses and
+// watch events.
 //
-// Every request is one flow through the chain of filters (filters/chain.ts). The flow ends if its client is gone.
+// Each request runs as one flow through the filter chain (filters/chain.ts). The flow is cancelled if the client
+// disconnects.
 
 import { type HttpRequest, httpPort } from '../../io/http/index.js'
 import { doubt, type Flow, type Refusal, type Running, type Turn } from '../../runtime/actor/index.js'
@@ -42,9 +44,9 @@ import { ConvertedWatches } from './verbs/converted-watches.js'
 import { OpenWatches } from './verbs/open-watch.js'
 import { patchTypes } from './verbs/patch.js'
 
-/** As upstream's --request-timeout. */
+/** This matches the default of upstream's --request-timeout. */
 const requestTimeoutMs = 60_000
-/** Over HTTP at once, watches among them. */
+/** The limit on concurrent HTTP requests, including watches. */
 const requestsMax = 32_768
 const bookmarkEveryMs = 60_000
 
@@ -120,12 +122,12 @@ export class ApiServer {
     this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
   }
 
-  /** The generated schemas, as they are in the resources. */
+  /** Loads the generated schemas from the bytes of their resource file. */
   useSchemas(bytes: Uint8Array): void {
     this.parts.schemas.use(bytes)
   }
 
-  /** Makes what every cluster has; `address` is where this server is reached. */
+  /** Creates the objects that every cluster has. */
   *bootstrap(surroundings: Surroundings): Flow<void> {
     this.#surroundings = surroundings
     yield* storeVersion(this.parts.storage)
@@ -145,7 +147,8 @@ export class ApiServer {
   *#takeLease({ endpoint, advertised = endpoint.address }: Surroundings): Flow<void> {
     const leases = new ServerLeases(this.parts.storage, this.#send, { address: advertised, port: endpoint.port })
     yield* leases.renew()
-    // As upstream, when it has lost etcd: a watch that tells nothing would keep its client from the servers that know more.
+    // Like upstream, end all watches when etcd is unreachable. A silent watch would stop its client from switching to a
+    // server with newer data.
     this.#lease = { leases, keeping: this.#ctx.run(leases.keep(() => this.#dropWatches())) }
   }
 
@@ -154,7 +157,7 @@ export class ApiServer {
     if (this.#lease !== undefined) yield* this.#lease.leases.release()
   }
 
-  /** Creates what nodes need when the first one is added. False: this server has not begun yet. */
+  /** Creates the objects that nodes need, when the first node is added. Returns false if this server has not finished bootstrapping. */
   *followNodes(nodes: Pick<Surroundings, 'nameServer' | 'hasNodes'>): Flow<boolean> {
     const before = this.#surroundings
     if (before === undefined || !this.#loaded.hasBegun) return false
@@ -165,7 +168,7 @@ export class ApiServer {
     return true
   }
 
-  /** Writes the default roles, which have counted all the while. */
+  /** Stores the default roles. They are in effect even before they are stored. */
   *bootstrapRoles(): Flow<void> {
     yield* bootstrapRoles(this.parts.bootstrap, this.#send)
     this.#loaded.hasRoles = true
@@ -196,7 +199,7 @@ export class ApiServer {
     if (!running.done) this.#running.set(request.id, running)
   }
 
-  /** The client is gone, or does not read: what was being done for it ends. */
+  /** Cancels the request of a client that has disconnected or stopped reading. */
   httpGone(id: number): void {
     this.#running.get(id)?.cancel()
     this.#running.delete(id)
@@ -232,7 +235,7 @@ export class ApiServer {
 
   // Faults ------------------------------------------------------------------------------------------
 
-  /** A watch that is open meets each rule once, when that is new. */
+  /** Sets the injected faults. Each rule is applied to the already open watches once, when it is added. */
   setFaults(faults: ApiFaults | undefined): void {
     const ctx = this.#ctx
     const added = faults?.rules.filter(({ id }) => !this.#rules.some(known => known.id === id)) ?? []
@@ -258,13 +261,13 @@ export class ApiServer {
       this.broadcast.end(audience, this.#outlet, audience.presentation.eventOf('ERROR', status))
   }
 
-  /** Their clients go on where they were, here or at another server. */
+  /** Ends all watches without an error, so that clients resume them here or on another server. */
   #dropWatches(): void {
     this.#ctx.log('the store does not answer: all watches end')
     for (const audience of this.broadcast.audiences()) this.broadcast.end(audience, this.#outlet)
   }
 
-  /** As upstream: a watch of a kind that goes or changes ends; whoever still wants it asks again. */
+  /** Like upstream, ends the watches of a resource that was removed or redefined. Clients that still need one open it again. */
   #endWatchesOf(removed: readonly Resource[]): void {
     for (const audience of this.broadcast.audiences())
       if (removed.includes(audience.presentation.resource)) this.broadcast.end(audience, this.#outlet)

@@ -1,5 +1,4 @@
-// Settings reload: reads a file of settings again and again, and uses what it says once it is another, as upstream does. One that is wrong changes nothing,
-// and is told of in the log.
+// Polls configuration files and applies them when they change, as upstream does. An invalid file is logged and changes nothing.
 
 import { namedFilesPort } from '../../io/named-files/index.js'
 import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
@@ -16,7 +15,7 @@ type Use = (value: unknown) => readonly string[]
 const readEveryMs = 5_000
 const readTimeoutMs = 5_000
 
-/** Those that the flags name, and want to be followed. */
+/** Polls the configuration files for which the flags enable reloading. */
 export function followSettings(
   { ctx, transformer }: Storage,
   authenticator: RequestAuthenticator,
@@ -35,7 +34,7 @@ export function followSettings(
   })
 }
 
-/** `use` is given its plain data, and says what is wrong with it. */
+/** `use` receives the parsed content of the file and returns its validation errors. */
 function* followFile(ctx: ServerContext, path: string, use: Use): Flow<void> {
   for (let before = ''; ; yield* sleep('real', readEveryMs)) {
     const read = yield* ask(ctx.port(namedFilesPort), readTimeoutMs, 'read', { path })

@@ -1,4 +1,4 @@
-// Compile: from a text to a program, or why not, as upstream says it.
+// Compiles the source of a CEL expression into a program. Compilation errors have the same messages as upstream's.
 
 import type { Gates } from '../gates/index.js'
 import { type Checked, check, type Messages, type Variables } from './checking/checker.js'
@@ -15,9 +15,9 @@ import { formatFaults, SyntaxFault } from './syntax/source.js'
 export interface Compiled {
   readonly program: Program
   readonly type: Type
-  /** The most it can cost. */
+  /** The estimated worst-case cost of one evaluation. */
   readonly costMax: number
-  /** The variables it uses. */
+  /** The names of the variables that the expression references. */
   readonly variables: ReadonlySet<string>
 }
 
@@ -25,14 +25,17 @@ export type CompileResult = { readonly ok: true; readonly compiled: Compiled } |
 
 export interface Purpose {
   readonly variables: Variables
-  /** What it has to give. Absent: anything. */
+  /** The required type of the result. If it is absent, any type is allowed. */
   readonly gives?: Type['kind']
   readonly sizeAt: SizeAt
-  /** Objects that it may write down. */
+  /** The object types that the expression may construct with a message literal. */
   readonly messages?: Messages
-  /** `cel.bind(name, value, expression)` may be said. */
+  /** Whether the macro `cel.bind(name, value, expression)` is available. */
   readonly hasBindings?: boolean
-  /** They limit the functions of a new expression. Absent: it is stored, and may use all. */
+  /**
+   * The feature gates that limit which functions a new expression may call. They are absent for a stored expression,
+   * which may call all functions.
+   */
   readonly gates?: Gates | undefined
 }
 
@@ -69,7 +72,10 @@ function readExpression(source: string, hasBindings: boolean, gates: Gates | und
   }
 }
 
-/** Expressions that are said outright are compiled ahead, so they may not be wrong. */
+/**
+ * Returns the error of the first invalid regex literal passed to `find` or `findAll`. Such literals are compiled ahead
+ * of evaluation, so they must be valid.
+ */
 function patternFault({ overloads }: Checked): string | undefined {
   for (const call of overloads.keys()) {
     if (call.kind !== 'call' || (call.name !== 'find' && call.name !== 'findAll')) continue

@@ -1,5 +1,5 @@
-// Definition: whether the rules of a definition may stand: what they say, that they compile, and what they can cost together
-// (apiextensions, pkg/apis/apiextensions/validation).
+// Validates the CEL rules of a CustomResourceDefinition. Their fields must be well formed, they must compile, and their
+// estimated cost must be within the limits (apiextensions, pkg/apis/apiextensions/validation).
 
 import type { Gates } from '../gates/index.js'
 import { type FieldError, field } from '../object/index.js'
@@ -12,14 +12,14 @@ const reasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvali
 /** How many of the costliest rules are reported. Each must cost at least 1% of the total budget. */
 const namedMax = 4
 
-/** A place of the schema. */
+/** A node of the schema, with its position in the schema tree. */
 interface Place {
   readonly schema: RuleSchema
   readonly path: string
   readonly isRoot: boolean
-  /** How many values an object can have here; undefined: nothing says. */
+  /** The maximum number of values that one object can have at this node, or undefined if the schema sets no limit. */
   readonly countMax: number | undefined
-  /** The first list or map above whose items can't be told from those of before. */
+  /** The path of the outermost enclosing list whose items cannot be matched to their previous values on an update. */
   readonly uncorrelated: string | undefined
 }
 
@@ -57,7 +57,7 @@ class Review {
   readonly faults: FieldError[] = []
   readonly #costs: { readonly path: string; readonly cost: number }[] = []
 
-  /** What can be said without compiling. */
+  /** Runs the checks that do not require compiling the rule. */
   read({ rule, message = '', messageExpression = '', reason, fieldPath = '' }: RuleText, place: Place, index: number): void {
     const at = (name: string): string => `${place.path}.x-kubernetes-validations[${index}].${name}`
     const hasBreak = (text: string): boolean => /[\n\r]/.test(text)

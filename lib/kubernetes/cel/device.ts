@@ -1,6 +1,7 @@
-// DeviceSelector: an expression that says which devices a request or a class means (dynamic-resource-allocation, cel/compile.go).
+// Compiles and evaluates the CEL expressions that select devices for a device request or a DeviceClass
+// (dynamic-resource-allocation, cel/compile.go).
 //
-// Guarantee: an evaluation ends. A device that cannot be asked is a fault, never a match.
+// Every evaluation terminates. A failed evaluation returns an error and never counts as a match.
 
 import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
@@ -14,7 +15,7 @@ import { evaluationCostMax } from './limits.js'
 import { CostExceeded, Meter } from './values/meter.js'
 import { Dictionary, type Entry, Failure, type Key, type Value } from './values/value.js'
 
-/** As a ResourceSlice has it. */
+/** The fields of a device in a ResourceSlice that a selector can read. */
 export interface SelectableDevice {
   readonly allowMultipleAllocations?: boolean
   readonly attributes?: Readonly<Record<string, DeviceValue>>
@@ -41,19 +42,19 @@ const fields: Readonly<Record<string, Type>> = {
 const deviceType: Type = { kind: 'object', name: 'kubernetes.DRADevice', parts: [], field: name => getOwn(fields, name) }
 const shareableType: Type = { ...deviceType, field: name => (name === 'allowMultipleAllocations' ? types.bool : getOwn(fields, name)) }
 
-// What the API lets a device have.
+// The size limits that the API enforces on a device.
 const driverCharactersMax = 63
 const valueCharactersMax = 64
 const propertiesMax = 32
 
-/** `path`: `device`, then the field, and what is inside of it. */
+/** Returns the maximum size of the value at a path. The path consists of `device`, a field name, and any nested segments. */
 function sizeAt([, field, ...inner]: readonly string[]): number | undefined {
   if (field === 'driver') return driverCharactersMax
   if (field === 'attributes' && inner.length >= 2) return valueCharactersMax
   return inner.at(-1) === '@keys' ? driverCharactersMax : propertiesMax
 }
 
-/** `gates`: given for a new expression. */
+/** Pass `gates` for a new expression, and omit it for a stored one. */
 export function compileDeviceSelector(expression: string, gates?: Gates): DeviceSelectorResult {
   const device = gates?.has('DRAConsumableCapacity') === false ? deviceType : shareableType
   const result = compileExpression(expression, { variables: { device }, sizeAt, hasBindings: true, gates })
@@ -72,7 +73,7 @@ export class CompiledSelector {
     this.#compiled = compiled
   }
 
-  /** A text says why that cannot be told. */
+  /** Returns whether the device matches, or an error message if the evaluation fails. */
   matches(driver: string, { attributes = {}, capacity = {}, allowMultipleAllocations = false }: SelectableDevice): boolean | string {
     const device = dictionary({
       driver,
@@ -99,7 +100,10 @@ function attributeValue({ bool, int, string: text, version }: DeviceValue): Valu
   return bool ?? text ?? (version === undefined ? new Failure('unsupported attribute value') : parseVersion(version))
 }
 
-/** Names without a domain have the driver's. A domain of which nothing is known is an empty map, so that it can be asked. */
+/**
+ * Groups attributes or capacities by domain. An unqualified name belongs to the driver's domain. Looking up an unknown
+ * domain yields an empty map instead of an error.
+ */
 function byDomain<T>(driver: string, properties: Readonly<Record<string, T>>, read: (property: T) => Value): Dictionary {
   const domains: Record<string, Record<string, Value>> = {}
   for (const [name, property] of Object.entries(properties)) {

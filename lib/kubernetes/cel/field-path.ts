@@ -1,5 +1,5 @@
-// Field path: where a rule says that its fault is, `.spec['a.b'].c`, below the place of the rule itself
-// (apiextensions, pkg/apiserver/schema/cel/validation.go).
+// Parses the `fieldPath` of a validation rule, such as `.spec['a.b'].c`. It names the field on which a violation is
+// reported, relative to the rule's location (apiextensions, pkg/apiserver/schema/cel/validation.go).
 
 import { getOwn } from '../../runtime/std/index.js'
 import { type RuleSchema, valuesOf } from './schema/json-schema.js'
@@ -7,7 +7,7 @@ import { type RuleSchema, valuesOf } from './schema/json-schema.js'
 const step = /^(?:\.([^.[\]]+)|\['((?:[^'\\]|\\['\\abfnrtv])*)'\])/
 const controls: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 
-/** In the form that faults have; undefined: the schema has no such field. */
+/** Returns the path in the notation of field errors, or undefined if the schema has no such field. */
 export function parseFieldPath(text: string, schema: RuleSchema): string | undefined {
   let at: RuleSchema | undefined = schema
   let path = ''

@@ -1,4 +1,5 @@
-// cel: rules in the Common Expression Language, as Kubernetes has them. Pure: nothing but its arguments decides what a rule says.
+// This module implements the Common Expression Language (CEL) as Kubernetes uses it. It is pure: the result of an
+// expression depends only on its inputs.
 
 export { Environment } from './admission/environment.js'
 export { BudgetExceeded, Evaluation, type Subject } from './admission/evaluation.js'

@@ -1,24 +1,28 @@
-// Limits: how much rules may cost. All are upstream's (apiserver, pkg/apis/cel/config.go; apiextensions, validation.go).
+// Defines the cost limits for CEL expressions. All values come from upstream (apiserver, pkg/apis/cel/config.go;
+// apiextensions, validation.go).
 
 import { unbounded } from './cost/range.js'
 
-/** One evaluation; about 0.1 s there. */
+/** The limit for one evaluation, which corresponds to about 0.1 s upstream. */
 export const evaluationCostMax = 1_000_000
-/** All rules of one object. */
+/** The total budget for evaluating all rules on one object. */
 export const objectCostMax = 10_000_000
-/** All expressions of an admission policy for one request, and those that say whether a webhook or policy is asked at all. */
+/**
+ * The per-request budget for all expressions of an admission policy. The match conditions of a webhook or policy use
+ * `matchCostMax` instead.
+ */
 export const admissionCostMax = 10_000_000
 export const matchCostMax = 2_500_000
-/** One rule, as its definition's schema lets it grow. */
+/** The limit on the estimated cost of one rule, for the largest values that the CRD's schema allows. */
 export const ruleCostMax = 10_000_000
-/** All rules of one version of a definition. */
+/** The limit on the total estimated cost of all rules in one version of a CRD. */
 export const definitionCostMax = 100_000_000
 
 export const messageBytesMax = 5 * 1024
 
 export const timesAtMost = (cost: number, count: number): number => Math.min(cost * count, unbounded)
 
-/** By how much a limit is exceeded; undefined: it is not. */
+/** Returns a message that states by how much `cost` exceeds `max`, or undefined if it is within the limit. */
 export function costFault(what: string, cost: number, max: number): string | undefined {
   if (cost <= max) return undefined
   const factor = cost / max

@@ -1,6 +1,7 @@
-// Object rules: all rules of a schema, asked about one object (apiextensions, pkg/apiserver/schema/cel/validation.go).
+// Evaluates all validation rules of a schema on one object (apiextensions, pkg/apiserver/schema/cel/validation.go).
 //
-// Rules are compiled when an object first has a value that they are about: a definition may have hundreds, and an object few of their parts.
+// A rule is compiled the first time that an object has a value for it. A CRD can have hundreds of rules, while an
+// object may set only a few of the fields.
 
 import { getOwn } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
@@ -10,7 +11,7 @@ import { itemsOf, type RuleSchema, valuesOf } from './schema/json-schema.js'
 
 export interface ObjectQuestion {
   readonly object: unknown
-  /** As it was before; undefined: it is new. */
+  /** The object before the update, or undefined on create. */
   readonly old?: unknown
   readonly budget: number
   readonly path?: string
@@ -18,7 +19,10 @@ export interface ObjectQuestion {
 
 export interface ObjectAnswer {
   readonly faults: readonly FieldError[]
-  /** What was wrong before, too, and did not change. It does not refuse an update, and the client is told of it. */
+  /**
+   * Violations on values that the update did not change (validation ratcheting). They are returned to the client as
+   * warnings and do not reject the update.
+   */
   readonly warnings: readonly FieldError[]
   readonly budget: number
 }
@@ -27,7 +31,7 @@ export interface ObjectRules {
   evaluate(question: ObjectQuestion): ObjectAnswer
 }
 
-/** Undefined: the schema has no rules. */
+/** Returns undefined if the schema has no rules. */
 export function rulesOf(schema: RuleSchema, gates?: Gates): ObjectRules | undefined {
   const node = nodeOf(schema, true, gates)
   if (node === undefined) return undefined
@@ -40,7 +44,7 @@ export function rulesOf(schema: RuleSchema, gates?: Gates): ObjectRules | undefi
   }
 }
 
-/** A part of the schema that has rules, or has parts with rules. */
+/** A schema node that has rules, or has descendants with rules. */
 interface Node {
   readonly schema: RuleSchema
   readonly rules: () => readonly (Rule | readonly FieldError[])[]
@@ -70,10 +74,10 @@ function nodeOf(schema: RuleSchema, isObject: boolean, gates: Gates | undefined)
 
 interface Visited {
   readonly value: unknown
-  /** What it was; undefined: it is new, or nobody can tell. */
+  /** The previous value, or undefined if the value is new or cannot be matched to a previous one. */
   readonly old: unknown
   readonly path: string
-  /** Whether it, or what it is a part of, is as it was. */
+  /** Returns whether the update left this value unchanged. If there is no previous value, the enclosing value is compared instead. */
   readonly isUnchanged: () => boolean
 }
 
@@ -127,7 +131,7 @@ class Visit {
     }
   }
 
-  /** Only items with keys can be told from each other. */
+  /** Items can be matched to their previous values only if the list has map keys. */
   #items({ schema, items }: Node, value: readonly unknown[], { old, path, isUnchanged }: Visited): void {
     if (items === undefined) return
     const keys = schema['x-kubernetes-list-type'] === 'map' ? schema['x-kubernetes-list-map-keys'] : undefined

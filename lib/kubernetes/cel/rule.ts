@@ -1,7 +1,7 @@
-// Rule: one entry of `x-kubernetes-validations`, ready to be asked (apiextensions, pkg/apiserver/schema/cel).
+// Compiles and evaluates one entry of `x-kubernetes-validations` (apiextensions, pkg/apiserver/schema/cel).
 //
-// Guarantee: an evaluation ends, at the latest when its cost is spent, and then it has a fault: what is too costly is never let through. Nothing but its
-// arguments decides the result.
+// An evaluation stops when it reaches its cost limit and then returns an error, so a value is never accepted because it
+// was too costly to check. The result depends only on the inputs.
 
 import { defaultGates, type Gates } from '../gates/index.js'
 import { type FieldError, field } from '../object/index.js'
@@ -20,41 +20,41 @@ export interface RuleRequest {
   readonly schema: RuleSchema
   readonly rule: RuleText
   readonly gates?: Gates | undefined
-  /** Whether that is a whole object, with a kind and a name. */
+  /** Whether the value is a whole API object, with a kind and a name. */
   readonly isObject?: boolean
-  /** Where the rule stands, for its faults: `….x-kubernetes-validations[0]`. */
+  /** The rule's path, for compilation errors, such as `….x-kubernetes-validations[0]`. */
   readonly path?: string
 }
 
 export type RuleResult = { readonly ok: true; readonly rule: Rule } | { readonly ok: false; readonly faults: readonly FieldError[] }
 
 export interface Rule {
-  /** Uses `oldSelf`, so it is about a change. */
+  /** Whether this is a transition rule, which is a rule that references `oldSelf`. */
   readonly isTransition: boolean
-  /** The most that one evaluation can cost, by the limits of the schema. */
+  /** The estimated worst-case cost of one evaluation, based on the size limits in the schema. */
   readonly costMax: number
   readonly messageCostMax: number
-  /** How many values of its schema a request can hold, if nothing else limits them. */
+  /** The number of values of the rule's schema that fit into one request. It applies if the schema sets no limit. */
   readonly countMax: number
   evaluate(question: Question): Answer
 }
 
 export interface Question {
   readonly self: unknown
-  /** Undefined: there was none. */
+  /** The previous value, or undefined if there was none. */
   readonly oldSelf?: unknown
-  /** What may still be spent on this object. */
+  /** The remaining cost budget for this object. */
   readonly budget: number
   /** The value's path, for error messages. */
   readonly path?: string
 }
 
 export interface Answer {
-  /** Undefined: the rule holds, or has nothing to say. */
+  /** This is undefined if the rule holds or does not apply. */
   readonly fault?: FieldError
-  /** The value breaks the rule, rather than that the rule could not be evaluated. */
+  /** True if the value violates the rule. It is false if the rule holds or could not be evaluated. */
   readonly isBroken: boolean
-  /** What is left; below zero: no further rule is evaluated. */
+  /** The remaining cost budget. If it is negative, no further rules are evaluated. */
   readonly budget: number
 }
 
@@ -81,7 +81,7 @@ export function compileRule({ schema, rule, isObject = false, path = '', gates =
   return { ok: true, rule: new CompiledRule({ schema, rule, isObject, gates }, compiled.compiled, message?.compiled, countMax) }
 }
 
-/** As upstream's errors show a rule: by the names of its Go fields. */
+/** Uses the field names of the Go struct, which appear in upstream's error messages. */
 const printed = (rule: RuleText): object => ({
   Rule: rule.rule,
   Message: rule.message ?? '',
@@ -93,7 +93,7 @@ const printed = (rule: RuleText): object => ({
 
 const outOfBudget = 'running out of cost budget, no further validation rules will be run'
 
-/** What an evaluation gave and cost. */
+/** The value and the actual cost of one evaluation. */
 interface Result {
   readonly value: Value
   readonly cost: number
@@ -178,7 +178,7 @@ class CompiledRule implements Rule {
   }
 }
 
-/** `shown`: what stands for the value. Undefined: nothing does. */
+/** `shown` is the value to print in the message. If it is undefined, the message has no value. */
 function faultOf(reason: string | undefined, path: string, shown: unknown, detail: string): FieldError {
   if (reason === 'FieldValueForbidden') return field.forbidden(path, detail)
   if (reason === 'FieldValueRequired') return field.required(path, detail)
@@ -197,7 +197,10 @@ function evaluate({ program }: Compiled, variables: Readonly<Record<string, Valu
   }
 }
 
-/** Without a text the message of the rule itself is shown; below zero the text says why no further rule is evaluated. */
+/**
+ * Evaluates a `messageExpression`. If the result has no `text`, the caller falls back to the rule's static message. If
+ * its `budget` is negative, `text` explains why no further rules are evaluated.
+ */
 function evaluateMessage(
   message: Compiled,
   variables: Readonly<Record<string, Value>>,

@@ -1,7 +1,8 @@
-// SettingExpression: what a file of kube-apiserver's settings says of the claims of a token, of the user that they make, or of what somebody asks to do
-// (apiserver, pkg/authentication/cel and pkg/authorization/cel).
+// Compiles the CEL expressions in kube-apiserver's authentication and authorization configuration files. An expression
+// reads the claims of a token, the user derived from them, or the request being authorized (apiserver,
+// pkg/authentication/cel and pkg/authorization/cel).
 //
-// Guarantee: an evaluation ends, and what goes wrong in it is a fault, never a user or a permission.
+// Every evaluation terminates. A failed evaluation returns an error, and never yields a user or a permission.
 
 import { getOwn } from '../../runtime/std/index.js'
 import { listOf, mapOf, type Type, types } from './checking/typing.js'
@@ -45,11 +46,11 @@ const subjects = {
 } satisfies Readonly<Record<string, Type>>
 
 export interface SettingExpression {
-  /** As JSON; a fault says why there is nothing. */
+  /** Returns the result as a JSON value, or an error message. */
   evaluate(subject: object): { readonly value: unknown } | { readonly fault: string }
 }
 
-/** A text says why it is none. */
+/** Returns an error message if the expression does not compile. */
 export function compileSettingExpression(expression: string, about: keyof typeof subjects, gives?: 'bool'): SettingExpression | string {
   const purpose = { variables: { [about]: subjects[about] }, sizeAt: () => undefined, ...(gives !== undefined && { gives }) }
   const result = compileExpression(expression, purpose)

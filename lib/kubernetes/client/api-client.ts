@@ -1,8 +1,8 @@
-// ApiClient: the API's verbs as flows over messages to a list of apiservers.
+// The Kubernetes API client for actors. Each verb is a flow that sends messages to one of several API servers.
 //
-// It stays with one apiserver until that fails, then goes on to the next. Reads are retried until their deadline; a write is
-// sent again only if it certainly took no effect (as client-go), so a failure that may have happened is the caller's to judge.
-// Answers 429 and 5xx that say when to retry are honoured, as client-go does.
+// The client uses one API server until that fails, and then moves to the next. Reads are retried until their deadline.
+// As in client-go, a write is resent only if it definitely had no effect, so the caller must handle a failure with an
+// unknown outcome. Also as in client-go, Retry-After is honoured on 429 and 5xx responses.
 
 import { ask, type Context, type Failure, type Flow, type Outcome, open, type Source } from '../../runtime/actor/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
@@ -22,15 +22,15 @@ import type { OwnWrites } from './own-writes.js'
 import { type ObjectName, type Query, queryText, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiError, failed, isStatus, ok, type Result, statusError, transportError } from './result.js'
 
-/** What the pieces of the client need of the actor that uses them. */
+/** The subset of the actor context that the client library needs. */
 export type ClientContext = Pick<Context<unknown, string>, 'nowMs' | 'clusterMs' | 'random' | 'run' | 'tell' | 'log' | 'self'>
 
 export interface ApiClientOptions {
-  readonly apiservers: readonly ApiRef[] // At least one; the first is preferred at the start.
-  readonly fieldManager?: string // Owner of the fields written; the server has a default.
+  readonly apiservers: readonly ApiRef[] // The list must not be empty. The first server is tried first.
+  readonly fieldManager?: string // The manager that owns the written fields. The server has a default.
   readonly timeoutMs?: number // Covers the whole call, including retries.
   readonly attemptTimeoutMs?: number
-  /** Told of each answer to `create`, `update`, `patch` and `delete`. */
+  /** Is notified of the result of each `create`, `update`, `patch` and `delete`. */
   readonly writes?: OwnWrites
 }
 
@@ -42,7 +42,7 @@ interface RequestOptions extends CallOptions, Pick<WriteOptions, 'members'> {
   readonly contentType?: string
   readonly heads?: Heads | undefined
   readonly light?: boolean
-  /** What is answered to a success is nothing to the caller: reading it costs as much as writing the request. */
+  /** Skips parsing the body of a successful response, which would cost as much as serializing the request. */
   readonly isBlind?: true
 }
 
@@ -52,9 +52,9 @@ export interface ListOptions extends CallOptions {
   readonly fieldSelector?: string | undefined
   readonly resourceVersion?: string | undefined
   readonly limit?: number | undefined
-  /** The metadata is enough. */
+  /** Requests only the metadata of the objects. */
   readonly heads?: Heads | undefined
-  /** As informers want it (`ApiRequest`). */
+  /** Requests the compact encoding that informers use (see `ApiRequest`). */
   readonly light?: boolean
   readonly continue?: string | undefined
 }
@@ -72,7 +72,7 @@ export interface WriteOptions extends CallOptions {
 }
 
 export interface PatchOptions extends WriteOptions {
-  readonly type?: keyof typeof patchTypes // Default: merge.
+  readonly type?: keyof typeof patchTypes // The default is a JSON merge patch.
   readonly force?: boolean // For an apply: take ownership of conflicting fields.
 }
 
@@ -93,8 +93,8 @@ const bodyText = (body: unknown, contentType: string | undefined): string =>
 const callTimeoutMs = 30_000
 const attemptTimeoutMs = 10_000
 const livezTimeoutMs = 5_000
-const retriesAfterAnswerMax = 10 // As client-go: how often a Retry-After is obeyed.
-// A refusal costs next to nothing, and an apiserver that was restarted is back in tenths of a second.
+const retriesAfterAnswerMax = 10 // How many times a Retry-After is obeyed, as in client-go.
+// The delays are short because a rejected attempt is very cheap, and a restarted API server is back within tenths of a second.
 const retryLimits = { baseMs: 5, maxMs: 100 }
 
 const encoder = new TextEncoder()
@@ -111,25 +111,26 @@ export class ApiClient {
     this.#options = options
   }
 
-  /** The apiserver in use. */
+  /** The API server that the next request goes to. */
   get apiserver(): ApiRef {
     const { apiservers } = this.#options
     return apiservers[this.#at % apiservers.length] as ApiRef
   }
 
-  /** That apiserver does not answer: whoever calls next goes to another. */
+  /** Reports that an API server does not respond, so that the next request goes to another one. */
   failedAt(apiserver: ApiRef): void {
     if (this.apiserver === apiserver) this.#at++
   }
 
-  /** That apiserver answered, or told something of a watch. */
+  /** Records that an API server has just sent a response or a watch event. */
   heardFrom(apiserver: ApiRef): void {
     this.#heardMs.set(apiserver, this.#ctx.nowMs)
   }
 
   /**
-   * Whether that apiserver was heard from of late, or answers now. For streams that are silent: one of a paused or cut-off apiserver
-   * does not end by itself (client-go pings its HTTP/2 connections). Of many that ask at once, one does.
+   * Returns whether an API server was active within `lateMs`, or else responds to a liveness probe. Idle watches need
+   * this because a stream from a paused or partitioned server does not end by itself (client-go pings its HTTP/2
+   * connections instead). If several callers check at the same time, only one sends the probe.
    */
   *isAlive(apiserver: ApiRef, lateMs: number): Flow<boolean> {
     if (this.#ctx.nowMs - (this.#heardMs.get(apiserver) ?? Number.NEGATIVE_INFINITY) < lateMs) return true
@@ -151,7 +152,7 @@ export class ApiClient {
     return this.call('GET', resourcePath(resource, { namespace }) + queryText(query), undefined, options)
   }
 
-  /** The namespace and, for a subresource, the name are those of the object's metadata. */
+  /** The namespace, and the name in the case of a subresource, are taken from the object's metadata. */
   create<T extends ApiObject>(resource: Resource<T>, object: Unstored<T>, options: WriteOptions = {}): Flow<Result<T>> {
     const { namespace, name } = object.metadata
     const at = options.subresource === undefined ? { namespace } : { namespace, name }
@@ -159,7 +160,7 @@ export class ApiClient {
     return this.#noted(resource, {}, options, this.call('POST', path, typed(resource, object), options))
   }
 
-  /** Creates it, and does not say what it came to be. */
+  /** Creates an object without parsing the created object in the response. */
   post<T extends ApiObject>(resource: Resource<T>, object: Unstored<T>): Flow<Result<undefined>> {
     const path = resourcePath(resource, { namespace: object.metadata.namespace }) + this.#writeQuery({})
     return this.call('POST', path, typed(resource, object), { isBlind: true })
@@ -182,7 +183,10 @@ export class ApiClient {
     return this.#noted(resource, at, options, this.call('PATCH', path, patch, { ...options, contentType: patchTypes[type] }))
   }
 
-  /** Answers the object if it is still there (finalizers, grace), otherwise a Status. */
+  /**
+   * Returns the object if it still exists because of finalizers or a grace period. Returns undefined if the server
+   * responds with a Status.
+   */
   *delete(
     resource: Resource,
     at: ObjectName,
@@ -195,14 +199,17 @@ export class ApiClient {
     return result
   }
 
-  /** Returns the objects that it deleted, and with a limit where to go on. Another server may answer with a Status: then the list is empty. */
+  /**
+   * Returns the deleted objects, with a continue token if a limit was set. Other API server implementations may respond
+   * with a Status, in which case the list is empty.
+   */
   *deleteCollection(resource: Resource, selection: ListOptions, deletion: DeleteOptions = {}): Flow<Result<ApiList<ApiObject>>> {
     const { namespace, timeoutMs: _, heads: _heads, ...query } = selection
     const deleted = yield* this.#delete(resourcePath(resource, { namespace }) + queryText(query), deletion, selection)
     return deleted.ok ? ok({ metadata: {}, items: [], ...deleted.value } as ApiList<ApiObject>) : deleted
   }
 
-  /** Puts a pod on a node. `at` may carry the uid, so that another pod of the name is not bound. */
+  /** Binds a pod to a node. `at` may include the UID, so that a different pod with the same name is not bound. */
   bind(at: ObjectName, nodeName: string): Flow<Result<undefined>> {
     const { namespace, name, uid } = at
     const body = { apiVersion: 'v1', kind: 'Binding', metadata: { namespace, name, uid }, target: { kind: 'Node', name: nodeName } }
@@ -215,7 +222,7 @@ export class ApiClient {
     return this.call('POST', resourcePath(resources.pods, at, 'eviction'), body, options)
   }
 
-  /** Any request: discovery, `/livez`, a subresource of its own shape. */
+  /** Sends an arbitrary request, such as one for discovery, `/livez` or a subresource with its own body type. */
   *call<V>(method: ApiRequest['method'], path: string, body?: unknown, options: RequestOptions = {}): Flow<Result<V>> {
     const { contentType, heads = false, light = false } = options
     const request: ApiRequest = {
@@ -231,15 +238,15 @@ export class ApiClient {
   }
 
   /**
-   * Opens a watch with one attempt at one apiserver, which the answer names. Whether to try again, and from which revision,
-   * is the informer's to say.
+   * Makes a single attempt to open a watch, and returns the stream with the API server that serves it. The informer
+   * decides whether to retry, and from which revision.
    */
   *watch(resource: Resource, options: WatchOptions): Flow<Result<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
     const { namespace, timeoutMs, heads = false, light = false, ...query } = options
     return yield* this.watchAt(resourcePath(resource, { namespace }) + queryText({ watch: true, ...query }), timeoutMs, { heads, light })
   }
 
-  /** As `watch`, by its path. */
+  /** Like `watch`, but takes a request path. */
   *watchAt(
     path: string,
     timeoutMs = attemptTimeoutMs,
@@ -261,7 +268,7 @@ export class ApiClient {
     return result
   }
 
-  /** Only of an object that is named with its uid: another may have its name by now. */
+  /** A removal is recorded only if the UID is known, because another object may already have the same name. */
   #noteEnd(resource: Resource, { namespace = '', name = '', uid }: ObjectName, is: 'deleted' | 'missing'): void {
     if (uid !== undefined) this.#options.writes?.note(resource, { is, metadata: { ...(namespace === '' ? {} : { namespace }), name, uid } })
   }
@@ -283,7 +290,7 @@ export class ApiClient {
     }
   }
 
-  /** How long to wait before the request is sent again; undefined: not again. */
+  /** Returns how long to wait before resending the request, or undefined if it must not be retried. */
   #retryMs(
     request: ApiRequest,
     outcome: Outcome<ApiResponse>,
@@ -300,7 +307,7 @@ export class ApiClient {
     }
     if (!isTransport(outcome.error)) return undefined
     if (request.method !== 'GET' && !error.definite) return undefined
-    // The other apiservers are tried at once; who has tried all of them waits.
+    // Try the other API servers immediately, and back off only after all of them have failed.
     return tries % this.#options.apiservers.length === 0 ? backOff.nextMs() : 0
   }
 
@@ -320,12 +327,15 @@ export class ApiClient {
   }
 }
 
-/** An object to be written: apiVersion and kind may be left out, the resource says them. */
+/** An object to write. `apiVersion` and `kind` are optional because the client fills them in from the resource. */
 export type Unstored<T extends ApiObject> = Omit<T, 'apiVersion' | 'kind'> & Partial<Pick<ApiObject, 'apiVersion' | 'kind'>>
 
 const typed = (resource: Resource, object: object): object => ({ ...object, apiVersion: apiVersionOf(resource), kind: resource.kind })
 
-/** Admission may answer NotFound too, of a namespace for instance. */
+/**
+ * Returns whether the result is a NotFound for this very object. Admission can also return NotFound, for example for a
+ * missing namespace.
+ */
 function isMissing(result: Result<unknown>, { plural }: Resource, { name }: ObjectName): boolean {
   const details = result.ok || result.error.reason !== 'NotFound' ? undefined : result.error.status.details
   return details?.kind === plural && details.name === name
@@ -333,7 +343,7 @@ function isMissing(result: Result<unknown>, { plural }: Resource, { name }: Obje
 
 const transportCodes: ReadonlySet<string> = new Set(['timeout', 'cancelled', 'overloaded', 'unreachable', 'down'])
 
-/** It did not reach a handler, or no answer came back; anything else is the apiserver's own word. */
+/** Returns true if the request did not reach a handler or no reply came back. Any other failure comes from the API server itself. */
 const isTransport = (failure: Failure): boolean => transportCodes.has(failure.code)
 
 function decodeResponse({ status, body }: ApiResponse, { isBlind, members }: RequestOptions): Result<unknown> {
@@ -348,14 +358,14 @@ function decodeResponse({ status, body }: ApiResponse, { isBlind, members }: Req
   return status < 400 ? ok(value) : failed(statusError(status, value))
 }
 
-/** An apiserver that refuses a stream may say so with a Status in the detail. */
+/** An API server that rejects a stream may put a serialized Status in the failure's detail. */
 export function refusalError(failure: Failure): ApiError {
   if (!isTransport(failure) && failure.detail.startsWith('{')) {
     try {
       const status: unknown = JSON.parse(failure.detail)
       if (isStatus(status)) return statusError(status.code ?? 500, status)
     } catch {
-      // Not a Status then.
+      // The detail is not a Status, so treat the failure as a transport error.
     }
   }
   return transportError(failure)

@@ -1,33 +1,36 @@
-// ApiProtocol: what the apiserver accepts from the components of the cluster, by message.
+// Defines the actor messages that the API server accepts from the components of the cluster.
 //
-// The same verbs as over HTTPS, through the same authentication (the sender's address is its identity),
-// authorization and admission. Bodies are the same UTF-8 JSON bytes that go to sockets, unless less is asked for; the receiver parses them.
+// They offer the same verbs as HTTPS, and go through the same authentication, authorization and admission. The sender's
+// address is its identity. Bodies are the same UTF-8 JSON bytes that are sent over sockets, unless the client requests
+// a reduced form. The receiver parses them.
 
 import type { Ref, Stream } from '../../runtime/actor/index.js'
 
 export interface ApiProtocol {
   request(request: ApiRequest): ApiResponse
-  /** Items are whole watch events, one JSON object a line, possibly several lines to an item. */
+  /** Each stream item holds one or more complete watch events, with one JSON object per line. */
   watch(request: ApiRequest): Stream<Uint8Array>
 }
 export type ApiRef = Ref<ApiProtocol>
 
 /**
- * Lists and watches may show only an object's `kind`, `apiVersion` and `metadata`. `tied`: and it is about what ties objects to others: their
- * owners, finalizers, and being deleted. A list has only objects that are tied. A watch tells of a change only if it changes these, also when an
- * object is tied no more, and of every deletion.
+ * If this is true, a list or watch may return only each object's `kind`, `apiVersion` and `metadata`.
+ *
+ * The value 'tied' also limits a list to objects that have owner references or finalizers, or are being deleted. A
+ * watch then reports only changes to these fields, including their removal, and all deletions.
  */
 export type Heads = boolean | 'tied'
 
 export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
-  readonly path: string // With its query: `/api/v1/namespaces/default/pods?watch=1&resourceVersion=7`.
-  readonly contentType?: string // Default: application/json.
+  readonly path: string // The path with its query, such as `/api/v1/namespaces/default/pods?watch=1&resourceVersion=7`.
+  readonly contentType?: string // The default is application/json.
   readonly body?: Uint8Array
   readonly heads?: Heads
   /**
-   * For a list or watch whose client keeps all that it is told, as informers do. Objects may lack managedFields, and with `heads` all but their
-   * metadata. An event that has `since`, a revision, has for its object a delta (object/delta.ts) from the state of that revision.
+   * Requests a compact encoding, for a list or watch whose client caches every object that it receives, as informers
+   * do. Objects may lack `managedFields`, and with `heads` they may lack everything but their metadata. If an event has
+   * a revision in `since`, its object is a delta (see object/delta.ts) from the state at that revision.
    */
   readonly light?: boolean
 }

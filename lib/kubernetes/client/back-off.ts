@@ -1,4 +1,4 @@
-// BackOff: exponentially growing delays with jitter; chance is an argument.
+// Computes exponential backoff delays with jitter. The caller provides the source of randomness.
 
 import type { Random } from '../../runtime/std/index.js'
 
@@ -7,7 +7,7 @@ export interface BackOffLimits {
   readonly maxMs: number
 }
 
-/** As client-go's: each delay is stretched by up to its own length, so that those who failed together do not come back together. */
+/** As in client-go, each delay is extended by up to 100%, so that clients that failed together do not retry together. */
 export class BackOff {
   readonly #limits: BackOffLimits
   readonly #random: Random

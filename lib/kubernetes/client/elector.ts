@@ -1,9 +1,11 @@
-// Elector: at most one of several candidates leads, through a coordination.k8s.io Lease. client-go's leader election.
+// Elects at most one leader among several candidates through a coordination.k8s.io Lease, like client-go's leader
+// election.
 //
-// Guarantee: as long as real clocks run at nearly the same rate, two electors never lead at once: a candidate takes over only
-// when it has seen no renewal for the whole lease duration, timed on its own real clock since it OBSERVED the last one; a leader
-// stops leading `renewDeadlineMs` after it began its last renewal that succeeded, before others may take over.
-// It says nothing about requests of a former leader that are still on their way: like upstream, this is no fence.
+// As long as real clocks run at nearly the same rate, two candidates never lead at once. A candidate takes over only
+// when a full lease duration has passed on its own real clock since it observed the last renewal. A leader steps down
+// before that, `renewDeadlineMs` after the start of its last successful renewal.
+//
+// As in upstream, there is no fencing: requests from a former leader may still be in flight.
 
 import type { Flow, Running, Source } from '../../runtime/actor/index.js'
 import { assert } from '../../runtime/std/index.js'
@@ -17,12 +19,15 @@ export interface ElectorOptions {
   readonly namespace: string
   readonly name: string
   readonly identity: string
-  readonly leaseDurationMs?: number // Whole seconds.
+  readonly leaseDurationMs?: number // This must be a whole number of seconds.
   readonly renewDeadlineMs?: number
   readonly retryPeriodMs?: number
-  /** `follows`: somebody led before, perhaps the same in an earlier life. */
+  /**
+   * Called on becoming leader. `follows` is true if there was a previous leader, which may have been an earlier
+   * incarnation of this candidate.
+   */
   readonly started: (follows: boolean) => void
-  /** No longer leading. Leads again only after `start`: upstream's components exit here. */
+  /** Called on losing leadership, where upstream's components exit. The elector campaigns again only after `start` is called. */
   readonly stopped: (reason: string) => void
   readonly observed?: (leader: string) => void
 }
@@ -30,8 +35,9 @@ export interface ElectorOptions {
 export const electionDefaults = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 } as const
 
 /**
- * The same for all lives of an actor, of which there is one at a time: the next need not wait for the Lease to run out. Nobody can promise
- * that of processes, so each adds its `startId`, as upstream's components add a uuid to the name of their host.
+ * Returns a candidate's identity. All incarnations of an actor share it because only one exists at a time, so a
+ * restarted actor need not wait for the Lease to expire. Processes have no such guarantee, so each appends its
+ * `startId`, as upstream's components append a UUID to their hostname.
  */
 export const identityOf = (address: string, startId: string | undefined): string =>
   startId === undefined ? address : `${address}_${startId}`
@@ -39,7 +45,7 @@ export const identityOf = (address: string, startId: string | undefined): string
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 const failureMs = 20
-const jitterFactor = 1.2 // As client-go: retries of candidates are stretched by up to this much of the period.
+const jitterFactor = 1.2 // As in client-go, a candidate's retry period is extended by up to this multiple of the period.
 
 export class Elector {
   readonly #ctx: ClientContext
@@ -48,7 +54,8 @@ export class Elector {
   #running: Running | undefined
   #leading = false
   #leadsUntilMs = 0
-  #seen: { readonly lease: Lease; readonly atMs: number } | undefined // On the real clock.
+  /** `atMs` is when this version of the lease was first observed, on the real clock. */
+  #seen: { readonly lease: Lease; readonly atMs: number } | undefined
   #leaderSeen = ''
   #follows = false
 
@@ -76,8 +83,9 @@ export class Elector {
   }
 
   /**
-   * Stops taking part. A leader gives the lease back without waiting for the answer, so that the next candidate need not wait
-   * for it to expire; call it only once nothing acts for this leader any more (client-go's ReleaseOnCancel).
+   * Leaves the election. A leader releases the lease without waiting for the response, so that the next candidate need
+   * not wait for it to expire (client-go's ReleaseOnCancel). Call this only after all work that depends on leadership
+   * has stopped.
    */
   stop(): void {
     this.#running?.cancel()
@@ -93,7 +101,7 @@ export class Elector {
     while (!(yield* this.#acquireOrRenew(renewDeadlineMs))) {
       const expiryMs = this.#expiresInMs()
       if (expiryMs <= 0) {
-        // Nobody holds it, and it could not be taken: at the start of a cluster its namespace is about to come.
+        // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the cluster starts.
         yield { step: 'sleep', clock: 'real', delayMs: backOff.nextMs() }
         continue
       }
@@ -103,7 +111,8 @@ export class Elector {
     this.#leading = true
     started(this.#follows)
     let reason = 'the lease was not renewed in time'
-    // The period counts from the beginning of a try, as the deadline does: one that took long is followed by the next at once.
+    // Like the deadline, the retry period counts from the start of an attempt, so a slow attempt is followed by the
+    // next one immediately.
     for (let triedMs = this.#leadsUntilMs - renewDeadlineMs; ; ) {
       const nextMs = Math.min(triedMs + retryPeriodMs, this.#leadsUntilMs)
       yield { step: 'sleep', clock: 'real', delayMs: Math.max(0, nextMs - this.#ctx.nowMs) }
@@ -116,12 +125,12 @@ export class Elector {
       }
     }
     this.#leading = false
-    // This flow ends here: `stopped` may start the next campaign.
+    // Clear the handle first, because the `stopped` callback may start a new campaign.
     this.#running = undefined
     stopped(reason)
   }
 
-  /** As client-go, a leader takes the lease to be as it left it, and reads it only if that write fails. */
+  /** As in client-go, the leader optimistically updates its cached copy of the lease, and reads the lease only if that write fails. */
   *#renew(): Flow<void> {
     const beganMs = this.#ctx.nowMs
     if (yield* this.#write(this.#seen?.lease, beganMs, this.#leadsUntilMs - beganMs)) return
@@ -129,7 +138,10 @@ export class Elector {
     if (leftMs > 0) yield* this.#acquireOrRenew(leftMs)
   }
 
-  /** One try. True: the lease is ours, for `renewDeadlineMs` from the moment the try began. */
+  /**
+   * Makes one attempt. Returns true if this candidate holds the lease, which lasts for `renewDeadlineMs` from the start
+   * of the attempt.
+   */
   *#acquireOrRenew(timeoutMs: number): Flow<boolean> {
     const { identity, namespace, name } = this.#options
     const beganMs = this.#ctx.nowMs
@@ -139,7 +151,7 @@ export class Elector {
     if (read.ok) {
       this.#observe(read.value)
       const old = read.value.spec ?? {}
-      // Renewing a lease that bears our name from an earlier life would be a takeover without its transition; client-go does so too.
+      // A lease that still has our identity from an earlier incarnation is renewed without counting a transition, as in client-go.
       if (old.holderIdentity !== identity && this.#heldByOther(old)) return false
     } else if (read.error.reason !== 'NotFound') {
       this.#ctx.log('lease not read', { name, reason: read.error.reason, message: read.error.message })
@@ -149,7 +161,7 @@ export class Elector {
     return yield* this.#write(read.ok ? read.value : undefined, beganMs, leftMs)
   }
 
-  /** Puts our name on the lease, if it still is as `old` has it. Undefined: there is none. */
+  /** Writes our identity to the lease if it is unchanged since `old` was read. Creates the lease if `old` is undefined. */
   *#write(old: Lease | undefined, beganMs: number, timeoutMs: number): Flow<boolean> {
     const { renewDeadlineMs, namespace, name } = this.#options
     const written =
@@ -195,7 +207,7 @@ export class Elector {
     this.#options.observed?.(leader)
   }
 
-  /** Waits, but not longer than until the lease is given back or deleted: client-go would only poll. */
+  /** Waits for `delayMs`, but returns early if the lease is released or deleted. client-go only polls. */
   *#await(delayMs: number): Flow<void> {
     const { name } = this.#options
     const untilMs = this.#ctx.nowMs + delayMs
@@ -224,12 +236,13 @@ export class Elector {
     return opened.ok ? opened.value.source : undefined
   }
 
-  // Told, not asked: an actor that is stopping does not live to hear the answer, and a cancelled request might not be carried out.
+  // This uses `tell` rather than `ask`, because a stopping actor exits before the reply arrives, and a cancelled
+  // request might not be carried out.
   #release(): void {
     const lease = this.#seen?.lease
     if (lease === undefined) return
     const now = formatMicroTime(this.#ctx.clusterMs)
-    // As client-go: nobody holds it, and what remains of it is over in a second.
+    // As in client-go, a released lease has no holder and expires after one second.
     const leaseTransitions = lease.spec?.leaseTransitions ?? 0
     const spec: LeaseSpec = { holderIdentity: '', leaseDurationSeconds: 1, acquireTime: now, renewTime: now, leaseTransitions }
     const body = encoder.encode(JSON.stringify({ ...lease, spec }))
@@ -237,7 +250,7 @@ export class Elector {
   }
 }
 
-/** Whether one of these watch events says that nobody holds the lease. */
+/** Returns whether any of these watch events shows that the lease was deleted or has no holder. */
 function releases(item: Uint8Array, name: string): boolean {
   return decoder
     .decode(item)

@@ -1,4 +1,5 @@
-// client: what components use to talk to the API: the typed client, informers, work queues, leader election, events.
+// The client library that cluster components use to access the API. It has a typed client, informers, work queues,
+// leader election and an event recorder.
 
 export { ApiClient, type ClientContext } from './api-client.js'
 export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse } from './api-protocol.js'

@@ -1,12 +1,17 @@
-// Informer: a live copy of a collection, and who is told of its changes. client-go's reflector and shared informer in one.
+// An informer keeps a live copy of a collection and notifies handlers of changes. It combines client-go's reflector and
+// shared informer.
 //
-// Guarantee: handlers see each object's changes in the order of its revisions, none twice, each after the store has it. States
-// in between may be skipped (a relist shows only the newest), the last one never. A deletion that was not seen happening is told
-// with `finalStateKnown: false` and the last state known. It lists, watches from the list's revision, and after a failure of
-// the stream resumes from the last revision seen without a new list; it lists again only after `410 Expired`, or
-// after an event that the server could not send, such as one of an object that it cannot convert. A delta that does not fit the state
-// it has shows that an event is missing: then it lists again, too.
-// It says nothing about how old the copy is: a cut-off informer serves what it had.
+// Handlers see the changes of each object in revision order, at most once, and after the store has been updated.
+// Intermediate states may be skipped, because a relist returns only the newest, but the final state never is. A
+// deletion that the watch missed is reported with the last known state and `finalStateKnown: false`.
+//
+// The informer lists the collection and watches from the list's revision. If the stream fails, it resumes from the last
+// revision that it saw. It relists only:
+// - after `410 Expired`;
+// - after an event that the server could not send, for example because it could not convert the object;
+// - after a delta that does not match the cached state, which means that an event is missing.
+//
+// There is no bound on staleness: a disconnected informer keeps serving its cached objects.
 
 import type { Batch, Flow, Running, Source } from '../../runtime/actor/index.js'
 import { type ApiObject, apiVersionOf, isTied, objectKey } from '../object/index.js'
@@ -21,11 +26,14 @@ import { Sharing } from './sharing.js'
 import { headEvents, type InformerEvent, lightEvents, withoutManagedFields } from './watch-lines.js'
 
 export interface Handler<T> {
-  /** `initial`: it was there when the informer first listed. */
+  /** `initial` is true if the object was part of the informer's initial list. */
   add?(object: T, initial: boolean): void
   update?(old: T, object: T): void
   delete?(object: T, finalStateKnown: boolean): void
-  /** The collection was listed: what happened since the last event may have been passed over. Called after the changes that the list shows. */
+  /**
+   * Called after each list, once the resulting changes have been reported. Changes between the last event and the list
+   * may have been skipped.
+   */
   listed?(): void
 }
 
@@ -35,28 +43,34 @@ export interface InformerOptions<T extends ApiObject> {
   readonly labelSelector?: string | undefined
   readonly fieldSelector?: string | undefined
   readonly indexers?: Readonly<Record<string, Indexer<T>>>
-  /** Keeps `{apiVersion, kind, metadata}` of each object, without managedFields: a PartialObjectMetadata. */
+  /** Caches only `{apiVersion, kind, metadata}` of each object, without `managedFields`, like a PartialObjectMetadata. */
   readonly metadataOnly?: boolean
   /**
-   * With `metadataOnly`: keeps only objects that name an owner, have a finalizer, or are being deleted. `update` tells when one is so no more. `delete`
-   * tells of every object, but for those that were gone when the collection was listed anew.
+   * Together with `metadataOnly`, caches only objects that have an owner reference or a finalizer, or are being
+   * deleted. `update` is also called when an object stops meeting this condition. `delete` is called for uncached
+   * objects too, unless a relist skipped their deletion.
    */
   readonly tiedOnly?: boolean
-  /** Tells handlers of every object, as an update from itself to itself, this often by the cluster's clock. Default: never. */
+  /**
+   * How often, on the cluster clock, `update` is called for every cached object even though it is unchanged. By default
+   * there is no resync.
+   */
   readonly resyncMs?: number
 }
 
-/** Why an informer cannot follow its collection. */
+/** Describes why an informer cannot list or watch its collection. */
 export interface InformerFailure {
-  readonly error: ApiError // The latest.
-  readonly sinceMs: number // When the first of these attempts began, on the real clock.
-  readonly count: number // Attempts in a row.
+  readonly error: ApiError // The most recent error.
+  readonly sinceMs: number // When the first failed attempt started, on the real clock.
+  readonly count: number // The number of consecutive failed attempts.
 }
 
-const retryLimits = { baseMs: 10, maxMs: 1_000 } // client-go: 0.8 to 30 s; here a restarted apiserver is back in tenths of a second.
+/** client-go waits 0.8 to 30 s, but here a restarted API server is back within tenths of a second. */
+const retryLimits = { baseMs: 10, maxMs: 1_000 }
 const listTimeoutMs = 60_000
-const watchSecondsMin = 300 // A watch lasts 5 to 10 minutes, as client-go asks for, so that watches spread over apiservers again.
-const idleMs = 15_000 // Without any event, bookmark or end: is the apiserver still there?
+/** As in client-go, a watch lasts 5 to 10 minutes, so that watches are periodically rebalanced across API servers. */
+const watchSecondsMin = 300
+const idleMs = 15_000 // If a watch receives nothing for this long, the informer checks whether the API server is still alive.
 
 const headsOf = ({ metadataOnly = false, tiedOnly = false }: Pick<InformerOptions<ApiObject>, 'metadataOnly' | 'tiedOnly'>): Heads =>
   metadataOnly && tiedOnly ? 'tied' : metadataOnly
@@ -70,10 +84,10 @@ export class Informer<T extends ApiObject> {
   readonly #handlers: Handler<T>[] = []
   #onSync: (() => void)[] = []
   #runs: Running[] = []
-  #revision = '' // From the last list, event or bookmark.
+  #revision = '' // The revision of the last list, event or bookmark.
   #listed = false
   #failure: InformerFailure | undefined
-  /** How often it listed and how often it opened a watch. */
+  /** The numbers of lists and watches that this informer has started. */
   readonly counters = { lists: 0, watches: 0 }
 
   constructor(ctx: ClientContext, client: ApiClient, options: InformerOptions<T>) {
@@ -88,17 +102,17 @@ export class Informer<T extends ApiObject> {
     return this.#store
   }
 
-  /** Whether the store has held the whole collection once. */
+  /** Whether the initial list has completed. */
   get synced(): boolean {
     return this.#listed
   }
 
-  /** Undefined while it works, and until its first attempt is over. */
+  /** This is undefined while the informer is healthy, and before its first attempt has finished. */
   get failure(): InformerFailure | undefined {
     return this.#failure
   }
 
-  /** Whether it is told of every change of every object of its kind. */
+  /** Whether the informer receives all changes to all objects of its kind. */
   get isUnfiltered(): boolean {
     const { namespace, labelSelector, fieldSelector, tiedOnly } = this.#options
     return namespace === undefined && labelSelector === undefined && fieldSelector === undefined && tiedOnly !== true
@@ -108,7 +122,7 @@ export class Informer<T extends ApiObject> {
     return this.#revision
   }
 
-  /** Handlers added later are first told of every object already known. */
+  /** A handler that is added after the initial list immediately receives an `add` call for every cached object. */
   addHandler(handler: Handler<T>): void {
     this.#handlers.push(handler)
     if (!this.#listed) return
@@ -116,7 +130,7 @@ export class Informer<T extends ApiObject> {
     handler.listed?.()
   }
 
-  /** Calls back once the store is whole: at once if it is. */
+  /** Calls `callback` when the initial list has completed, or immediately if it already has. */
   whenSynced(callback: () => void): void {
     if (this.#listed) callback()
     else this.#onSync.push(callback)
@@ -128,7 +142,7 @@ export class Informer<T extends ApiObject> {
     if (this.#options.resyncMs !== undefined) this.#runs.push(this.#ctx.run(this.#resync(this.#options.resyncMs)))
   }
 
-  /** Not to be called by a handler of this informer. */
+  /** This must not be called from one of this informer's handlers. */
   stop(): void {
     for (const run of this.#runs) run.cancel()
     this.#runs = []
@@ -154,7 +168,7 @@ export class Informer<T extends ApiObject> {
 
   // Listing -----------------------------------------------------------------------------------------
 
-  // From the store's newest revision, never from a cache that may lie behind what was already seen.
+  // Lists at the latest revision, because a server's cache could be older than what this informer has already seen.
   *#list(): Flow<boolean> {
     const { resource, namespace, labelSelector, fieldSelector } = this.#options
     const heads = headsOf(this.#options)
@@ -174,7 +188,7 @@ export class Informer<T extends ApiObject> {
           this.#failed(result.error, beganMs)
           return false
         }
-        // The pages' revision was compacted away meanwhile: once more, in one piece.
+        // The revision of the paginated list has been compacted. Start over without pagination.
         items.length = 0
         page = undefined
         limit = undefined
@@ -279,12 +293,12 @@ export class Informer<T extends ApiObject> {
     return undefined
   }
 
-  /** False: an event before this one is missing. */
+  /** Returns false if an earlier event is missing. */
   #apply(event: InformerEvent<T>): boolean {
     const { type, key } = event
     const old = this.#store.get(key)
     const object = event.after(old)
-    // What is told again is no gap.
+    // A duplicate event does not indicate a gap.
     if (object === undefined) return old === undefined ? type === 'DELETED' : !isNewer(event.object, old)
     if (type === 'DELETED') this.#forget(key, this.#kept(object))
     else this.#take(key, this.#kept(object), false)
@@ -293,7 +307,10 @@ export class Informer<T extends ApiObject> {
 
   // The store and its handlers ------------------------------------------------------------------------
 
-  /** What is listed counts even if it is older: an etcd that is restored with its revision bumped brings older objects back. */
+  /**
+   * A listed object replaces the cached one even if it is older, because restoring etcd with a bumped revision brings
+   * older objects back.
+   */
   #take(key: string, object: T, initial: boolean, isListed = false): void {
     const old = this.#store.get(key)
     if (old !== undefined && !isNewer(object, old) && !(isListed && isNewer(old, object))) return
@@ -301,7 +318,7 @@ export class Informer<T extends ApiObject> {
     if (isKept) this.#store.set(object, key)
     else this.#store.delete(key)
     if (old === undefined && !isKept) return
-    // A name used again was deleted in between, even if a relist did not show it.
+    // A different UID means that the object was deleted and recreated, even though a relist does not show the deletion.
     if (old !== undefined && old.metadata.uid !== object.metadata.uid) {
       for (const handler of this.#handlers) handler.delete?.(old, false)
       if (isKept) for (const handler of this.#handlers) handler.add?.(object, initial)
@@ -315,7 +332,7 @@ export class Informer<T extends ApiObject> {
     if (ended !== undefined) for (const handler of this.#handlers) handler.delete?.(ended, last !== undefined)
   }
 
-  // Items of a list do not say what they are; and what is kept is what the options ask for.
+  // Fills in `apiVersion` and `kind`, which list items lack. With `metadataOnly`, it also drops all other fields but the metadata.
   #kept(object: T): T {
     const { kind } = this.resource
     const apiVersion = object.apiVersion ?? apiVersionOf(this.resource)
@@ -323,7 +340,7 @@ export class Informer<T extends ApiObject> {
       if (object.kind === undefined || object.apiVersion === undefined) return { ...object, apiVersion, kind }
       return object
     }
-    // Whoever else of this thread watches the same has the same metadata, not a copy.
+    // The metadata is not copied, so all informers for this kind in this thread share it.
     return { apiVersion, kind: object.kind ?? kind, metadata: object.metadata } as T
   }
 
@@ -335,7 +352,7 @@ export class Informer<T extends ApiObject> {
   }
 }
 
-/** Revisions are decimal numbers, as upstream's comparison since 1.34 takes them to be; without one, it counts as new. */
+/** Compares resource versions as decimal numbers, as upstream does since 1.34. If either is missing, the object counts as newer. */
 function isNewer(object: ApiObject, old: ApiObject): boolean {
   const revision = object.metadata.resourceVersion
   const known = old.metadata.resourceVersion

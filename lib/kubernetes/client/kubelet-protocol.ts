@@ -1,30 +1,30 @@
-// KubeletProtocol: what a kubelet accepts by message: the logs of its containers.
+// Defines the actor messages that a kubelet accepts, which read container logs and resource usage.
 
 import type { Ref, Stream } from '../../runtime/actor/index.js'
 
 export interface KubeletProtocol {
   /**
-   * The bytes of a container's log, from where the request says to its end or, with `follow`, for as long as it runs.
-   * Refused with one of `KubeletRefusal` and a text for the user.
+   * Streams a container's log from the requested position to its end, or with `follow` until the container exits. A
+   * rejection has a `KubeletRefusal` code and a message for the user.
    */
   logs(request: LogRequest): Stream<Uint8Array>
-  /** What the node and its pods use now. */
+  /** Returns the current resource usage of the node and its pods. */
   usage(): NodeUsage
 }
 
 export interface Usage {
-  readonly cpuCores: number // On average, of late.
-  readonly cpuSeconds: number // Since it started.
+  readonly cpuCores: number // The average over a recent time window.
+  readonly cpuSeconds: number // The total CPU time since the node or container started.
   readonly memoryBytes: number
 }
 
 export interface ContainerUsage extends Usage {
   readonly name: string
-  readonly startedAtMs: number // The cluster's clock.
+  readonly startedAtMs: number // The start time, on the cluster clock.
   readonly written: Written
 }
 
-/** What a container takes of its node's disk, beside its volumes. */
+/** The disk space that a container uses on its node, excluding volumes. */
 export interface Written {
   readonly rootBytes: number
   readonly logBytes: number
@@ -39,14 +39,19 @@ export interface PodUsage {
 }
 
 export interface NodeUsage extends Usage {
-  readonly atMs: number // The cluster's clock.
-  readonly windowMs: number // Over which `cpuCores` are an average.
+  readonly atMs: number // The time of the measurement, on the cluster clock.
+  readonly windowMs: number // The length of the window over which `cpuCores` is averaged.
   readonly pods: readonly PodUsage[]
-  readonly otherDiskBytes: number // Taken of its disk by what is no pod.
+  readonly otherDiskBytes: number // The disk space used by anything other than pods.
 }
 
 export const usageWindowMs = 15_000
-/** The pod does not run there; there is no such run of the container, or it has not begun; such containers have no log. */
+/**
+ * The reasons for rejecting a log request:
+ * - 'not found': the pod does not run on this node.
+ * - 'bad request': the requested container instance does not exist or has not started.
+ * - 'not supported': this kind of container has no log.
+ */
 export type KubeletRefusal = 'not found' | 'bad request' | 'not supported'
 export type KubeletRef = Ref<KubeletProtocol>
 
@@ -59,6 +64,6 @@ export interface LogRequest {
   readonly timestamps: boolean
   readonly tailLines?: number
   readonly sinceSeconds?: number
-  readonly sinceTime?: string // RFC 3339.
+  readonly sinceTime?: string // A time in RFC 3339 format.
   readonly limitBytes?: number
 }

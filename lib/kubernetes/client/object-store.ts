@@ -1,22 +1,22 @@
-// ObjectStore: the objects an informer knows, by key and by index. Objects are frozen: clone one to change it.
+// The cache of an informer, with lookup by key and by index. Cached objects are frozen, so clone an object before changing it.
 
 import { type ApiObject, controllerOf, objectKey } from '../object/index.js'
 
-/** The values an object is found by; none: it is not in that index. */
+/** Returns the values under which an object is indexed. An empty list leaves the object out of the index. */
 export type Indexer<T> = (object: T) => readonly string[]
 
-/** What readers of an informer see of its store. */
+/** The read-only view of an informer's store. */
 export interface Lister<T extends ApiObject> {
   readonly size: number
-  /** By `namespace/name`, or the name alone for what has no namespace. */
+  /** The key is `namespace/name`, or just the name for a cluster-scoped object. */
   get(key: string): T | undefined
   values(): IterableIterator<T>
   keys(): IterableIterator<string>
-  /** Objects with that value in that index, in the order they came. */
+  /** Returns the objects that are indexed under `value`, in insertion order. */
   byIndex(index: string, value: string): T[]
 }
 
-/** Indexes in use everywhere: by namespace, by the uid of the controller, by the uids of all owners, by node. */
+/** The commonly used indexers, by namespace, controller UID, owner UIDs and node name. */
 export const indexers = {
   namespace: (object: ApiObject): readonly string[] => [object.metadata.namespace ?? ''],
   controller: (object: ApiObject): readonly string[] => {
@@ -61,7 +61,7 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
     return found === undefined ? [] : [...found.values()]
   }
 
-  /** Returns what was there before. Freezes the object. */
+  /** Freezes and stores the object, and returns the one that it replaces. */
   set(object: T, key = objectKey(object.metadata)): T | undefined {
     const old = this.#objects.get(key)
     deepFreeze(object)

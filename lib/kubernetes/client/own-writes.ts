@@ -1,32 +1,37 @@
-// OwnWrites: what a client has written and its informers do not show yet. Whoever decides by an informer that lies behind its own writes does
-// them again: a second pod for one replica, a failure counted twice, one address given to two.
+// Tracks the writes of a client that its informers have not observed yet. A controller that acts on a cache that lags
+// behind its own writes repeats them: it may create a second pod for one replica, count a failure twice, or assign one
+// address twice.
 //
-// Guarantee: once `isSeen(mark)`, every informer that is followed shows each write that was answered before `mark` was read, or a later state.
-// It says nothing of writes without an answer, nor of informers with a selector, which need never show a write. After five minutes a write
-// counts as seen, as upstream's expectations expire: a level-triggered controller survives doing something twice, but not waiting for ever.
+// Each acknowledged write gets a sequence number. Once `isSeen` returns true for a number, every tracked informer
+// reflects all writes up to that number, or a later state. Writes that got no response are not covered. Neither are
+// informers with a selector, which may never observe a write.
+//
+// After five minutes a write counts as observed, just as upstream's expectations expire. A level-triggered controller
+// can recover from doing something twice, but not from waiting forever.
 
 import { type ApiObject, isBeingDeleted, objectKey } from '../object/index.js'
 import type { Informer } from './informer.js'
 import type { Resource } from './resource.js'
 
-/** What the server answered to a write of one object. */
+/** The outcome that the server reported for a write of one object. */
 export type Write =
   | { readonly is: 'stored'; readonly object: ApiObject }
-  /** `deleted`: it is gone or on its way out. `missing`: the server has no such object. */
+  /** `deleted` means that the object was deleted or is terminating. `missing` means that the server has no such object. */
   | { readonly is: 'deleted' | 'missing'; readonly metadata: Pick<ApiObject['metadata'], 'namespace' | 'name' | 'uid'> }
 
 interface Unseen {
   readonly write: Write
   readonly number: number
   readonly untilMs: number
-  readonly lists: number // How many the informer had begun: a later one shows all that was written.
+  /** The number of lists that the informer had started by the time of the write. Any later list reflects the write. */
+  readonly lists: number
 }
 
 const unseenMaxMs = 300_000
 
 export class OwnWrites {
   readonly #clock: { readonly nowMs: number }
-  readonly #unseen = new Map<Informer<ApiObject>, Unseen[]>() // The oldest first.
+  readonly #unseen = new Map<Informer<ApiObject>, Unseen[]>() // Each list is ordered oldest first.
   #last = 0
 
   constructor(clock: { readonly nowMs: number }) {
@@ -50,7 +55,7 @@ export class OwnWrites {
     }
   }
 
-  /** Stands for all writes so far. */
+  /** The sequence number of the most recent write. */
   get mark(): number {
     return this.#last
   }
@@ -63,13 +68,14 @@ export class OwnWrites {
 
   forgetSeen(): void {
     for (const [informer, unseen] of this.#unseen) {
-      // In their order: an object that is not there may be one whose creation is still to be shown.
+      // Writes are checked in order, because an object that is missing from the cache may be one whose creation has not
+      // been observed yet.
       const first = unseen.findIndex(({ write, untilMs }) => this.#clock.nowMs < untilMs && !isShown(informer, write))
       unseen.splice(0, first < 0 ? unseen.length : first)
     }
   }
 
-  /** When the oldest write is given up, on the real clock. */
+  /** When the oldest unobserved write expires, on the real clock. */
   get dueMs(): number {
     let dueMs = Number.POSITIVE_INFINITY
     for (const [first] of this.#unseen.values()) dueMs = Math.min(dueMs, first?.untilMs ?? dueMs)
@@ -83,7 +89,7 @@ function isShown({ store, resourceVersion }: Informer<ApiObject>, write: Write):
   const known = found?.metadata.uid === metadata.uid ? found : undefined
   if (write.is !== 'stored') return known === undefined || (write.is === 'deleted' && isBeingDeleted(known))
   if (Number(resourceVersion) < Number(write.object.metadata.resourceVersion)) return false
-  // A write that takes the last finalizer deletes the object, and its answer may have the revision of the state before.
+  // A write that removes the last finalizer deletes the object, and its response may have the revision of the previous state.
   return known === undefined || !isBeingDeleted(write.object) || hasFinalizers(write.object) || !hasFinalizers(known)
 }
 

@@ -1,10 +1,10 @@
-// Pages: a list that is read page by page. A whole collection may be larger than a message, or than the longest string.
+// Reads a list page by page. A whole collection can exceed the maximum size of a message or of a JavaScript string.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import type { ApiList, ApiObject } from '../object/index.js'
 import { ok, type Result } from './result.js'
 
-/** As client-go's pager. */
+/** The same page size as client-go's pager. */
 export const pageItems = 500
 
 interface Paging {

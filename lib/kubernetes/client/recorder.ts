@@ -1,10 +1,16 @@
-// Recorder: tells of what a component did as core v1 Events. Best effort: it never waits, fails or blocks who records.
+// Records the actions of a component as core v1 Events. Recording is best effort: it never blocks the caller and never
+// fails.
 //
-// Events of one object are told one after the other. Those of several objects go together: sixteen wake as many threads as one does.
+// The events of one object are sent in order. Those of different objects are sent concurrently, because sixteen at once
+// wake no more threads than one does.
 //
-// As client-go's correlator: the same event again raises `count` of the first by a patch; more than ten alike (same object, type
-// and reason, other messages) within ten minutes become one "(combined from similar events)"; a source may tell of one object
-// 25 times in a burst, then once in five minutes, and as often warn of it. Over a bound, events are dropped and counted.
+// Events are correlated as in client-go:
+// - A repeated event increments the `count` of the first one with a patch.
+// - More than ten similar events (same object, type and reason, but different messages) within ten minutes become one
+//   "(combined from similar events)".
+// - For each object and event type, a source may send a burst of 25 events, and then one every five minutes.
+//
+// Events that exceed a limit are dropped and counted.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import type { Event } from '../kinds/index.js'
@@ -13,18 +19,18 @@ import type { ApiClient, ClientContext } from './api-client.js'
 import { resources } from './resource.js'
 
 export interface RecorderOptions {
-  readonly component: string // `deployment-controller`
+  readonly component: string // The name of the event source, such as `deployment-controller`.
   readonly host?: string
 }
 
 const similarMax = 10
 const similarWindowMs = 600_000
 const burstEvents = 25
-const refillMs = 300_000 // One event.
-const knownMax = 4096 // Keys remembered by each cache; the oldest is forgotten, as upstream's LRU does.
-const waitingMax = 4_000 // What is done goes before what is told of it: in a burst they wait.
+const refillMs = 300_000 // The time in which the rate limiter regains one token.
+const knownMax = 4096 // The size limit of each cache. The oldest key is evicted, as in upstream's LRU cache.
+const waitingMax = 4_000 // A component's real work takes priority over its events, so events queue up during a burst.
 const messageBytesMax = 1024
-const togetherMax = 16 // Objects whose events are on their way.
+const togetherMax = 16 // The maximum number of objects that have an event in flight.
 
 interface Known {
   readonly name: string
@@ -40,12 +46,13 @@ export class Recorder {
   readonly #known = new Map<string, Known>()
   readonly #similar = new Map<string, { readonly messages: Set<string>; lastMs: number }>()
   readonly #buckets = new Map<string, { tokens: number; lastMs: number }>()
-  readonly #waiting = new Map<string, Event[]>() // By what they are about, also while the last of them is on its way.
+  /** The queued events by involved object. An entry remains while its last event is in flight. */
+  readonly #waiting = new Map<string, Event[]>()
   readonly #next: string[] = [] // Keys of `#waiting` that no flow is sending yet.
   #waitingCount = 0
   #sending = 0
   #nameLast = 0
-  /** Events that were not told: too many, or refused. */
+  /** The number of events that were dropped because of a limit or a failed request. */
   dropped = 0
 
   constructor(ctx: ClientContext, client: ApiClient, options: RecorderOptions) {
@@ -54,7 +61,7 @@ export class Recorder {
     this.#options = options
   }
 
-  /** `atMs`: when it began, if others may tell of what came of it before this is told. */
+  /** Pass the start time of the action as `atMs` if other components may report its consequences before this event is recorded. */
   event(
     about: ApiObject | ObjectReference,
     type: 'Normal' | 'Warning',
@@ -109,7 +116,7 @@ export class Recorder {
       }
     } finally {
       this.#sending--
-      if (objectKey !== undefined) this.#next.unshift(objectKey) // This flow was ended: the next one goes on there.
+      if (objectKey !== undefined) this.#next.unshift(objectKey) // This flow was cancelled, so the next flow resumes with this object.
     }
   }
 
@@ -120,7 +127,7 @@ export class Recorder {
     if (known === undefined || !(yield* this.#again(known, event))) yield* this.#first(key, event)
   }
 
-  /** False: the first one is gone, expired perhaps. */
+  /** Returns false if the original event no longer exists, for example because it expired. */
   *#again(known: Known, event: Event): Flow<boolean> {
     known.count++
     const patch = { count: known.count, lastTimestamp: event.lastTimestamp, message: event.message }
@@ -137,7 +144,10 @@ export class Recorder {
     else this.dropped++
   }
 
-  /** As upstream: the object's name and the time in hexadecimal, by which lists are in order; the counter keeps those of one millisecond apart. */
+  /**
+   * As in upstream, an event's name is the object's name plus the time in hexadecimal, so that lists are in time order.
+   * The counter distinguishes events within one millisecond.
+   */
   #nameOf(regarding: ObjectReference, atMs: number): string {
     const nanos = BigInt(Math.floor(atMs)) * 1_000_000n + BigInt(++this.#nameLast % 1_000_000)
     return `${regarding.name ?? ''}.${nanos.toString(16)}`
@@ -173,7 +183,7 @@ export class Recorder {
   }
 }
 
-/** What an event is about, as upstream's reference.GetReference. */
+/** Returns a reference to the object, like upstream's `reference.GetReference`. */
 export function referenceOf(about: ApiObject | ObjectReference): ObjectReference {
   if (!('metadata' in about)) return about
   const { apiVersion, kind, metadata } = about

@@ -1,6 +1,8 @@
-// Resource: where a kind of object is found in the API. A `Kind` of lib/kubernetes/kinds is one; so is what discovery tells.
+// A `Resource` locates a kind of object in the API. Both a `Kind` from lib/kubernetes/kinds and a discovery result
+// satisfy this interface.
 //
-// Components name the kinds they use from `resources`, so that a controller's thread does not load every kind's validation.
+// Components take the kinds that they use from `resources`, so that a controller's thread does not load the validation
+// code of every kind.
 
 import type {
   CertificateSigningRequest,
@@ -61,21 +63,24 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readonly kind: string
   readonly plural: string
   readonly namespaced: boolean
-  readonly [holds]?: T // Never there: it carries the type of the objects.
+  readonly [holds]?: T // This phantom field carries the object type and is never set at run time.
 }
 
-/** Which object of a resource: an object's metadata will do. */
+/** Identifies one object of a resource. An object's metadata satisfies this interface. */
 export interface ObjectName {
   readonly namespace?: string | undefined
   readonly name?: string | undefined
   readonly uid?: string | undefined
 }
 
-/** `deployments.apps`: one name for all versions of a resource. */
+/** Returns the version-independent name of a resource, such as `deployments.apps`. */
 export const groupResource = ({ group, plural }: Pick<Resource, 'group' | 'plural'>): string =>
   group === '' ? plural : `${plural}.${group}`
 
-/** `/apis/apps/v1/namespaces/default/deployments/web/status`. Without a name: the collection; without a namespace: all namespaces. */
+/**
+ * Returns a path such as `/apis/apps/v1/namespaces/default/deployments/web/status`. Without a name it addresses the
+ * collection, and without a namespace it covers all namespaces.
+ */
 export function resourcePath(resource: Resource, at: ObjectName = {}, subresource?: string): string {
   const { group, version, plural, namespaced } = resource
   let path = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
@@ -87,7 +92,7 @@ export function resourcePath(resource: Resource, at: ObjectName = {}, subresourc
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>
 
-/** `?a=1&b=2`, leaving out what is undefined; '' without any. */
+/** Returns a query string such as `?a=1&b=2`, or '' if there are no parameters. Undefined values are omitted. */
 export function queryText(query: Query): string {
   const pairs: string[] = []
   for (const [name, value] of Object.entries(query)) {
@@ -104,7 +109,7 @@ const of = <T extends ApiObject>({ group, version, kind, plural, namespaced }: R
   namespaced
 })
 
-/** Those that components use, with the type of their objects. */
+/** The resources that components use, each with the type of its objects. */
 export const resources = {
   bindings: of<ApiObject>(names.bindings),
   certificateSigningRequests: of<CertificateSigningRequest>(names.certificateSigningRequests),

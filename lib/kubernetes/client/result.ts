@@ -1,4 +1,4 @@
-// Result: what a call to the API came to. A failure is a value that says whether anything may have happened.
+// The result of an API call. An error is returned as a value, and states whether the request may have taken effect.
 
 import type { Failure } from '../../runtime/actor/index.js'
 import type { Status } from '../object/index.js'
@@ -6,15 +6,18 @@ import type { Status } from '../object/index.js'
 export type Result<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: ApiError }
 
 export interface ApiError {
-  /** The server's answer; of a failure on the way there, one that we made up with code 0. */
+  /** The server's response. For a transport failure, this is a synthetic Status with code 0. */
   readonly status: Status
-  readonly code: number // HTTP status; 0: no answer.
-  /** The Status's reason (`NotFound`, `Conflict`, `Expired`, ...), or that of a failure on the way: `unreachable`, `timeout`, `down`, ... */
+  readonly code: number // The HTTP status code, or 0 if there was no response.
+  /**
+   * The reason from the Status, such as `NotFound`, `Conflict` or `Expired`, or the code of a transport failure, such
+   * as `unreachable`, `timeout` or `down`.
+   */
   readonly reason: string
   readonly message: string
-  /** The same request may succeed later: no answer, overload, a timeout, a fault of the server. */
+  /** Whether the same request may succeed later. This is true after a missing response, overload, a timeout or a server error. */
   readonly retryable: boolean
-  /** It took no effect, ever. */
+  /** Whether it is certain that the request had no effect and never will. */
   readonly definite: boolean
 }
 
@@ -22,7 +25,7 @@ export const ok = <T>(value: T): Result<T> => ({ ok: true, value })
 
 export const failed = (error: ApiError): { readonly ok: false; readonly error: ApiError } => ({ ok: false, error })
 
-/** An answer of 400 and above. */
+/** Converts a response with a status code of 400 or above to an error. */
 export function statusError(code: number, body: unknown): ApiError {
   const status: Status = isStatus(body)
     ? body
@@ -35,12 +38,12 @@ export function statusError(code: number, body: unknown): ApiError {
         code
       }
   const reason = status.reason ?? ''
-  // Timeout (504) and internal faults may come after the write was made.
+  // A timeout (504) or an internal error can occur after the write was committed.
   const indefinite = code >= 500 && reason !== 'ServerTimeout' && code !== 503
   return { status, code, reason, message: status.message ?? '', retryable: code === 429 || code >= 500, definite: !indefinite }
 }
 
-/** No answer came: the failure of the message itself. */
+/** Converts the failure of a message that got no response to an error. */
 export function transportError(failure: Failure): ApiError {
   const message = failure.detail
   const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 0 }
@@ -54,10 +57,13 @@ export const isNotFound = (result: Result<unknown>): boolean => !result.ok && re
 export const isConflict = (result: Result<unknown>): boolean => !result.ok && result.error.reason === 'Conflict'
 export const isAlreadyExists = (result: Result<unknown>): boolean => !result.ok && result.error.reason === 'AlreadyExists'
 
-/** Nothing can be created where everything is being deleted: controllers neither tell of it nor try again. */
+/** Nothing can be created in a terminating namespace, so controllers neither report this error nor retry. */
 export const isNamespaceTerminating = ({ status }: ApiError): boolean =>
   status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true
 
-/** The revision asked for is gone, whatever the server calls it: the client has to list again. */
+/**
+ * Returns whether the requested revision is no longer available, so that the client must relist. Servers report this
+ * with several different reasons.
+ */
 export const isExpired = (error: ApiError): boolean =>
   error.code === 410 || ['Expired', 'Gone', 'expired', 'gone', 'compacted'].includes(error.reason)

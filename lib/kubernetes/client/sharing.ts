@@ -1,18 +1,18 @@
-// Sharing: objects of one kind are much alike, pods of one template nearly the same. What an object has in common with the one read before it is
-// kept once.
+// Saves memory by sharing the equal subtrees of an object and the previous object of the same kind. Objects of one kind
+// are similar, and pods from one template are nearly identical.
 //
-// Guarantee: the result is frozen and equal to what was given, down to the order of its keys. A part may belong to many objects, so whoever keeps
-// something by the identity of a part must derive it from that part alone.
+// The result is frozen and equal to the input, including the order of its keys. A subtree can belong to many objects,
+// so a value that is cached by the identity of a subtree must depend on that subtree alone.
 
 type Struct = Record<string, unknown>
 
-/** So many kinds are remembered, each by one object. */
+/** The maximum number of kinds for which the previous object is retained. */
 const kindsMax = 64
 
 export class Sharing {
   readonly #last = new Map<string | undefined, unknown>()
 
-  /** Takes an object that was just parsed, and that nobody else has. */
+  /** The object is modified in place, so it must be freshly parsed and not referenced elsewhere. */
   of<T extends { readonly kind?: string }>(object: T): T {
     const shared = sharedWith(object, this.#last.get(object.kind)) as T
     if (this.#last.size >= kindsMax) this.#last.clear()
@@ -21,7 +21,10 @@ export class Sharing {
   }
 }
 
-/** `like` if that is equal; else the value, with those parts of `like` that are equal to its own. */
+/**
+ * Returns `like` if it equals `value`. Otherwise it returns `value`, with each subtree replaced by its counterpart in
+ * `like` if they are equal.
+ */
 function sharedWith(value: unknown, like: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return sharedList(value, Array.isArray(like) ? like : undefined)
@@ -51,7 +54,7 @@ function sharedStruct(struct: Struct, like: Struct | undefined): unknown {
     const other = like !== undefined && (isInPlace || Object.hasOwn(like, name)) ? like[name] : undefined
     const part = sharedWith(struct[name], other)
     const isEqual = Object.is(part, other)
-    // Equal strings are two in memory, too, unless they are so short that JSON.parse keeps them once.
+    // Equal strings are also separate copies in memory, unless they are short enough for `JSON.parse` to intern them.
     if (isEqual && (typeof other === 'object' || (typeof other === 'string' && other.length > 10))) struct[name] = other
     isSame &&= isEqual && isInPlace
   }

@@ -1,5 +1,5 @@
-// Watch lines: what a piece of a watch says, as events. A piece is read once for all who are handed the same bytes, as many
-// watchers of one apiserver are where threads share them: so its objects are frozen.
+// Decodes the chunks of a watch stream into events. Watchers of one API server that share a thread often receive the
+// same bytes. Such a chunk is decoded only once and its objects are shared, so they are frozen.
 
 import { type ApiObject, objectKey, withDelta, withoutNulls } from '../object/index.js'
 import { deepFreeze } from './object-store.js'
@@ -10,12 +10,12 @@ export interface WatchEvent<T> {
   readonly object: T
 }
 
-/** An event as informers are told it. */
+/** A watch event in the compact form that informers receive. */
 export class InformerEvent<T extends ApiObject> {
   readonly type: WatchEvent<T>['type']
-  /** With `since` only a delta. */
+  /** If `since` is set, this is a delta rather than the full object. */
   readonly object: T
-  /** The revision of the state that the delta is from. */
+  /** The revision of the state that the delta applies to. */
   readonly since: string | undefined
   readonly key: string
   #whole: T | undefined
@@ -27,7 +27,10 @@ export class InformerEvent<T extends ApiObject> {
     this.key = type === 'ERROR' ? '' : objectKey(object.metadata)
   }
 
-  /** The whole object, given the state that is known: one for all informers of the thread. Undefined: the delta is from another state. */
+  /**
+   * Returns the full object, given its cached state. All informers in the thread share the result. Returns undefined if
+   * the delta applies to a different revision.
+   */
   after(known: T | undefined): T | undefined {
     if (this.since === undefined) return this.object
     if (known?.metadata.resourceVersion !== this.since) return undefined
@@ -36,11 +39,14 @@ export class InformerEvent<T extends ApiObject> {
   }
 }
 
-/** A longer line shares nothing: its object would stay in memory as the last of its kind. */
+/** Longer lines are not deduplicated, because the large object would stay in memory as the most recent one of its kind. */
 const sharedLengthMax = 32 << 10
 const decoder = new TextDecoder()
 
-/** As upstream's components: nobody here looks at them, and they are a third of a pod. Who writes an object without them changes nothing of them. */
+/**
+ * Drops `managedFields`, as upstream's components do. No component reads them, and they make up a third of a pod.
+ * Writing an object without them leaves them unchanged on the server.
+ */
 export function withoutManagedFields<T extends ApiObject>(object: T): T {
   if (object.metadata?.managedFields === undefined) return object
   const { managedFields: _, ...metadata } = object.metadata
@@ -49,7 +55,8 @@ export function withoutManagedFields<T extends ApiObject>(object: T): T {
 }
 
 function reader<Event>(read: (line: string) => Event): (piece: Uint8Array) => readonly Event[] {
-  const known = new WeakMap<Uint8Array, readonly Event[]>() // Bytes that were sent are never changed.
+  // Caching by identity is safe because a chunk is never modified after it is sent.
+  const known = new WeakMap<Uint8Array, readonly Event[]>()
   return piece => {
     let events = known.get(piece)
     if (events === undefined) {
@@ -74,11 +81,14 @@ function informerReader(): InformerReader {
 
 type InformerReader = <T extends ApiObject>(piece: Uint8Array) => readonly InformerEvent<T>[]
 
-/** As they were sent. */
+/** Decodes ordinary watch events, and keeps `managedFields`. */
 export const watchEvents = reader(line => deepFreeze(withoutNulls(JSON.parse(line) as unknown, line))) as <T extends ApiObject>(
   piece: Uint8Array
 ) => readonly WatchEvent<T>[]
-/** For informers. */
+/** Decodes events for informers that cache full objects. */
 export const lightEvents = informerReader()
-/** For those that keep metadata only: their objects are like each other, and unlike whole ones. */
+/**
+ * Metadata-only informers have their own decoder, because their objects deduplicate well against each other but not
+ * against full objects.
+ */
 export const headEvents = informerReader()

@@ -1,14 +1,16 @@
-// WorkQueue: names of what has to be looked at. Pure; the caller brings the time and wakes it.
+// A queue of keys that need to be processed. It has no timers of its own: the caller provides the clocks and wakes it.
 //
-// Guarantee (client-go's): fair: taken in the order added. Stingy: a key is not given to two takers at once, and a key added many
-// times before it is taken is taken once. A key added while it is being worked on is queued again when that is done.
-// Delays are by the clock each call names; back-off grows per key until `forget`.
+// It has the guarantees of client-go's work queue. Keys are taken in the order in which they were added. A key is never
+// processed by two workers at once, and a key that is added several times before it is taken is processed once. A key
+// that is added while it is being processed is queued again afterwards.
+//
+// Each delay runs on the clock that the caller specifies. The backoff of a key grows until `forget` is called.
 
 import type { Clock, Delay } from '../../runtime/actor/index.js'
 import { Heap, type HeapMember } from '../../runtime/std/index.js'
 
 export interface QueueClocks {
-  readonly nowMs: number // real
+  readonly nowMs: number // The current time on the real clock.
   readonly clusterMs: number
 }
 
@@ -23,16 +25,16 @@ interface Delayed<K> extends HeapMember {
   atMs: number
 }
 
-const backOffBaseMs = 5 // As client-go's item exponential limiter.
+const backOffBaseMs = 5 // These are the defaults of client-go's per-item exponential rate limiter.
 const backOffMaxMs = 1_000_000
 
 export class WorkQueue<K extends string = string> {
   readonly #clocks: QueueClocks
   readonly #options: QueueOptions
-  readonly #queued = new Set<K>() // In order; a key here is not in `#processing`.
+  readonly #queued = new Set<K>() // The keys in FIFO order. None of them is in `#processing`.
   readonly #processing = new Set<K>()
-  readonly #again = new Set<K>() // Added while they were being worked on.
-  readonly #awaited = new Set<K>() // Delayed by `addAwaited`, and not taken since.
+  readonly #again = new Set<K>() // Keys that were added while they were being processed.
+  readonly #awaited = new Set<K>() // Keys that `addAwaited` delayed and that have not been taken since.
   readonly #failures = new Map<K, number>()
   readonly #delayed = {
     real: { heap: new Heap<Delayed<K>>(earlier), byKey: new Map<K, Delayed<K>>() },
@@ -41,7 +43,7 @@ export class WorkQueue<K extends string = string> {
   #orderLast = 0
   #clusterMsLast = 0
 
-  /** `clocks` is read at each call: an actor's context will do. */
+  /** `clocks` is read on every call, so an actor's context can be passed directly. */
   constructor(clocks: QueueClocks, options: QueueOptions = {}) {
     this.#clocks = clocks
     this.#options = options
@@ -73,20 +75,23 @@ export class WorkQueue<K extends string = string> {
     }
   }
 
-  /** As `addAfter` on the cluster's clock, where work is unfinished until then: a pod is not yet available. A deadline is no such case. */
+  /**
+   * Like `addAfter` on the cluster clock, but the delay counts as unfinished work, such as waiting for a pod to become
+   * available. Do not use it for deadlines.
+   */
   addAwaited(key: K, delayMs: number): void {
     this.addAfter(key, delayMs, 'cluster')
     this.#awaited.add(key)
   }
 
-  /** Those of `addAwaited`. */
+  /** Returns the remaining delays of the keys that were added with `addAwaited`. */
   delays(): Delay[] {
     const due = [...this.#awaited].flatMap(key => this.#delayed.cluster.byKey.get(key) ?? [])
     const nowMs = this.#now('cluster')
     return due.map(({ atMs }) => ({ inMs: atMs - nowMs }))
   }
 
-  /** After this key's back-off: it doubles each time until `forget`. */
+  /** Adds the key after its backoff delay, which doubles with each call until `forget` is called. */
   addRateLimited(key: K, clock: Clock = 'real'): void {
     const failures = this.#failures.get(key) ?? 0
     this.#failures.set(key, failures + 1)
@@ -103,18 +108,18 @@ export class WorkQueue<K extends string = string> {
     return this.#failures.get(key) ?? 0
   }
 
-  /** When the next delayed key is due; Infinity without one. */
+  /** Returns when the next delayed key is due, or Infinity if there is none. */
   dueMs(clock: Clock): number {
     return this.#delayed[clock].heap.peek()?.atMs ?? Number.POSITIVE_INFINITY
   }
 
-  /** Queues the keys whose delay is over; `take` does so too. */
+  /** Queues the keys whose delay has elapsed. `take` also does this. */
   wake(): void {
     this.#wake('real')
     this.#wake('cluster')
   }
 
-  /** The oldest key that nobody works on, to be closed with `done`. */
+  /** Returns the oldest queued key. The caller must call `done` after processing it. */
   take(): K | undefined {
     this.wake()
     for (const key of this.#queued) {
@@ -144,7 +149,8 @@ export class WorkQueue<K extends string = string> {
   #now(clock: Clock): number {
     if (clock === 'real') return this.#clocks.nowMs
     const { clusterMs } = this.#clocks
-    // The machine's clock was set back. Delays keep their lengths, as client-go's do, which count on a monotonic clock.
+    // If the machine's clock was set back, shift the deadlines so that delays keep their length. client-go gets the
+    // same effect from a monotonic clock.
     if (clusterMs < this.#clusterMsLast)
       for (const delayed of this.#delayed.cluster.byKey.values()) delayed.atMs -= this.#clusterMsLast - clusterMs
     this.#clusterMsLast = clusterMs

@@ -1,11 +1,14 @@
-// Controller: what all controllers share. A definition says what a controller watches for and how it starts; its scope gives it
-// a client, informers and loops, and is driven by the actor that runs it.
+// The framework that all controllers use. A `ControllerDefinition` declares when and how a controller starts. A
+// `ControllerScope` provides its client, informers and reconcile loops, and is driven by the actor that runs it.
 //
-// Guarantee: a loop's `reconcile` is called for a key only when every informer that the scope requires has been whole once, never twice at
-// once for a key, and again (with back-off) until it says it is done. Controllers are level-triggered: the key is all they are told.
-// It is called for a key again only when those informers show what the controller had written by the end of the last call, so no
-// controller needs a memory of its own writes. In a loop with one worker this holds from each key to the next.
-// What holds a controller up is shown as its fact `problem`.
+// Controllers are level-triggered, so `reconcile` receives only a key. It is called only after all required informers
+// have synced, and never concurrently for one key. It is retried with backoff until it returns 'done'.
+//
+// A key is reconciled again only after those informers have observed everything that the controller had written by the
+// end of the previous call, so controllers need not track their own writes. In a loop with one worker, this also holds
+// from one key to the next.
+//
+// If a controller is blocked, the reason is published as its `problem` fact.
 
 import { type Clock, type Context, type Delay, type Flow, type JoinProtocol, Joins, type Later } from '../../runtime/actor/index.js'
 import {
@@ -29,47 +32,62 @@ import type { ControllerOptions } from './options.js'
 import { Problems } from './problems.js'
 
 export interface ControllerDefinition {
-  readonly name: string // `replicaset-controller`: its actor's name, and where its events come from.
-  /** It runs only in clusters that have this feature. */
+  readonly name: string // The name of the controller's actor and the source of its events, such as `replicaset-controller`.
+  /** The controller runs only if this feature gate is enabled. */
   readonly gate?: Feature
-  /** The controller is started when an object of interest appears. */
+  /** The controller is started when an object that matches one of these triggers appears. */
   readonly interests: readonly Interest[]
-  /** Others that will be needed too once this one is: they start at the same time. */
+  /** The names of other controllers that this one will need. They are started at the same time. */
   readonly needs: readonly string[]
   /**
-   * Delays its start after the first object of interest, on the real clock, so that a controller that only cleans up does not compete
-   * with a rollout. An object that is deleted, or being deleted, starts it at once.
+   * Delays the start after the first triggering object, on the real clock, so that a controller that only cleans up
+   * does not compete with a rollout. An object that is deleted or terminating starts the controller immediately.
    */
   readonly startDelayMs?: number
-  /** Is given all objects of its interests during the delay. True: it has work that cannot wait, and starts now. */
+  /**
+   * Called with all watched objects during the start delay. If it returns true, the controller has urgent work and
+   * starts immediately.
+   */
   readonly isUrgent?: (objects: Iterable<ApiObject>) => boolean
   /**
-   * A manager that takes over from another always starts it. A change while no manager ran may have left nothing that `interests` could
-   * see, such as a rule that was aggregated from a ClusterRole that is gone.
+   * Always starts the controller when one controller manager takes over from another. A change made while no manager
+   * ran may have left nothing for `interests` to match, such as a rule that was aggregated from a deleted ClusterRole.
    */
   readonly startsOnFailover?: true
-  /** It sets up the network of its own process. Where several processes are one cluster it runs in each, whoever leads. */
+  /**
+   * The controller configures the network of its own process. In a cluster of several processes it runs in each of
+   * them, regardless of leadership.
+   */
   readonly isOfProcess?: true
   readonly start: (scope: ControllerScope) => void
 }
 
 export interface Interest {
-  /** `discovered`: of every kind the API serves that can be deleted, objects that name an owner, have a finalizer, or are being deleted. */
+  /**
+   * The value `discovered` covers all deletable kinds that the API serves, but only objects that have an owner
+   * reference or a finalizer, or are being deleted.
+   */
   readonly resource: Resource | 'discovered'
-  /** Only clusters with this feature serve the kind. */
+  /** The kind is served only if this feature gate is enabled. */
   readonly gate?: Feature
-  /** Says by an object's metadata whether the controller is needed; by default any object is enough. The flags name the watch event. */
+  /**
+   * Decides from an object's metadata whether the controller is needed. By default any object is enough. The flags give
+   * the type of the watch event.
+   */
   readonly wants?: (object: ApiObject, deleted: boolean, updated: boolean) => boolean
-  /** Only objects that exist when the manager begins to lead count. Later ones come with an object of another of its interests. */
+  /**
+   * Only objects that exist when the controller manager becomes leader count. Later ones are accompanied by an object
+   * that matches another trigger.
+   */
   readonly initialListOnly?: true
 }
 
-/** `retry`: once more, after a back-off. `heldUp`: the same, for a reason that a person may have to remove. */
+/** `retry` requeues the key with backoff. `heldUp` does the same, and gives a reason that may need a person to resolve it. */
 export type Reconciled = 'done' | 'retry' | { readonly heldUp: string }
 
 /**
- * Done if it was written, or there is nothing to write to any more. `settling`: other reasons for which there is nothing left to do, such as
- * `Conflict` where whoever was faster is heard of.
+ * Returns 'done' if the write succeeded or the object no longer exists. `settling` lists other error reasons that need
+ * no retry, such as `Conflict` if the competing write will trigger another reconcile anyway.
  */
 export const doneIf = (result: Result<unknown>, ...settling: readonly string[]): Reconciled =>
   result.ok || result.error.reason === 'NotFound' || settling.includes(result.error.reason) ? 'done' : 'retry'
@@ -81,16 +99,16 @@ export interface LoopOptions extends QueueOptions {
 
 export interface KeepOptions<T extends ApiObject> extends InformerOptions<T> {
   readonly workers?: number
-  /** Whether there is anything to be done about it. Default: always. */
+  /** Returns whether the object needs to be reconciled. By default, every object does. */
   readonly wants?: (object: T) => boolean
   readonly reconcile: (object: T) => Flow<Reconciled>
 }
 
-/** The objects that a controller looks after. */
+/** Gives access to the objects that a controller reconciles. */
 export interface Keep<T extends ApiObject> {
   readonly store: Lister<T>
   readonly informer: Informer<T>
-  /** Looks at it once more: by its key, at once or later. */
+  /** Queues the key for another reconcile, immediately or after a delay. */
   again(key: string, afterMs?: number, clock?: Clock): void
 }
 
@@ -98,11 +116,14 @@ interface Loop extends LoopOptions {
   readonly workers: number
   readonly queue: WorkQueue
   active: number
-  /** Keys whose work is over, the oldest first. Each stays taken until the writes up to its mark are seen. */
+  /**
+   * Keys that have been reconciled, oldest first. Each is marked done in the queue only when the informers have
+   * observed the writes up to its sequence number.
+   */
   readonly unseen: { readonly key: string; readonly mark: number }[]
 }
 
-const workersDefault = 5 // As kube-controller-manager's --concurrent-*-syncs.
+const workersDefault = 5 // The default of kube-controller-manager's --concurrent-*-syncs flags.
 
 type ControllerContext = ClientContext & Pick<Context<JoinProtocol>, 'port' | 'show'>
 
@@ -117,7 +138,7 @@ export class ControllerScope {
   #shown = { text: '', dueMs: Number.POSITIVE_INFINITY }
   readonly #loops: Loop[] = []
   readonly joins: Joins
-  /** Which resource a reference means: an owner's, or that of what is to be scaled. */
+  /** Resolves the kind in an owner reference or a scale target to a resource. */
   readonly kinds: KindMap
 
   constructor(
@@ -140,7 +161,10 @@ export class ControllerScope {
     return new Recorder(this.ctx, this.client, { component })
   }
 
-  /** For a built-in kind without which the controller would do harm: no loop works until it has listed. */
+  /**
+   * Starts an informer that must sync before any loop runs. Use it for a built-in kind without which the controller
+   * would make harmful decisions.
+   */
   informer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
     const informer = this.optionalInformer(options)
     this.#required.push(informer as unknown as Informer<ApiObject>)
@@ -148,7 +172,10 @@ export class ControllerScope {
     return informer
   }
 
-  /** For a kind that only some of the work needs, or that may go or never be readable: no loop waits for it. */
+  /**
+   * Starts an informer that the loops do not wait for. Use it for a kind that only part of the work needs, or that may
+   * be removed or never be readable.
+   */
   optionalInformer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
     const informer = new Informer<T>(this.ctx, this.client, options)
     this.#problems.watch(informer as unknown as Informer<ApiObject>, this.ctx.nowMs)
@@ -168,7 +195,10 @@ export class ControllerScope {
     return queue
   }
 
-  /** What most controllers do: looks at each object of a kind that came or changed, as it is when its turn comes. */
+  /**
+   * Sets up the usual controller pattern, which reconciles each object of a kind when it is added or updated.
+   * `reconcile` receives the latest cached state.
+   */
   keep<T extends ApiObject>({ workers, wants = () => true, reconcile, ...options }: KeepOptions<T>): Keep<T> {
     const informer = this.informer<T>(options)
     const look = function* (key: string): Flow<Reconciled> {
@@ -187,9 +217,9 @@ export class ControllerScope {
     return this.#required.every(informer => informer.synced)
   }
 
-  /** Starts workers for what is queued; to be called at the end of every batch of messages, and when `dueMs` has come. */
+  /** Starts workers for the queued keys. Call it after every batch of messages, and when the time from `dueMs` is reached. */
   settled(): void {
-    // Keys that are due are queued even if nobody is free to take them: `dueMs` is never in the past.
+    // Keys that are due are queued even if no worker is free, so that `dueMs` is never in the past.
     for (const { queue } of this.#loops) queue.wake()
     this.#writes.forgetSeen()
     this.#showProblems()
@@ -213,7 +243,7 @@ export class ControllerScope {
     return this.#loops.flatMap(({ queue }) => queue.delays())
   }
 
-  /** Runs flows at once, each in its own, and waits for all of them. Answers in the order given. */
+  /** Runs the flows concurrently and waits for all of them. Returns their results in the same order. */
   all<R>(flows: readonly Flow<R>[]): Flow<R[]> {
     return this.joins.all(flows)
   }
@@ -236,7 +266,7 @@ export class ControllerScope {
       try {
         outcome = yield* loop.reconcile(key)
       } catch (error) {
-        // One object that a controller cannot digest must not stop its work on the others.
+        // An exception on one object must not stop the controller from processing the others.
         const detail = error instanceof Error ? (error.stack ?? error.message) : String(error)
         this.ctx.log('reconcile failed', { key, detail })
         outcome = 'retry'

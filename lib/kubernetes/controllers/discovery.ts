@@ -1,4 +1,5 @@
-// Discovery: the kinds an API serves now, each in the most preferred version that has it; and which of them a reference means.
+// Discovers the resources that the API currently serves, each in the most preferred version that has it, and maps
+// object references to resources.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import { addTo } from '../../runtime/std/index.js'
@@ -12,14 +13,14 @@ export interface Discovered extends Resource {
 
 export interface Discovery {
   readonly resources: readonly Discovered[]
-  /** Groups that could not be asked: what they serve is not known. */
+  /** The groups whose discovery failed, so that their resources are unknown. */
   readonly failures: readonly Failure[]
 }
 
 interface Failure {
-  /** Undefined: the list of groups could not be read, so any but the core group may be missing. */
+  /** This is undefined if the list of groups could not be read. Any group but the core group may then be missing. */
   readonly group: string | undefined
-  readonly text: string // `metrics.k8s.io/v1beta1: the server is currently unable to handle the request`
+  readonly text: string // For example, `metrics.k8s.io/v1beta1: the server is currently unable to handle the request`.
 }
 
 interface GroupList {
@@ -48,10 +49,10 @@ interface ResourceList {
 
 type GroupVersion = Pick<Resource, 'group' | 'version'>
 
-/** The server of a group may hang, and the other groups are asked after it. */
+/** Groups are queried one after another, so a hanging server must not delay the remaining groups for long. */
 const groupTimeoutMs = 5_000
 
-/** Subresources are left out. `isWanted`: which groups are asked. */
+/** Queries the groups for which `isWanted` returns true. Subresources are omitted. */
 export function* discover(client: ApiClient, isWanted: (group: string) => boolean = () => true): Flow<Discovery> {
   const resources = new Map<string, Discovered>()
   const failures: Failure[] = []
@@ -59,7 +60,7 @@ export function* discover(client: ApiClient, isWanted: (group: string) => boolea
   const groups = yield* client.call<GroupList>('GET', '/apis')
   if (!groups.ok) failures.push({ group: undefined, text: `/apis: ${groups.error.message}` })
   for (const { name, preferredVersion, versions = [] } of groups.ok ? (groups.value.groups ?? []) : []) {
-    // Definitions share a group without sharing its versions: a kind need not be in the preferred one.
+    // CRDs in one group can have different versions, so a kind may be missing from the preferred version.
     const inOrder = new Set([preferredVersion ?? [], versions].flat().map(({ version }) => version))
     for (const version of inOrder) wanted.push({ group: name, version })
   }
@@ -68,13 +69,13 @@ export function* discover(client: ApiClient, isWanted: (group: string) => boolea
     for (const resource of served.ok ? served.value : []) {
       if (!resources.has(groupResource(resource))) resources.set(groupResource(resource), resource)
     }
-    // A version that is gone since the groups were listed serves nothing.
+    // A 404 is not a failure. It means that the version was removed after the groups were listed.
     if (!served.ok && served.error.code !== 404) failures.push({ group: one.group, text: `${apiVersionOf(one)}: ${served.error.message}` })
   }
   return { resources: [...resources.values()], failures }
 }
 
-/** Whether that group may serve more than discovery found. */
+/** Returns whether the group may serve more resources than discovery found. */
 export const isInDoubt = ({ failures }: Discovery, group: string): boolean =>
   failures.some(failure => (failure.group === undefined ? group !== '' : failure.group === group))
 
@@ -87,13 +88,16 @@ function* discoverVersion(client: ApiClient, { group, version }: GroupVersion): 
   return { ok: true, value: plain.map(({ name, kind, namespaced, verbs }) => ({ group, version, kind, plural: name, namespaced, verbs })) }
 }
 
-/** What the garbage collector looks after: all that can be listed, watched and deleted, but events, which own nothing, and kabuki's own objects, which have no owners. */
+/**
+ * The garbage collector covers all resources that can be listed, watched and deleted. The exceptions are events, which
+ * own nothing, and kabuki's actors and faults, which have no owners.
+ */
 export const isCollectable = ({ group, plural, verbs }: Discovered): boolean =>
   ['list', 'watch', 'delete'].every(verb => verbs.includes(verb)) &&
   group !== ownGroup &&
   !(plural === 'events' && (group === '' || group === 'events.k8s.io'))
 
-/** Whether both are read at the same path, and hold the same kind. */
+/** Returns whether two resources have the same API path and the same kind. */
 const isSameResource = (one: Resource, other: Resource): boolean =>
   one.plural === other.plural &&
   one.group === other.group &&
@@ -101,24 +105,24 @@ const isSameResource = (one: Resource, other: Resource): boolean =>
   one.kind === other.kind &&
   one.namespaced === other.namespaced
 
-/** Whether that resource is served no more as it was. */
+/** Returns whether discovery shows that the resource was removed, or that its version, kind or scope changed. */
 export function isGone(discovery: Discovery, resource: Resource): boolean {
   return !isInDoubt(discovery, resource.group) && !discovery.resources.some(one => isSameResource(one, resource))
 }
 
 /**
- * From the apiVersion and kind of a reference to the resource, as upstream's RESTMapper: a version counts only if it is served. What is not known is
- * asked for each time, since kinds come while the cluster runs.
+ * Maps the `apiVersion` and `kind` of a reference to a resource, like upstream's RESTMapper. Only served versions
+ * match. An unknown kind is looked up on the server every time, because kinds can be added while the cluster runs.
  */
 export class KindMap {
   readonly #client: ApiClient
-  #served = new Map<string, readonly Discovered[]>() // By apiVersion.
+  #served = new Map<string, readonly Discovered[]>() // The served resources, keyed by `apiVersion`.
 
   constructor(client: ApiClient) {
     this.#client = client
   }
 
-  /** What discovery found; what was known before is forgotten, but for the groups that could not be asked. */
+  /** Replaces the cached mappings with a discovery result, but keeps those of the groups whose discovery failed. */
   learn(discovery: Discovery): void {
     const served = new Map<string, Discovered[]>()
     for (const resource of discovery.resources) {
@@ -129,9 +133,9 @@ export class KindMap {
     this.#served = new Map([...kept, ...served])
   }
 
-  /** Undefined: it is not served, or nobody could say. */
+  /** Returns undefined if the kind is not served or the lookup failed. */
   *find(apiVersion: string, kind: string): Flow<Resource | undefined> {
-    // As upstream, whose mapper knows the name in lower case, too.
+    // Upstream's mapper also accepts the kind in lower case.
     const isMeant = (one: Discovered): boolean => one.kind === kind || one.kind.toLowerCase() === kind
     const known = this.#served.get(apiVersion)?.find(isMeant)
     if (known !== undefined) return known
@@ -143,7 +147,7 @@ export class KindMap {
     return served.value.find(isMeant)
   }
 
-  /** The version named only says which is liked best: any that the group serves will do. */
+  /** Like `find`, but falls back to any other version that the group serves. */
   *findInGroup(apiVersion: string, kind: string): Flow<Resource | undefined> {
     const named = yield* this.find(apiVersion, kind)
     const group = apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))

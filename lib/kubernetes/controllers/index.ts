@@ -1,5 +1,5 @@
-// controllers: kube-controller-manager's loops. A new controller is one file and one line here, above the last, so that lines
-// of several branches merge by themselves (.gitattributes).
+// Lists the controllers of kube-controller-manager. To add one, write its file and add one line to this list. Put the
+// line above the last entry, so that additions from several branches merge automatically (see .gitattributes).
 
 import { autoscalerController } from './autoscaler/autoscaler.js'
 import { bootstrapSigner } from './bootstrap/bootstrap-signer.js'
@@ -91,7 +91,7 @@ export const controllers: readonly ControllerDefinition[] = [
   storageProtectionController
 ]
 
-/** Those that `--controllers` asks for. */
+/** Returns the controllers that the `--controllers` flag selects. */
 export const controllersOf = (wanted: readonly string[]): Selection => select(controllers, wanted)
 
 export const controllerNamed = (name: string): ControllerDefinition | undefined => controllers.find(one => one.name === name)

@@ -1,7 +1,8 @@
-// LazyStart: finds out which controllers are needed, by as few metadata watches as it takes, so that the others cost nothing.
+// Determines which controllers are needed, using as few metadata watches as possible, so that unused controllers cost
+// nothing.
 //
-// Guarantee: `needed` is called once for each controller after an object of its interest exists. A watch is held only while a
-// controller that is not yet needed names its kind.
+// The `needed` callback is called once per controller, after an object that matches one of its triggers exists. A kind
+// is watched only while it can still trigger a controller that has not started.
 
 import type { Delay, Flow, Running } from '../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, groupResource, Informer, type Resource, resources } from '../client/index.js'
@@ -17,7 +18,7 @@ interface MetadataWatch {
 const quietMs = 200
 const quietWaitMsMax = 1_000
 const discoverEveryMs = 30_000
-const rediscoverAfterMs = 100 // When a CRD came or changed.
+const rediscoverAfterMs = 100 // The delay before discovery is repeated after a CRD has changed.
 const crdGroup = 'apiextensions.k8s.io'
 const urgencyCheckEveryMs = 100
 
@@ -45,7 +46,7 @@ export class LazyStart {
     this.#needed = needed
   }
 
-  /** `follows`: another manager led before this one. */
+  /** `follows` is true if another controller manager was leader before this one. */
   start(follows: boolean): void {
     if (follows) for (const definition of this.#definitions) if (definition.startsOnFailover === true) this.#find(definition)
     for (const definition of this.#definitions) {
@@ -68,12 +69,15 @@ export class LazyStart {
     this.#discovery = 'asleep'
   }
 
-  /** That controller runs for another reason: nothing to look for any more. */
+  /** Records that a controller was started for another reason, so its triggers no longer need to be watched. */
   started(definition: ControllerDefinition): void {
     this.#found.add(definition)
   }
 
-  /** A delayed start only keeps out of the way of other work. Whoever waits for the end of all work has it begin now. */
+  /**
+   * A start is delayed only to avoid competing with other work. A caller that waits for the cluster to become idle can
+   * therefore skip the delay.
+   */
   delays(): Delay[] {
     return [...this.#delayed]
       .filter(([, running]) => !running.done)
@@ -86,7 +90,7 @@ export class LazyStart {
       }))
   }
 
-  /** Gives up the watches that nobody needs any more; not within a handler of theirs. */
+  /** Stops the watches that are no longer needed. It must not be called from one of their handlers. */
   settled(): void {
     for (const [name, watch] of this.#watches) {
       const isSeen = ({ initialListOnly: atStart }: Interest): boolean => atStart === true && watch.informer.synced
@@ -104,7 +108,8 @@ export class LazyStart {
       for (const object of known.informer.store.values()) this.#look(definition, interest, object, false)
       return known
     }
-    // Most objects of every kind are tied to nothing. So are definitions, but each brings a kind.
+    // Most objects have no owner references or finalizers and can be filtered out. CRDs are not filtered, because each
+    // of them adds a kind.
     const tiedOnly = interest.resource === 'discovered' && resource.group !== crdGroup
     const informer = new Informer<ApiObject>(this.#ctx, this.#client, { resource, metadataOnly: true, tiedOnly })
     const watch: MetadataWatch = { informer, watchers: [{ definition, interest }] }
@@ -123,7 +128,7 @@ export class LazyStart {
     return watch
   }
 
-  /** A discovery that has begun is finished first: definitions may change all the time. */
+  /** A running discovery is allowed to finish first, because CRDs may change continuously. */
   #rediscover(): void {
     if (this.#discovery === 'asleep') {
       this.#discovering?.cancel()
@@ -163,7 +168,10 @@ export class LazyStart {
     for (const { informer } of this.#watches.values()) yield* informer.store.values()
   }
 
-  /** Every kind is a watch: they need not compete with the cluster's start, which is over when its nodes do not change any more. */
+  /**
+   * Discovery opens a watch for every kind, which should not compete with cluster startup. Startup counts as finished
+   * when the nodes stop changing.
+   */
   *#begin(): Flow<void> {
     const seen = (): string => [...this.#watches.values()].map(({ informer }) => informer.resourceVersion).join()
     for (let waitedMs = 0; waitedMs < quietWaitMsMax; waitedMs += quietMs) {

@@ -1,4 +1,5 @@
-// ControllerOptions: what can be set of the controllers; kube-controller-manager's flags, in milliseconds of the cluster's clock.
+// The settings of the controllers, which correspond to the flags of kube-controller-manager. Durations are in
+// milliseconds on the cluster clock.
 
 import type { Firewall } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
@@ -6,7 +7,7 @@ import type { IpFamily } from '../../runtime/std/index.js'
 import type { GateChoice } from '../gates/index.js'
 import type { RouterProtocol, RouteTable } from '../network/index.js'
 
-/** What the cluster's network does for controllers. */
+/** The messages with which controllers configure the cluster's network. */
 export interface Network {
   fence(firewall: Firewall): void
   route(table: RouteTable): ReturnType<RouterProtocol['route']>
@@ -17,26 +18,30 @@ export interface ControllerOptions {
   readonly nodeMonitorPeriodMs: number
   readonly nodeMonitorGracePeriodMs: number
   readonly nodeStartupGracePeriodMs: number
-  readonly nodeRangesMax: number // As the size of --cluster-cidr decides it.
-  readonly nodeRangeFamilies: readonly IpFamily[] // --allocate-node-cidrs, and of which families --cluster-cidr has ranges; none: nodes get none.
-  readonly nodeEvictionPerSecond: number // --node-eviction-rate: nodes whose pods may be evicted, by zone.
-  readonly secondaryNodeEvictionPerSecond: number // In a zone that is partly down and large.
-  readonly largeClusterNodes: number // --large-cluster-size-threshold
-  readonly unhealthyZoneFraction: number // --unhealthy-zone-threshold
-  readonly terminatedPodsMax: number // --terminated-pod-gc-threshold
+  readonly nodeRangesMax: number // The maximum number of node CIDRs, which follows from the size of --cluster-cidr.
+  /** The IP families of --cluster-cidr, if --allocate-node-cidrs is set. If the list is empty, nodes get no CIDRs. */
+  readonly nodeRangeFamilies: readonly IpFamily[]
+  readonly nodeEvictionPerSecond: number // The number of nodes per second and zone whose pods may be evicted (--node-eviction-rate).
+  readonly secondaryNodeEvictionPerSecond: number // The eviction rate in a large zone that is partly down.
+  readonly largeClusterNodes: number // Corresponds to --large-cluster-size-threshold.
+  readonly unhealthyZoneFraction: number // Corresponds to --unhealthy-zone-threshold.
+  readonly terminatedPodsMax: number // Corresponds to --terminated-pod-gc-threshold.
   readonly podGcPeriodMs: number
   readonly orphanQuarantineMs: number // How long a pod's node must be missing before the pod is deleted.
-  readonly endpointsPerSliceMax: number // --max-endpoints-per-slice
-  readonly rootCaPem: string // --root-ca-file; '': it is not published.
-  /** By which certificates are made: --cluster-signing-cert-file and --cluster-signing-key-file. Absent: none are. */
+  readonly endpointsPerSliceMax: number // Corresponds to --max-endpoints-per-slice.
+  readonly rootCaPem: string // The content of --root-ca-file. If it is empty, no root CA is published.
+  /**
+   * The CA that signs certificates (--cluster-signing-cert-file and --cluster-signing-key-file). If it is absent, no
+   * certificates are issued.
+   */
   readonly authority?: { readonly certPem: string; readonly keyPem: string }
-  /** Several processes may be this cluster, each with a fabric of its own. */
+  /** Whether the cluster may span several processes, each with its own fabric. */
   readonly isShared?: boolean
-  /** Absent where containers are simulated. */
+  /** The network fabric. It is absent if containers are simulated. */
   readonly fabric?: Ref<Network>
-  /** Other machines can join: a node that has none of kabuki's names is a real one. */
+  /** Whether external machines can join. A node that does not have one of kabuki's node names is then treated as a real node. */
   readonly isAdvertised?: boolean
-  /** The zone of each machine, if a cloud runs them. */
+  /** The zone of each machine, if the cluster has a cloud provider. */
   readonly cloud?: { readonly zones: Readonly<Record<string, string>> }
   /** Address prefixes for load balancers, one per IP family: `127.9.255`, `fd00:10:244:ff::`. If empty, there are no load balancers. */
   readonly balancerPrefixes: readonly string[]
@@ -45,7 +50,7 @@ export interface ControllerOptions {
 export const controllerDefaults: ControllerOptions = {
   balancerPrefixes: [],
   nodeMonitorPeriodMs: 5_000,
-  nodeMonitorGracePeriodMs: 50_000, // Since Kubernetes 1.32.
+  nodeMonitorGracePeriodMs: 50_000, // This is the default since Kubernetes 1.32.
   nodeStartupGracePeriodMs: 60_000,
   nodeRangeFamilies: [],
   nodeRangesMax: 256,

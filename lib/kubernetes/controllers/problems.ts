@@ -1,6 +1,6 @@
-// Problems: what holds a controller up, in words for `kabuki status`.
+// Tracks the problems that block a controller, and describes them for `kabuki status`.
 //
-// Guarantee: a problem is told once it has lasted ten seconds, and no longer than it lasts. What fails for a moment is no problem.
+// A problem is reported once it has lasted ten seconds, and only until it is resolved. Brief failures are not reported.
 
 import { groupResource, type Informer } from '../client/index.js'
 import type { ApiObject } from '../object/index.js'
@@ -14,8 +14,8 @@ interface Problem {
 }
 
 export class Problems {
-  readonly #informers = new Map<Informer<ApiObject>, number>() // With the time at which each began.
-  readonly #heldUp = new Map<string, Problem>() // By the key of the work.
+  readonly #informers = new Map<Informer<ApiObject>, number>() // Maps each informer to its start time.
+  readonly #heldUp = new Map<string, Problem>() // The blocked work items, by queue key.
 
   watch(informer: Informer<ApiObject>, nowMs: number): void {
     this.#informers.set(informer, nowMs)
@@ -25,13 +25,13 @@ export class Problems {
     this.#informers.delete(informer)
   }
 
-  /** `text`: why the work of that key cannot be finished; undefined if nothing holds it up any more. */
+  /** `text` is the reason why the key cannot be reconciled, or undefined if it is no longer blocked. */
   note(key: string, text: string | undefined, nowMs: number): void {
     if (text === undefined) this.#heldUp.delete(key)
     else this.#heldUp.set(key, { text, sinceMs: this.#heldUp.get(key)?.sinceMs ?? nowMs })
   }
 
-  /** What is to be told now ('' if nothing), and when that changes if nothing else happens. */
+  /** Returns the text to report ('' if there is no problem), and the time at which the next problem becomes old enough to report. */
   at(nowMs: number): { readonly text: string; readonly dueMs: number } {
     const all = [...this.#heldUp.values()]
     for (const [{ resource, synced, failure }, beganMs] of this.#informers) {

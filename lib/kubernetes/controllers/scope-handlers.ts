@@ -1,4 +1,4 @@
-// ScopeHandlers: the part of an actor that drives a `ControllerScope`. It wakes the scope after each batch of messages, and when work is due.
+// The actor handlers that drive a `ControllerScope`. They wake the scope after each batch of messages, and when delayed work is due.
 
 import type { Actor, Clock, Context, JoinProtocol } from '../../runtime/actor/index.js'
 import type { ControllerScope } from './controller.js'
@@ -15,7 +15,7 @@ export const scopeStateOf = (scope: ControllerScope): ScopeState => ({
 
 export const scopeHandlers: Omit<Actor<JoinProtocol, never, ScopeState, Clock>, 'name' | 'init'> = {
   on: { join: (ctx, { scope }, id) => scope.joins.join(id, () => ctx.defer()) },
-  // A timer only wakes the actor: what is due is taken up in `settled`.
+  // A timer only wakes the actor. The work that is due is started in `settled`.
   timers: {
     real(_, { armedMs }) {
       armedMs.real = Number.POSITIVE_INFINITY

@@ -1,5 +1,5 @@
-// Selection: which controllers run, as kube-controller-manager's `--controllers` has it: `*` is all of them, a name is one, `-` before it
-// takes that one out. What is named counts, wherever the star stands.
+// Selects the controllers to run, with the syntax of kube-controller-manager's `--controllers` flag. `*` enables all
+// controllers, `name` enables one, and `-name` disables one. An explicit entry overrides `*` regardless of their order.
 
 import type { ControllerDefinition } from './controller.js'
 
@@ -21,5 +21,8 @@ export function select(all: readonly ControllerDefinition[], wanted: readonly st
   return { ok: true, selected: all.filter(runs) }
 }
 
-/** Upstream calls some a little otherwise: `garbage-collector-controller`, `endpointslice-mirroring-controller`. */
+/**
+ * Ignores dashes and the word "controller", because some upstream names differ slightly from ours, such as
+ * `garbage-collector-controller` and `endpointslice-mirroring-controller`.
+ */
 const plain = (name: string): string => name.replaceAll(/-|controller/g, '')

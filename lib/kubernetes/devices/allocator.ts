@@ -1,7 +1,9 @@
-// Allocator: gives the claims of one pod devices that one node reaches, all or none (dynamic-resource-allocation, structured, allocator).
+// Allocates devices that one node can access to the claims of one pod. Either all claims are allocated or none is
+// (dynamic-resource-allocation, structured, allocator).
 //
-// Guarantee: a device is given once, unless it can be shared or is asked for with adminAccess. The search ends: after `stepsMax` devices were tried, it has
-// found nothing. Of several solutions it finds the first, in the order of pools, devices and alternatives.
+// A device is allocated only once, unless it is shareable or requested with `adminAccess`. The search gives up after
+// trying `stepsMax` devices. If there are several solutions, it returns the first in the order of pools, devices and
+// alternatives.
 
 import { getOwn } from '../../runtime/std/index.js'
 import { defaultGates, type Gates } from '../gates/index.js'
@@ -31,31 +33,34 @@ export interface Allocating extends InUse {
   readonly gates?: Gates
 }
 
-/** An allocation for each claim, in their order; or none; or why it cannot be known. */
+/**
+ * One allocation per claim, in order, or undefined if the claims cannot be satisfied. An error means that the search
+ * could not be carried out.
+ */
 export type Given = { readonly allocations: readonly DeviceAllocation[] | undefined } | { readonly fault: string }
 
 const stepsMax = 100_000
-const devicesMax = 32 // Per claim.
+const devicesMax = 32 // The maximum number of devices per claim.
 
 /** One way to satisfy a request. */
 export interface Wanted {
   readonly claim: number
-  readonly name: string // `request`, or `request/alternative`.
+  readonly name: string // The name has the form `request` or `request/alternative`.
   readonly request: ExactRequest
   readonly class: DeviceClass
   readonly count: number
-  /** All that there are: these and no others will do. */
+  /** In allocation mode `All`, these are the matching devices, all of which must be allocated. */
   readonly all: readonly PoolDevice[] | undefined
 }
 
 export interface Gift {
   readonly wanted: Wanted
   readonly from: PoolDevice
-  /** Undefined: it is the whole device. */
+  /** The capacity consumed from a shared device, or undefined if the whole device is allocated. */
   readonly share: Amounts | undefined
 }
 
-/** All devices of some requests have the same value of an attribute, or each has another. */
+/** Requires an attribute to be equal, or to be distinct, across the devices of the listed requests. */
 interface Constraint {
   readonly attribute: string
   readonly isDistinct: boolean
@@ -162,7 +167,10 @@ class Allocator {
     return [...(device.taints ?? []), ...rules.map(({ spec }) => spec.taint)].some(taint => preventsAllocation(taint, tolerations))
   }
 
-  /** What the request would get of the device, whatever else is given. The search asks again and again. */
+  /**
+   * Returns what the request would get from the device, ignoring other assignments. The result is cached because
+   * backtracking needs it repeatedly.
+   */
   #offer(from: PoolDevice, wanted: Wanted): Gift | undefined {
     const offers = this.#offers.get(wanted) ?? new Map<PoolDevice, Gift | undefined>()
     if (offers.has(from)) return offers.get(from)
@@ -178,7 +186,10 @@ class Allocator {
     return ways.some(wanted => wanted.count > 0 && this.#give(index, wanted, 0, 0))
   }
 
-  /** `from`: devices before it were tried. Which of them is given first makes no difference. */
+  /**
+   * Tries only the devices from the start index onwards, because the order in which a request's devices are assigned
+   * does not matter.
+   */
   #give(index: number, wanted: Wanted, given: number, from: number): boolean {
     if (given === wanted.count) return this.#satisfy(index + 1)
     const gifts = this.#given[wanted.claim] as Gift[]
@@ -219,7 +230,10 @@ class Allocator {
     )
   }
 
-  /** Whether the device may go with those given; then it is counted. */
+  /**
+   * Returns whether the device satisfies the constraints together with the devices assigned so far. If so, its
+   * attribute values are recorded.
+   */
   #agree(device: PoolDevice, wanted: Wanted): boolean {
     const constraints = this.#constraintsOf(wanted)
     const values = constraints.map(({ attribute }) => attributeOf(device, attribute))
@@ -234,13 +248,13 @@ class Allocator {
 
 const keyOf = ({ metadata }: ResourceClaim): string => `${metadata.namespace}/${metadata.name}`
 
-/** Names without a domain have the driver's. */
+/** An attribute name without a domain belongs to the driver's domain. */
 function attributeOf({ device: { attributes = {} }, driver }: PoolDevice, name: string): unknown {
   const [domain, id = ''] = name.split('/')
   return getOwn(attributes, name) ?? (domain === driver ? getOwn(attributes, id) : undefined)
 }
 
-/** A UUID that needs no chance: the claim's, whose last byte is the place of the result. */
+/** Derives a deterministic UUID by replacing the last byte of the claim's UID with the index of the result. */
 const shareIdOf = ({ metadata: { uid = '' } }: ResourceClaim, index: number): string =>
   uid.slice(0, -2) + index.toString(16).padStart(2, '0')
 

@@ -1,2 +1,2 @@
-/** Why devices cannot even be looked for: what is asked is wrong, or what a driver says. */
+/** Thrown when allocation cannot be attempted because a request, or the data that a driver published, is invalid. */
 export class AllocationFault extends Error {}

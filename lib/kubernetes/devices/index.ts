@@ -1,4 +1,5 @@
-// devices: which devices claims get, and which claims pods have: what controller, scheduler and kubelets must agree on. Pure.
+// The pure logic of Dynamic Resource Allocation that the controller, the scheduler and the kubelets share. It
+// determines which devices a claim gets and which claims a pod has.
 
 export { allocate } from './allocator.js'
 export type { Amounts, InUse } from './ledger.js'

@@ -1,6 +1,7 @@
-// Ledger: what is left of the counters that partitions of a device share, and of the capacity of devices that several claims may use.
+// Tracks what remains of the counters that the partitions of a device share, and of the capacity of devices that
+// several claims may use.
 //
-// Guarantee: nothing is taken beyond what there is. A shared device uses its counters once, however many have it.
+// Neither is ever overcommitted. A shared device consumes its counters once, however many claims use it.
 
 import { getOwn } from '../../runtime/std/index.js'
 import type { Device, ExactRequest, RequestPolicy } from '../kinds/index.js'
@@ -9,10 +10,10 @@ import type { Pool, PoolDevice } from './pools.js'
 
 export type Amounts = Record<string, string>
 
-/** What other claims have, by the ids of devices. */
+/** The devices that are allocated to other claims, by device ID. */
 export interface InUse {
   readonly taken: ReadonlySet<string>
-  /** The capacity of each share. */
+  /** The capacity consumed by each allocation of a shared device. */
   readonly shares?: ReadonlyMap<string, readonly Amounts[]>
 }
 
@@ -47,7 +48,7 @@ export class Ledger {
     }
   }
 
-  /** Takes the device, or that share of it. Returns what gives it back; undefined: not enough is left. */
+  /** Reserves the device, or a share of it. Returns a function that undoes the reservation, or undefined if not enough remains. */
   take(device: PoolDevice, share: Amounts | undefined): (() => void) | undefined {
     const isFirst = !this.#shared.has(device.id)
     const entries = [...(isFirst ? countersOf(device) : []), ...capacityOf(device.id, share)]
@@ -65,7 +66,7 @@ export class Ledger {
   }
 }
 
-/** What a request takes of each capacity of a device. Undefined: even the unused device cannot give it. */
+/** Returns how much of each capacity of a device the request consumes, or undefined if even an unused device could not satisfy it. */
 export function consumptionOf({ capacity = {} }: Device, request: ExactRequest): Amounts | undefined {
   const wanted = request.capacity?.requests ?? {}
   if (Object.keys(wanted).some(name => !Object.hasOwn(capacity, name))) return undefined

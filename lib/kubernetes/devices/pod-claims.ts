@@ -1,22 +1,23 @@
-// PodClaims: which ResourceClaims a pod has. One that comes from a template has a name that the controller wrote into the pod's status.
+// Determines which ResourceClaims a pod has. For a claim that is created from a template, the controller records the
+// generated name in the pod's status.
 
 import type { Container, Pod, ResourceClaim } from '../kinds/index.js'
 import { controllerOf } from '../object/index.js'
 
-/** Keeps an allocated claim until its devices are free. */
+/** This finalizer prevents the deletion of an allocated claim until its devices are released. */
 export const protection = 'resource.kubernetes.io/delete-protection'
 
 export type PodClaim = NonNullable<Pod['spec']['resourceClaims']>[number]
 
 const extended = '<extended-resources>' // No claim in a spec can have this name.
 
-/** Those of its spec, and the one that the scheduler made for its extended resources. */
+/** Returns the claims in the pod's spec, plus the claim that the scheduler created for its extended resources. */
 export function podClaimsOf({ spec: { resourceClaims = [] }, status }: Pod): readonly PodClaim[] {
   const resourceClaimName = status?.extendedResourceClaimStatus?.resourceClaimName
   return resourceClaimName === undefined ? resourceClaims : [...resourceClaims, { name: extended, resourceClaimName }]
 }
 
-/** Which of `podClaimsOf` a container uses. */
+/** Returns the claims from `podClaimsOf` that a container uses. */
 export function containerClaimsOf(
   { status }: Pod,
   { name, resources }: Container
@@ -25,11 +26,14 @@ export function containerClaimsOf(
   return [...(resources?.claims ?? []), ...own.map(({ requestName }) => ({ name: extended, request: requestName }))]
 }
 
-/** Whether the pod gets that extended resource by a claim, and not from its node. */
+/** Returns whether the pod gets the extended resource through a claim rather than from its node. */
 export const isClaimed = ({ status }: Pod, resource: string): boolean =>
   status?.extendedResourceClaimStatus?.requestMappings?.some(({ resourceName }) => resourceName === resource) === true
 
-/** `name` undefined: the pod needs none. `fault`: it has none yet. */
+/**
+ * Returns the name of the ResourceClaim, which is undefined if the pod needs none. Returns an error if the claim has
+ * not been created yet.
+ */
 export function claimOf(
   { metadata, status }: Pod,
   { name, resourceClaimName }: PodClaim
@@ -43,5 +47,5 @@ export function claimOf(
 export const isReservedFor = ({ metadata }: Pod, { status }: ResourceClaim): boolean =>
   status?.reservedFor?.some(({ uid }) => uid === metadata.uid) === true
 
-/** The claim was made for the pod, and for no other of its name. */
+/** Returns whether the claim was created for this pod, and not for another pod with the same name. */
 export const isMadeFor = ({ metadata }: Pod, claim: ResourceClaim): boolean => controllerOf(claim)?.uid === metadata.uid

@@ -1,20 +1,21 @@
-// DevicePools: the devices that there are, by the node that reaches them (dynamic-resource-allocation, structured, pools).
+// Indexes the published devices by pool and by the nodes that can access them (dynamic-resource-allocation, structured,
+// pools).
 //
-// Guarantee: of a pool, only the slices of its newest generation count. Pools come in the order of their names, and those whose
-// devices have binding conditions last.
+// Only the slices of a pool's newest generation count. Pools are sorted by name, except that those whose devices have
+// binding conditions come last.
 
 import { addTo, getOwn } from '../../runtime/std/index.js'
 import { defaultGates } from '../gates/index.js'
 import type { Counters, Device, DevicePlace, ResourceSlice } from '../kinds/index.js'
 
-/** What slices look at of a node. */
+/** The properties of a node by which a slice selects it. */
 export interface DeviceNode {
   readonly name: string
   isSelected(selector: NonNullable<DevicePlace['nodeSelector']>): boolean
 }
 
 export interface PoolDevice {
-  readonly id: string // driver/pool/device
+  readonly id: string // The ID has the form `driver/pool/device`.
   readonly driver: string
   readonly pool: string
   readonly device: Device
@@ -22,12 +23,12 @@ export interface PoolDevice {
 }
 
 export interface Pool {
-  readonly name: string // driver/pool
+  readonly name: string // The name has the form `driver/pool`.
   readonly devices: readonly PoolDevice[]
-  /** Also those that the node does not reach: they use the same counters. */
+  /** This includes the devices that the node cannot access, because they consume the same counters. */
   readonly all: readonly PoolDevice[]
   readonly counterSets: ReadonlyMap<string, Counters>
-  /** Some of its slices are not there yet. */
+  /** True if some of the pool's slices have not been published yet. */
   readonly isIncomplete: boolean
   readonly fault: string | undefined
 }
@@ -36,7 +37,7 @@ export class DevicePools {
   readonly #slices = new Map<string, ResourceSlice>()
   readonly #ofNodes = new Map<string, Set<ResourceSlice>>()
   readonly #ofPools = new Map<string, Set<ResourceSlice>>()
-  readonly #shared = new Set<ResourceSlice>() // By several nodes.
+  readonly #shared = new Set<ResourceSlice>() // The slices that are not local to a single node.
 
   set(slice: ResourceSlice): void {
     this.delete(slice)
@@ -78,7 +79,7 @@ export class DevicePools {
     const pools = [...reached].flatMap(([name, slices]): Pool[] => {
       const own = newestOf(slices)
       const whole = isComplete(own) || !gates.has('DRACompletePools') ? own : this.#newest(name)
-      if (!whole.includes(own[0] as ResourceSlice)) return [] // A newer generation is elsewhere.
+      if (!whole.includes(own[0] as ResourceSlice)) return [] // The pool has a newer generation that this node cannot access.
       const isIncomplete = !isComplete(whole)
       const pool = isIncomplete && gates.has('DRACompletePools') ? poolOf([], []) : poolOf(own, whole)
       return [{ ...pool, name, isIncomplete, devices: pool.devices.filter(({ slice, device }) => !isPerDevice(slice) || reaches(device)) }]

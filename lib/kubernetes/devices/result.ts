@@ -1,4 +1,4 @@
-// Result: what an allocation says besides its devices: how they are to be set up, and which nodes reach them.
+// Builds the device configuration and the node selector of an allocation result.
 
 import type { DeviceAllocation, DeviceClass, ResourceClaim } from '../kinds/index.js'
 import type { Gift, Wanted } from './allocator.js'
@@ -6,7 +6,10 @@ import type { Gift, Wanted } from './allocator.js'
 type Configuration = NonNullable<NonNullable<DeviceAllocation['devices']>['config']>[number]
 type NodeSelector = NonNullable<DeviceAllocation['nodeSelector']>
 
-/** First what the classes say, each once for all requests of it; then what the claim says. */
+/**
+ * Returns the configuration from each device class, once for all requests of that class, followed by the configuration
+ * from the claim.
+ */
 export function configurationOf({ spec }: ResourceClaim, gifts: readonly Gift[], isCompact: boolean): Configuration[] {
   const wanted = [...new Set(gifts.map(gift => gift.wanted))]
   const byClass = new Map<DeviceClass, string[]>()
@@ -28,7 +31,7 @@ export function configurationOf({ spec }: ResourceClaim, gifts: readonly Gift[],
 
 const baseOf = (name: string): string => name.split('/')[0] as string
 
-/** Undefined: every node does. */
+/** Returns a selector for the nodes that can access the devices, or undefined if all nodes can. */
 export function selectorOf(gifts: readonly Gift[], chosenNode = ''): NodeSelector | undefined {
   const places = gifts.map(({ from: { slice, device } }) => (slice.spec.perDeviceNodeSelection === true ? device : slice.spec))
   const isBound = gifts.some(({ from }) => from.device.bindsToNode === true)

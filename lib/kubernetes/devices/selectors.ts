@@ -1,4 +1,5 @@
-// Selectors: whether a device is one that a class and a request mean. What was found out of a device is kept as long as its slice is.
+// Checks whether a device matches the selectors of a device class and a request. Results are cached for as long as the
+// device's slice exists.
 
 import { type CompiledSelector, compileDeviceSelector } from '../cel/index.js'
 import type { Gates } from '../gates/index.js'
@@ -6,20 +7,20 @@ import type { Device, DeviceClass, ExactRequest } from '../kinds/index.js'
 import { AllocationFault } from './fault.js'
 import type { PoolDevice } from './pools.js'
 
-const compiledMax = 1000 // Then all are forgotten.
+const compiledMax = 1000 // A cache is cleared when it reaches this size.
 const keyHint = '. consider using CEL optional chaining (.? followed by orValue()) or guarding the check with has() for optional fields'
 
 const compiled = new Map<string, CompiledSelector | string>()
 const answers = new WeakMap<Device, Map<string, boolean | string>>()
 
-/** `claim`: who asks, for faults. */
+/** `claim` is the name of the claim, for error messages. */
 export function isWanted(device: PoolDevice, { metadata, spec }: DeviceClass, request: ExactRequest, claim: string, gates: Gates): boolean {
   return (
     isSelected(device, spec.selectors, `class ${metadata.name}`, gates) && isSelected(device, request.selectors, `claim ${claim}`, gates)
   )
 }
 
-/** A device that cannot be asked is not of the class. */
+/** A device on which a selector fails to evaluate does not belong to the class. */
 export const isOfClass = ({ device, driver }: PoolDevice, { spec: { selectors = [] } }: DeviceClass): boolean =>
   selectors.every(({ cel }) => ask(device, driver, cel?.expression ?? '') === true)
 
@@ -35,7 +36,8 @@ function isSelected({ id, device, driver }: PoolDevice, selectors: ExactRequest[
 function ask(device: Device, driver: string, expression: string): boolean | string {
   const known = answers.get(device) ?? new Map<string, boolean | string>()
   answers.set(device, known)
-  const key = `${driver} ${expression}` // Slices of two drivers may share a device that reads the same.
+  // The key includes the driver, because slices of two drivers may share one object for identical devices.
+  const key = `${driver} ${expression}`
   const before = known.get(key)
   if (before !== undefined) return before
   const selector = selectorOf(expression)

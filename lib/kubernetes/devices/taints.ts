@@ -1,4 +1,4 @@
-// Taints of devices: those that drivers publish and those of DeviceTaintRules, and what tolerates them.
+// Matches device taints against tolerations. A taint is either published by a driver or added by a DeviceTaintRule.
 
 import type { DeviceTaint, DeviceTaintRule, DeviceToleration } from '../kinds/index.js'
 import { parseTime } from '../object/index.js'
@@ -13,7 +13,10 @@ const tolerates = ({ effect, key, operator, value = '' }: DeviceToleration, tain
 export const preventsAllocation = (taint: DeviceTaint, tolerations: readonly DeviceToleration[] = []): boolean =>
   (taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !tolerations.some(one => tolerates(one, taint))
 
-/** When the pods that use the device have to go; Infinity: never. As upstream, only a toleration that names the effect delays it. */
+/**
+ * Returns when the pods that use the device must be evicted, or Infinity for never. As in upstream, only a toleration
+ * that names the effect delays the eviction.
+ */
 export function evictionMs(taint: DeviceTaint, tolerations: readonly DeviceToleration[] = []): number {
   const seconds = tolerations
     .filter(one => one.effect === 'NoExecute' && tolerates(one, taint))

@@ -1,4 +1,5 @@
-// exec: what commands in pods answer when a test or an annotation says so: the form of such answers, and which of them a command gets.
+// Defines the canned results (`ExecAnswer`) that a test or an annotation can configure for commands in pods, and
+// selects the one that matches a command.
 
 import { isMap } from '../object/index.js'
 
@@ -14,16 +15,19 @@ export interface ExecAnswer {
   readonly exitCode?: number
 }
 
-/** A list of answers in YAML, on a pod or on one of its owners. */
+/** The annotation, on a pod or one of its owners, that holds a YAML list of canned results. */
 export const execAnswersAnnotation = 'kabuki.dev/exec-answers'
 
-/** The ConfigMap with the answers for all pods. As an object it reaches every apiserver, outlives them, and is taken back by a reset. */
+/**
+ * The ConfigMap that holds the canned results for all pods. Because it is an API object, every API server sees it, it
+ * survives their restarts, and a cluster reset reverts it.
+ */
 export const clusterAnswers = { namespace: 'kube-system', name: 'exec-answers', key: 'answers' } as const
 
 const textFields = ['command', 'container', 'stdout', 'stderr']
 const exitCodeMax = 255
 
-/** Throws an Error that says what is wrong. */
+/** Throws an Error that describes the problem if the value is invalid. */
 export function checkedAnswers(value: unknown): readonly ExecAnswer[] {
   if (!Array.isArray(value)) throw new Error('it must be a list, such as [{ command: "ctl status", stdout: "ok" }]')
   for (const [index, answer] of value.entries()) {
@@ -41,7 +45,7 @@ function faultOf([name, value]: [string, unknown]): string | undefined {
   return isCode ? undefined : `exitCode must be a whole number from 0 to ${exitCodeMax}`
 }
 
-/** The first that matches. */
+/** Returns the first canned result that matches the command and the container. */
 export function answerTo(answers: readonly ExecAnswer[], argv: readonly string[], container: string): ExecAnswer | undefined {
   const line = argv.join(' ')
   return answers.find(answer => line.includes(answer.command ?? '') && (answer.container ?? container) === container)

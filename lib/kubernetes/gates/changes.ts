@@ -1,40 +1,42 @@
-// Changes: behaviour that upstream changed without a feature gate, and the first version that has it. Code asks for a change by its
-// name, as it asks for a gate. Users cannot switch these.
+// Lists the behaviours that upstream changed without a feature gate, each with the first version that has the change.
+// Code checks for a change by name, just as for a gate. Users cannot toggle these.
 
 import type { KubernetesVersion } from './versions.js'
 
 export const changes = {
-  InitRestartRulesNeedPolicy: '1.35', // As those of other containers do.
-  TolerationComparisonsKnown: '1.35', // The error for Lt and Gt lists them as supported.
-  PodResizeNamesGate: '1.35', // In the error for a pod with pod-level resources.
-  PodColumnPrefersError: '1.35', // STATUS shows a failed container before a completed one.
-  PodErrorsReworded: '1.36', // Affects restart rules, resizes and claim statuses.
+  InitRestartRulesNeedPolicy: '1.35', // An init container with restart rules needs a restart policy, like other containers.
+  TolerationComparisonsKnown: '1.35', // The error for the operators Lt and Gt lists them as supported.
+  PodResizeNamesGate: '1.35', // The error for resizing a pod with pod-level resources names the feature gate.
+  PodColumnPrefersError: '1.35', // The STATUS column shows a failed container in preference to a completed one.
+  PodErrorsReworded: '1.36', // The errors for restart rules, resizes and claim statuses have new messages.
   InitContainerResizeNeverRestarts: '1.36', // Only a sidecar may have the resize policy RestartContainer.
   PodResizeKeepsClaims: '1.37', // A container with claims can be resized.
-  PodQualityAlwaysComputed: '1.37', // The qosClass that a new pod is sent with is ignored.
-  PodStatusKeepsClaims: '1.37', // An update that leaves them out does not clear them.
-  PodStatusFullUserRange: '1.37', // A uid has 32 bits.
-  PodStatusAddressesAgree: '1.37', // podIPs needs podIP.
-  PodHostFieldsInSpec: '1.37', // An error of shareProcessNamespace has its true path.
-  TemplateImageVolumeNeedsReference: '1.37', // As that of a pod does.
-  NodeProviderIDSetOnce: '1.37', // A change is invalid, no longer forbidden.
-  PodResizeValidator: '1.36', // Admission refuses a resize that the node can never hold.
-  ContainerEventsWithoutName: '1.35', // "Container created", "Container started".
-  ResizeEventsWithGeneration: '1.35', // ResizeStarted is new, and all show the resources.
-  SandboxConditionReason: '1.37', // PodReadyToStartContainers says why it is false.
-  PullSecretWarningAfterFailure: '1.37', // A missing pull secret is told only if the pull fails.
-  BindingMetadataValidated: '1.35', // Its labels and annotations, which come to the pod.
-  BindingNodeNameValidated: '1.37', // It must be a name that a node can have.
-  EvictionExplainsBudget: '1.35', // A refusal quotes the budget's condition.
-  EvictionForbiddenCauses: '1.37', // Also a 403 has the cause DisruptionBudget.
-  DRARevisedStrategies: '1.35', // Other words and paths for faults, the effect None, and tolerations only with their gate.
-  DRACompletePools: '1.35', // Incomplete pools give no devices, and an invalid one rules out only its nodes.
+  PodQualityAlwaysComputed: '1.37', // The `qosClass` that a client sends with a new pod is ignored.
+  PodStatusKeepsClaims: '1.37', // A status update that omits the claim statuses does not clear them.
+  PodStatusFullUserRange: '1.37', // A user ID in a container status may use all 32 bits.
+  PodStatusAddressesAgree: '1.37', // `podIPs` requires `podIP` to be set.
+  PodHostFieldsInSpec: '1.37', // Errors about `shareProcessNamespace` are reported at the field's actual path.
+  TemplateImageVolumeNeedsReference: '1.37', // An image volume needs a reference in a pod template, as it does in a pod.
+  NodeProviderIDSetOnce: '1.37', // Changing the provider ID is reported as Invalid instead of Forbidden.
+  PodResizeValidator: '1.36', // Admission rejects a resize that can never fit on the node.
+  ContainerEventsWithoutName: '1.35', // The event messages are just "Container created" and "Container started".
+  ResizeEventsWithGeneration: '1.35', // Adds the ResizeStarted event, and all resize events include the resources.
+  SandboxConditionReason: '1.37', // The PodReadyToStartContainers condition has a reason when it is false.
+  PullSecretWarningAfterFailure: '1.37', // A missing pull secret is reported only if the pull fails.
+  BindingMetadataValidated: '1.35', // The labels and annotations of a Binding, which are copied to the pod, are validated.
+  BindingNodeNameValidated: '1.37', // The target of a Binding must be a valid node name.
+  EvictionExplainsBudget: '1.35', // A rejected eviction quotes the condition of the disruption budget.
+  EvictionForbiddenCauses: '1.37', // A 403 response to an eviction also has the cause DisruptionBudget.
+  // Validation errors have new messages and paths, the taint effect None exists, and tolerations require their gate.
+  DRARevisedStrategies: '1.35',
+  DRACompletePools: '1.35', // Incomplete pools provide no devices, and an invalid pool rules out only its own nodes.
   DRAPrioritizedListScoring: '1.35',
   DRAClaimsDoNotBlockOwner: '1.35',
   DRAImplicitResourceQuota: '1.35', // A pod's `deviceclass.resource.kubernetes.io/CLASS` counts in quotas.
-  DRARevisedAttributes: '1.36', // A wrong key is a fault of its map, and the values of attributes have a limit.
-  DRADeclarativeValidation: '1.37', // Generated rules decide, in their own words. Request policies and results have more rules.
-  DRACompactConfiguration: '1.37', // An allocation has each configuration once, without requests if it is for all.
+  DRARevisedAttributes: '1.36', // An invalid key is reported on its map, and attribute values have a limit.
+  // Generated validation rules apply, with their own messages. Request policies and results have additional rules.
+  DRADeclarativeValidation: '1.37',
+  DRACompactConfiguration: '1.37', // An allocation lists each configuration once, and omits `requests` if it applies to all requests.
   DRASelectorHints: '1.37',
   DRAExtendedResourceHealth: '1.37',
   DRAAdvertisedHealthService: '1.37',

@@ -1,6 +1,7 @@
-// GateChoice: the version that somebody wants, and what on or off, as `--feature-gates` and `--runtime-config` of kube-apiserver take it.
+// Defines the user's choice of Kubernetes version and the settings of kube-apiserver's `--feature-gates` and
+// `--runtime-config` flags.
 //
-// It is apart from the tables of gates, which the playground loads only with its cluster.
+// This file is separate from the gate tables, which the playground loads only together with its cluster.
 
 import { defaultVersion, type KubernetesVersion } from './versions.js'
 
@@ -10,11 +11,11 @@ export type Switches = Readonly<Record<string, boolean>>
 export interface GateChoice {
   readonly kubernetesVersion?: KubernetesVersion
   readonly featureGates?: Switches
-  /** `{ 'admissionregistration.k8s.io/v1beta1': true }`, `{ 'api/beta': true }` */
+  /** API version settings, such as `{ 'admissionregistration.k8s.io/v1beta1': true }` or `{ 'api/beta': true }`. */
   readonly runtimeConfig?: Switches
 }
 
-/** Returns only what decides the gates, with its defaults. */
+/** Returns only the fields that determine the gates, with defaults filled in. */
 export const choiceOf = ({
   kubernetesVersion = defaultVersion,
   featureGates = {},

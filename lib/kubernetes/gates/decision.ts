@@ -1,7 +1,7 @@
-// Decision: which gates a choice opens, and what is wrong with it.
+// Determines which feature gates a configuration enables, and validates the configuration.
 //
-// Nothing is taken and ignored. What upstream refuses and what would have no effect here are told apart: suites that start a kube-apiserver
-// pass flags on that they can do without.
+// No setting is silently ignored. Settings that upstream rejects are reported separately from those that merely have no
+// effect here, because test suites that start a kube-apiserver often pass flags that they do not depend on.
 
 import { setOwn } from '../../runtime/std/index.js'
 import { changes } from './changes.js'
@@ -15,21 +15,21 @@ type Choice = Required<GateChoice>
 export interface Decision {
   /** The switchable gates that are enabled. */
   readonly open: readonly GateName[]
-  /** What upstream refuses, in its words. */
+  /** The errors for settings that upstream rejects, with upstream's messages. */
   readonly refused: readonly string[]
-  /** What upstream takes, and what has no effect here: why. */
+  /** An explanation for each setting that upstream accepts but that has no effect here. */
   readonly idle: readonly string[]
-  /** The choice without what has no effect. */
+  /** The configuration without the settings that have no effect. */
   readonly effective: Choice
 }
 
 const stageSwitches: Readonly<Partial<Record<GateState['stage'], string>>> = { alpha: 'AllAlpha', beta: 'AllBeta' }
 const versionsOf: Readonly<Record<string, RegExp>> = { 'api/all': /./, 'api/beta': /beta/, 'api/alpha': /alpha/ }
 
-/** The thousands of kubelets of a thread share one set. */
+/** The last result is cached, so that the thousands of kubelets in a thread share one set. */
 let last: { readonly key: string; readonly open: Gates } | undefined
 
-/** Returns the features of a cluster that is started with this choice. */
+/** Returns the features of a cluster that is started with this configuration. */
 export function gatesOf(given: GateChoice = {}): Gates {
   const choice = choiceOf(given)
   const key = JSON.stringify(choice)
@@ -64,7 +64,7 @@ export function decideGates(given: GateChoice): Decision {
 
 const isFixed = ({ stage, isLocked }: GateState): boolean => isLocked || stage === 'removed'
 
-/** Whether upstream would have it on. */
+/** Returns whether upstream would enable the gate with this configuration. */
 function isWanted(name: string, state: GateState | undefined, { featureGates }: Choice): boolean {
   if (state === undefined || isFixed(state)) return state?.isOn ?? false
   return featureGates[name] ?? featureGates[stageSwitches[state.stage] ?? name] ?? state.isOn
@@ -79,7 +79,7 @@ function isOpen(name: GateName, choice: Choice): boolean {
   return isWanted(name, state, choice) && (state.isOn || isServed(gates[name]?.version, choice.runtimeConfig))
 }
 
-/** What is named counts more than its stage. */
+/** An explicit setting for an API version overrides a general one such as `api/beta`. */
 function isServed(version: string | undefined, config: Switches): boolean {
   if (version === undefined) return true
   return config[version] ?? Object.entries(versionsOf).some(([name, pattern]) => config[name] === true && pattern.test(version))
@@ -123,14 +123,17 @@ function idleVersion(name: string, isOn: boolean, choice: Choice): string | unde
   return behind.some(gate => isOpen(gate, choice)) ? undefined : `${name} needs --feature-gates ${behind.join(' or ')}=true`
 }
 
-/** As they are if nobody says anything. */
+/** The features that are enabled with the default configuration. */
 export const defaultGates: Gates = /* @__PURE__ */ gatesOf()
 
-// As Go reads them.
+// The spellings that Go's `strconv.ParseBool` accepts.
 const trues = ['1', 't', 'T', 'true', 'TRUE', 'True']
 const falses = ['0', 'f', 'F', 'false', 'FALSE', 'False']
 
-/** `A=true,B=false`. Throws an Error in upstream's words (component-base's MapStringBool). `unsaid`: what a name without a value means. */
+/**
+ * Parses `A=true,B=false`, and throws an Error with upstream's message on invalid input (component-base's
+ * MapStringBool). `unsaid` is the value for a name that has none.
+ */
 export function switchesOf(text: string, unsaid?: 'true'): Switches {
   const switches: Record<string, boolean> = {}
   for (const one of text.split(',').map(part => part.trim())) {

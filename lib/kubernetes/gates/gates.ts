@@ -1,7 +1,9 @@
-// Gates: what kabuki adds to upstream's history of a feature gate: whether users can switch it, and which fields it opens.
+// Supplements upstream's history of each feature gate with whether users can toggle the gate in kabuki, and which
+// fields it enables.
 //
-// A gate without a row is as the cluster's version has it by default. A closed gate's fields are dropped from every kind that has them
-// (kinds/gated-fields.ts). Code whose behaviour depends on a gate asks for it by name, and never for a version.
+// A gate that is not listed has the default of the cluster's version. The fields of a disabled gate are dropped from
+// every kind that has them (see kinds/gated-fields.ts). Code that depends on a feature checks its gate by name, and
+// never checks the version.
 
 import type { changes } from './changes.js'
 import type { GateName } from './state.js'
@@ -9,17 +11,18 @@ import { defaultVersion, type KubernetesVersion, kubernetesVersions } from './ve
 
 export interface Gate {
   /**
-   * `always`: it can be turned on and off wherever upstream allows that. `off`: it is built as in the versions that have it on by default,
-   * and can be turned off there. Absent: it cannot be switched.
+   * With `always`, the gate can be turned on and off wherever upstream allows that. With `off`, the feature is
+   * implemented only as in the versions that enable it by default, and can be turned off there. If this is absent, the
+   * gate cannot be toggled.
    */
   readonly switches?: 'always' | 'off'
-  /** `MODEL.FIELD`, without `io.k8s.api.` before it. */
+  /** The fields that the gate enables, as `MODEL.FIELD` without the prefix `io.k8s.api.`. */
   readonly fields?: readonly string[]
-  /** Until it is stable, it is open only if this version of a group is served too, which is off by default. */
+  /** Until the feature is stable, the gate is enabled only if this group version, which is off by default, is also served. */
   readonly version?: string
 }
 
-/** In alphabetical order. */
+/** Keep this table in alphabetical order. */
 export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   AllowUnsafeMalformedObjectDeletion: { switches: 'off' },
   AtomicWriteVolumeUserFields: {
@@ -187,9 +190,9 @@ export const versionOf = (open: Gates): KubernetesVersion => kubernetesVersions.
 /** The gates that can be switched in some version. */
 export const gateNames = (Object.keys(gates) as GateName[]).filter(name => gates[name]?.switches !== undefined)
 
-/** The gate of each gated field, by its model and name: `io.k8s.api.core.v1.PodSpec.hostnameOverride`. */
+/** Maps each gated field, such as `io.k8s.api.core.v1.PodSpec.hostnameOverride`, to its gate. */
 export const gatedFields: ReadonlyMap<string, string> = new Map([
   ...Object.entries(gates).flatMap(([gate, { fields = [] }]) => fields.map(field => [`io.k8s.api.${field}`, gate] as const)),
-  // No gate opens this field: v1 has it only for what older versions said.
+  // No gate enables this field. It exists in v1 only to preserve data from older API versions.
   ['io.k8s.api.discovery.v1.Endpoint.deprecatedTopology', 'topology']
 ])

@@ -1,4 +1,4 @@
-// gates: which features of Kubernetes are on.
+// This module determines which Kubernetes features are enabled in a cluster.
 
 export { choiceOf, type GateChoice, type Switches } from './choice.js'
 export { decideGates, defaultGates, gatesOf, switchesOf } from './decision.js'

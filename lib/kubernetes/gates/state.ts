@@ -1,4 +1,4 @@
-// GateState: what one version of upstream says about a feature gate.
+// Looks up the stage, default and dependencies of a feature gate in one Kubernetes version.
 
 import { getOwn } from '../../runtime/std/index.js'
 import { history } from './history.js'
@@ -8,16 +8,16 @@ export type GateName = keyof typeof history
 
 export interface GateState {
   readonly stage: 'alpha' | 'beta' | 'stable' | 'deprecated' | 'removed'
-  /** Its default. The behaviour of a removed gate stays as its last default was. */
+  /** The default value. For a removed gate, this is its last default, because that behaviour remains. */
   readonly isOn: boolean
   readonly isLocked: boolean
-  /** It can be on only if these gates are. */
+  /** The gates that must be enabled for this gate to be enabled. */
   readonly needs: readonly string[]
 }
 
 export const allGates = Object.keys(history) as readonly GateName[]
 
-/** Returns undefined if the gate is of a later version, or of none. */
+/** Returns undefined if the gate is unknown or was introduced in a later version. */
 export function stateOf(name: string, version: KubernetesVersion): GateState | undefined {
   const step = getOwn<string>(history, name)
     ?.split(', ')

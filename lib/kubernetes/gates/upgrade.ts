@@ -1,11 +1,18 @@
-// Upgrade: with which versions stored data may be started. As upstream, it goes forward by one minor version at a time, and never back.
+// Decides which Kubernetes versions may run on existing stored data. As in upstream, a cluster is upgraded by one minor
+// version at a time, and is never downgraded.
 
 import { kubernetesVersions, minorOf } from './versions.js'
 
-/** The store has this key unless its data is of the default version. So a backup carries its version, however it was made. */
+/**
+ * This key records the Kubernetes version of the data, and is absent for the default version. It is kept in the store
+ * so that every kind of backup includes it.
+ */
 export const versionKey = '/registry/kabuki-version'
 
-/** Returns why data of version `stored` cannot be started as `wanted`, and what to do. The text goes on from the name of the data. */
+/**
+ * Returns why data of version `stored` cannot be started as version `wanted`, and what to do instead. The caller
+ * prefixes the message with the name of the data.
+ */
 export function upgradeRefusal(stored: string, wanted: string): string | undefined {
   const step = minorOf(wanted) - minorOf(stored)
   const is = `is from Kubernetes ${stored}`

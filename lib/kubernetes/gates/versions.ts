@@ -1,4 +1,4 @@
-// Versions: the releases of Kubernetes that a cluster can be. docs/contributing/releases.md says how to add one.
+// Lists the Kubernetes releases that a cluster can run as. See docs/contributing/releases.md for how to add one.
 
 /** The supported versions, oldest first. */
 export const kubernetesVersions = ['1.34', '1.35', '1.36', '1.37'] as const
@@ -9,12 +9,15 @@ export type KubernetesVersion = (typeof kubernetesVersions)[number]
 export const defaultVersion: KubernetesVersion = '1.34'
 export const latestVersion = kubernetesVersions.at(-1) as KubernetesVersion
 
-/** The environment variable that chooses the version where no option does. */
+/** The environment variable that selects the version if no option specifies one. */
 export const versionVariable = 'KABUKI_KUBERNETES_VERSION'
 
 export const minorOf = (version: string): number => Number(version.split('.')[1])
 
-/** Reads `1.36`, `v1.36.2`, `1.36.x` or `latest`. kabuki does not tell patch releases apart. Throws an Error that lists the versions. */
+/**
+ * Parses `1.36`, `v1.36.2`, `1.36.x` or `latest`, ignoring the patch number. For any other version it throws an Error
+ * that lists the supported ones.
+ */
 export function parseVersion(given: unknown): KubernetesVersion {
   const text = String(given).trim().toLowerCase()
   const named = text === 'latest' ? latestVersion : /^v?(\d+\.\d+)(\.(\d+|x))?$/.exec(text)?.[1]

@@ -1,4 +1,4 @@
-// Describes whether an object has reached its desired state. Conditions take precedence over guesses.
+// Describes whether an object has reached its desired state. Its conditions take precedence over what its other fields suggest.
 
 import type { TracedObject } from '../../runtime/trace/index.js'
 import { findCondition, isBeingDeleted } from '../object/index.js'
@@ -8,9 +8,9 @@ export type Level = 'bad' | 'waiting' | 'good' | 'over'
 
 export interface Health {
   readonly level: Level
-  /** A few words: `2 of 3 ready`. */
+  /** A short summary, such as `2 of 3 ready`. */
   readonly text: string
-  /** The reason that Kubernetes gives; often empty. */
+  /** The reason that Kubernetes reports, which is often empty. */
   readonly reason: string
 }
 
@@ -22,7 +22,7 @@ interface Condition {
 }
 
 const health = (level: Level, text: string, reason = ''): Health => ({ level, text, reason })
-const known = new WeakMap<TracedObject, Health>() // Traced objects are immutable.
+const known = new WeakMap<TracedObject, Health>() // Caching by identity is safe because traced objects are immutable.
 
 export function healthOf(object: TracedObject): Health {
   let found = known.get(object)
@@ -119,7 +119,7 @@ export function containerHealth({ ready = false, state = {} }: ContainerStatus):
   return usualReasons.has(reason) ? health('waiting', 'being created') : health('bad', reason, message)
 }
 
-// Workloads ----- ---------------------------------------------------------------------------------------
+// Workloads -------------------------------------------------------------------------------------------
 
 function counted(asked: number, ready = 0): Health {
   if (asked === 0) return health('over', 'scaled to zero')

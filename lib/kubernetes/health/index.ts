@@ -1,4 +1,4 @@
-// Finds a cluster's problems, for `kabuki status` and the dashboard. Pure.
+// Pure functions that find a cluster's problems, for `kabuki status` and the dashboard.
 
 export { foreignNodesOf } from './foreign-nodes.js'
 export { containerHealth, type Health, healthOf, type Level } from './health.js'

@@ -8,7 +8,7 @@ export interface Stored {
   readonly key: string
   /** Null if the object is deleted. */
   readonly object: TracedObject | null
-  /** When it last changed. */
+  /** The time of the object's last change. */
   readonly atUs: number
 }
 
@@ -21,14 +21,14 @@ export interface Item extends Stored {
 
 export interface Trouble {
   readonly level: Level
-  /** The cause: the object itself, or one that it owns. */
+  /** The object that causes this level, which is the object itself or one that it owns. */
   readonly item: Item
 }
 
-/** Owner references may form a cycle. */
+/** The depth is limited because owner references may form a cycle. */
 const depthMax = 8
 
-/** Problems that only a warning event reveals, by its reason. The object's status looks like normal progress. */
+/** Maps the reason of a warning event to a problem that only the event reveals. The object's status looks like normal progress. */
 const warnings: ReadonlyMap<unknown, string> = new Map([
   ['FailedMount', 'cannot mount a volume'],
   ['FailedMapVolume', 'cannot map a volume'],

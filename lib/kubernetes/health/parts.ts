@@ -1,4 +1,4 @@
-// Finds problems with a cluster's actors, from their state and the facts that they show.
+// Finds problems with a cluster's actors, from their state and the facts that they publish.
 
 import { type Facts, machineOf } from '../../runtime/actor/index.js'
 import { addTo } from '../../runtime/std/index.js'
@@ -70,7 +70,10 @@ export function leaderless(parts: readonly Part[], component: string): Problem[]
   return all.length === 0 || isLed ? [] : [{ subject: component, level: 'waiting', text: `${component} has no leader` }]
 }
 
-/** Why no member can reach a majority; undefined if one can, or if there is no store. `cuts` holds `from>to` pairs. */
+/**
+ * Returns why no store member can reach a majority. It returns undefined if one can, or if there is no store. `cuts`
+ * holds the cut links as `from>to`.
+ */
 export function quorumLoss(parts: readonly Part[], cuts: readonly string[]): string | undefined {
   const voters = parts.filter(({ actor, facts }) => actor === 'store' && facts.role !== 'learner')
   const able = voters.filter(({ state, facts }) => state === 'running' && facts.role !== 'rejoining').map(one => machineOf(one.address))

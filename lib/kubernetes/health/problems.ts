@@ -17,7 +17,7 @@ export interface Seen {
   readonly objects: readonly Stored[] | string
 }
 
-/** The subject of the problem that stops everything. */
+/** The `subject` of the problem that is reported when the store has lost its quorum, which stops the whole cluster. */
 export const quorum = 'quorum'
 
 /** Causes are listed before their effects. */

@@ -6,7 +6,7 @@ import type { NetworkStatus } from '../network/index.js'
 export interface ClusterStatus {
   readonly id: string
   readonly pid: number
-  readonly kubernetesVersion?: string // Absent: the cluster was started by an earlier release.
+  readonly kubernetesVersion?: string // This is absent if an earlier release started the cluster.
   readonly dataDir: string
   readonly kubeconfig: string
   readonly api: string
@@ -17,18 +17,19 @@ export interface ClusterStatus {
   readonly keptIn: string // The real etcd and prefix that store the cluster; empty with the built-in store.
   readonly members?: readonly MemberLine[] // The kabuki processes in this cluster. Absent if its keys were never exported.
   readonly uptimeMs: number
-  readonly clusterTime: string // RFC 3339
+  readonly clusterTime: string // The time on the cluster clock, in RFC 3339 format.
   readonly timeScale: number
   readonly memory: { readonly rssBytes: number }
   readonly machines: readonly MachineStatus[]
   readonly threads: readonly ThreadLine[]
   readonly actors: readonly ActorLine[]
-  readonly leaders: Readonly<Record<string, string>> // Elected component -> the address of its leader.
+  readonly leaders: Readonly<Record<string, string>> // Maps each component that elects a leader to the address of its leader.
   readonly faults?: readonly FaultLine[] // The active faults. Absent if an earlier release started the cluster.
-  readonly cuts: readonly string[] // `from>to`
-  /** By `from>to`: each link's jitter and its rates of loss, duplication and reordering. Absent when `slowMs` is. */
+  readonly cuts: readonly string[] // The cut links, as `from>to`.
+  /** The jitter and the rates of loss, duplication and reordering of each link, keyed by `from>to`. This is absent when `slowMs` is. */
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
-  readonly slowMs?: Readonly<Record<string, number>> // By `from>to`. Absent: the cluster was started by an earlier release.
+  /** The added delay of each link, keyed by `from>to`. This is absent if an earlier release started the cluster. */
+  readonly slowMs?: Readonly<Record<string, number>>
 }
 
 export interface MemberLine {
@@ -42,9 +43,9 @@ export interface MemberLine {
 
 export interface JudgedStatus extends ClusterStatus {
   readonly problems: readonly Problem[]
-  /** What traffic between machines still needs. The cluster itself works without it. */
+  /** The missing prerequisites for traffic between machines. The cluster itself works without them. */
   readonly missing?: readonly string[]
-  /** Absent if there are none, or if the API cannot list them. */
+  /** The external nodes. This is absent if there are none, or if the API cannot list them. */
   readonly foreignNodes?: readonly ForeignNodeLine[]
 }
 
@@ -53,7 +54,7 @@ export interface ForeignNodeLine {
   readonly name: string
   readonly isReady: boolean
   readonly isOfKabuki: boolean
-  /** These three are empty until its kubelet has reported them. */
+  /** This field and the next two are empty until the node's kubelet has reported them. */
   readonly address: string
   readonly kubeletVersion: string
   readonly containerRuntime: string
@@ -62,7 +63,7 @@ export interface ForeignNodeLine {
 }
 
 export interface Problem {
-  /** A machine, an actor, a component, an object as `deployments/default/web`; or `quorum`, `network`, `api`. */
+  /** The affected machine, actor, component or object (such as `deployments/default/web`), or one of `quorum`, `network` and `api`. */
   readonly subject: string
   /** A `bad` problem does not resolve by itself; a `waiting` one may. */
   readonly level: 'bad' | 'waiting'
@@ -108,6 +109,6 @@ export interface ActorLine {
   readonly mailbox: number
   readonly turns: number
   readonly busyMs: number
-  /** The facts that the actor shows, such as role, term, leader and ready. */
+  /** The facts that the actor publishes, such as role, term, leader and ready. */
   readonly [fact: string]: string | number | boolean
 }

@@ -1,4 +1,4 @@
-// Conditions: the rules that conditions of the common form keep (k8s.io/apimachinery, pkg/apis/meta/v1/validation, ValidateConditions).
+// Validates standard status conditions, like upstream's `ValidateConditions` (k8s.io/apimachinery, pkg/apis/meta/v1/validation).
 
 import { byteLength, type Condition, conditionReasonFaults, qualifiedNameFaults } from '../object/index.js'
 import type { Faults } from './faults.js'

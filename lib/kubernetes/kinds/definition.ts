@@ -1,4 +1,4 @@
-// Definition: a Kind from what is special about it. What most kinds have in common is filled in here.
+// Builds a complete `Kind` from a partial definition, by filling in the behaviour that most kinds share.
 
 import { type ApiObject, type FieldSet, semanticEqual, setOwn, subdomainName } from '../object/index.js'
 import type { Kind, Subresource, Verb } from './kind.js'
@@ -8,7 +8,10 @@ export type KindDefinition<T extends ApiObject> = Pick<Kind<T>, Required> & Part
 
 const allVerbs: readonly Verb[] = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
 
-/** Kinds with a status subresource reset status on create and keep it on update. Generations are counted by those that say so. */
+/**
+ * A kind with a status subresource resets the status on create and preserves it on update. Only kinds that define
+ * `generationChanged` track a generation.
+ */
 export function defineKind<T extends ApiObject>(definition: KindDefinition<T>): Kind<T> {
   const subresources = definition.subresources ?? []
   const hasStatus = subresources.some(subresource => subresource.name === 'status')
@@ -48,7 +51,7 @@ export const scaleSubresource: Subresource = {
 
 type WithStatus = ApiObject & { status?: unknown; spec?: unknown }
 
-// Go writes an empty status, never none.
+// Go serializes an empty status as `{}` instead of omitting it.
 export function resetStatus(object: ApiObject): void {
   ;(object as WithStatus).status = {}
 }
@@ -59,7 +62,10 @@ export function keepStatus(object: ApiObject, old: ApiObject): void {
   else (object as WithStatus).status = status
 }
 
-/** Everything but status and metadata comes from `old`. Upstream lets nearly all kinds be labelled and annotated this way, too. */
+/**
+ * Restores everything except the status and metadata from `old`. For nearly all kinds, upstream lets a status update
+ * change labels and annotations too.
+ */
 export function keepAllButStatus(object: ApiObject, old: ApiObject): void {
   const target = object as unknown as Record<string, unknown>
   const source = old as unknown as Record<string, unknown>
@@ -67,13 +73,16 @@ export function keepAllButStatus(object: ApiObject, old: ApiObject): void {
   for (const name of Object.keys(source)) if (name !== 'status' && name !== 'metadata') setOwn(target, name, source[name])
 }
 
-/** The same, and all of the metadata (upstream's ResetObjectMetaForStatus). With `statusResets: nothingButStatus`. */
+/**
+ * Like `keepAllButStatus`, but also restores the metadata (upstream's `ResetObjectMetaForStatus`). Use it with
+ * `statusResets` set to `nothingButStatus`.
+ */
 export function keepAllBeside(object: ApiObject, old: ApiObject): void {
   keepAllButStatus(object, old)
   keepMetadata(object, old, ['labels', 'annotations', 'finalizers', 'ownerReferences', 'deletionTimestamp'])
 }
 
-/** The same, and even a wrong uid is ignored. */
+/** Like `keepAllBeside`, but restores more metadata fields, so that even a wrong UID is ignored. */
 export function keepWholeMetadata(object: ApiObject, old: ApiObject): void {
   keepAllBeside(object, old)
   keepMetadata(object, old, ['generateName', 'uid', 'deletionGracePeriodSeconds'])

@@ -1,7 +1,7 @@
-// Faults: what is wrong with an object, gathered on a walk through it.
+// Collects field errors while validation walks through an object.
 //
-// Checks are functions that are handed the walk at the place of what they check. Validation runs on every write, and nearly all
-// objects are right: what is right costs no text and no allocation.
+// Each check is a function that receives the validator, positioned at the field to check. Validation runs on every
+// write and nearly all objects are valid, so a valid field causes no string building and no allocation.
 
 import { defaultGates, type Gates } from '../gates/index.js'
 import { type FieldError, field, type LabelSelector, labelValueFaults, type NameCheck, qualifiedNameFaults } from '../object/index.js'
@@ -122,7 +122,7 @@ export class Faults extends Walk {
   }
 }
 
-/** As Go shows a map. */
+/** Sorts the keys, as Go does when it prints a map. */
 export const inOrder = (labels: Readonly<Record<string, string>>): object =>
   Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)))
 

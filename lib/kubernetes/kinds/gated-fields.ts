@@ -1,8 +1,10 @@
-// Gated fields: a write loses the fields of a closed feature gate, unless the stored object already uses that gate (upstream's
-// dropDisabledFields). So an object that was written while a gate was open can still be updated after it is closed.
+// Drops the fields of a disabled feature gate from a write, unless the stored object already uses that feature
+// (upstream's `dropDisabledFields`). An object that was written while a gate was enabled can therefore still be updated
+// after the gate is disabled.
 //
-// The table of gates names most of these fields. Three gates need more: an image volume goes with its mounts, a lifecycle that has
-// only a stop signal goes whole, and only some values of a container's restart policy are gated (pkg/api/pod/util.go).
+// The table of gates lists most of these fields. Three gates need special handling (pkg/api/pod/util.go). An image
+// volume is dropped together with its mounts, a lifecycle that has only a stop signal is dropped entirely, and only
+// some values of a container's restart policy are gated.
 
 import { type GateName, type Gates, gatedFields } from '../gates/index.js'
 import { type ApiObject, type Schemas, schemaIndexer, visitMarked } from '../object/index.js'
@@ -11,7 +13,7 @@ import type { Kind } from './kind.js'
 
 const gatedIn = schemaIndexer((_, declaration) => gatedFields.get(declaration))
 
-/** Changes `object`. Returns the gates by which it is validated: the open ones, and those that `old` uses. */
+/** Modifies `object` in place. Returns the gates to validate it with, which are the enabled gates plus those that `old` uses. */
 export function dropGatedFields(
   schemas: Schemas,
   open: Gates,
@@ -38,7 +40,7 @@ export function dropGatedFields(
   return kept as Gates
 }
 
-/** Where each kind describes its pods. */
+/** The path of the pod spec in each kind that has one. */
 const places: Readonly<Record<string, readonly string[]>> = {
   CronJob: ['spec', 'jobTemplate', 'spec', 'template', 'spec'],
   DaemonSet: ['spec', 'template', 'spec'],
@@ -83,7 +85,7 @@ function dropImages(spec: PodSpec): void {
   }
 }
 
-/** A sidecar's policy needs no gate. */
+/** A sidecar's restart policy needs no gate. */
 const withOwnPolicy = ({ containers = [], initContainers = [] }: PodSpec): Container[] => [
   ...containers.filter(({ restartPolicy }) => restartPolicy !== undefined),
   ...initContainers.filter(({ restartPolicy = 'Always' }) => restartPolicy !== 'Always')

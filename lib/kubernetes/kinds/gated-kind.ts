@@ -1,4 +1,4 @@
-// Gated kind: a kind as one cluster serves it. Each of its functions gets that cluster's gates as its last argument.
+// Binds a kind to the feature gates of one cluster. Each function of the kind then receives those gates as its last argument.
 
 import type { Gates } from '../gates/index.js'
 import type { KindNames } from '../names/index.js'

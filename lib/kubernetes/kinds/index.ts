@@ -1,5 +1,5 @@
-// kinds: every kind of object the API serves: types, defaults, validation, columns. A new kind is one file and one line in
-// `registry.ts`. Pure.
+// Defines the types, defaults, validation and table columns of every kind that the API serves. The module is pure. To
+// add a kind, write one file and add one line to `registry.ts`.
 
 export { apiVersionOf } from '../object/index.js'
 export type { MatchCondition, NamedRule as MatchRule } from './admissionregistration/match-rules.js'

@@ -1,24 +1,27 @@
-// Kind: everything the API server has to know of one kind of object, as data and pure functions.
+// A `Kind` holds everything that the API server needs to know about one kind of object, as data and pure functions.
+// Each kind has its own file and one line in `registry.ts`.
 //
-// A kind is one file and one line in `index.ts`. Functions that change an object change the one they are given: its caller
-// owns it (a fresh decode or a clone), nothing else may hold it. They assume the schema walk has been here: types are right,
-// nulls and unknown fields are gone. They keep no state and take time as an argument. `kindsWith` passes them the cluster's `gates`;
-// without that argument they go by the default ones.
+// Functions that change an object modify it in place, so the caller must own it exclusively (a freshly decoded object
+// or a clone). They assume that schema validation has run, so types are correct, and nulls and unknown fields have been
+// removed.
+//
+// The functions keep no state and take the time as an argument. `kindsWith` passes them the cluster's `gates`. Without
+// that argument they use the default gates.
 
 import type { Feature, Gates } from '../gates/index.js'
 import type { ApiObject, FieldError, FieldSet, Schema, TableCell, TableColumn, Validate } from '../object/index.js'
 
 export interface Kind<T extends ApiObject = ApiObject> {
-  /** It is served only by clusters that have this feature. */
+  /** The kind is served only if this feature is enabled. */
   readonly gate?: Feature
   /** Returns the data that depends on the gates, such as columns and subresources. */
   varies?(gates: Gates): Partial<Kind<T>>
-  /** Those of the cluster that serves it. A definition has none. */
+  /** The gates of the cluster that serves the kind. This is absent until `withGates` has bound them. */
   readonly gates?: Gates
   readonly group: string // '' is the core group.
   readonly version: string
   readonly kind: string
-  /** What a list of them calls itself. Absent: the kind with `List` after it. */
+  /** The kind name of a list of these objects. The default is the kind followed by `List`. */
   readonly listKind?: string
   readonly plural: string
   readonly singular: string
@@ -27,96 +30,120 @@ export interface Kind<T extends ApiObject = ApiObject> {
   readonly namespaced: boolean
   readonly verbs: readonly Verb[]
   readonly subresources: readonly Subresource[]
-  readonly schemaName: string // `io.k8s.api.core.v1.Pod`
+  readonly schemaName: string // The name of the OpenAPI model, such as `io.k8s.api.core.v1.Pod`.
   /** For a kind that is not in the generated schemas: its own schema, which may refer to them. It is built on demand and cached. */
   readonly schema?: () => Schema
-  /** How OpenAPI documents state such a kind, in the words of version 3, if that is more than its schema says. Asked for each time. */
+  /** Returns the OpenAPI v3 schema to publish for the kind, if that has more detail than `schema`. The result is not cached. */
   readonly openApi?: () => Readonly<Record<string, unknown>> | undefined
-  /** How its objects are read, if not as Go reads structs. `ofMetadata`: how the metadata of every object is. */
+  /**
+   * Returns a custom decoder, for a kind whose objects are not decoded like Go structs. `ofMetadata` is the standard
+   * decoder for object metadata.
+   */
   decoder?(ofMetadata: Validate): Validate
   /**
-   * Another text whenever the schema is another, such as uid and generation of what defines the kind. Absent: the schema itself is looked at,
-   * which takes 20 ms a megabyte.
+   * A string that changes whenever the schema changes, such as the UID and generation of the CRD. If it is absent, the
+   * schema itself is examined, which takes 20 ms per megabyte.
    */
   readonly edition?: string
-  /** Where objects are stored, below `/registry/`, in at most two parts: `pods`, `minions`, `services/specs`; of a custom kind `GROUP/PLURAL`. */
+  /**
+   * The key prefix below `/registry/`, with at most two segments, such as `pods`, `minions` or `services/specs`. For a
+   * custom resource it is `GROUP/PLURAL`.
+   */
   readonly storedUnder: string
-  /** Absent: objects are stored as they are served. */
+  /** Converts to and from the stored kind. If it is absent, objects are stored as they are served. */
   readonly viewOf?: View<T>
-  /** Faults of a name, or of a generateName's prefix; in upstream's words. `object`: whose name it is, where that counts. */
+  /**
+   * Returns upstream's error messages for a name or a `generateName` prefix. `object` is for kinds whose name rules
+   * depend on other fields.
+   */
   nameFaults(name: string, isPrefix: boolean, object: T, gates?: Gates): readonly string[]
 
-  /** Fills in what the user left out, as upstream's versioned defaults do. Idempotent; run on every decode. */
+  /** Fills in omitted fields, like upstream's versioned defaults. It runs on every decode and must be idempotent. */
   defaults(object: T, gates?: Gates): void
   /** Fills in the defaults that are the current time. Run after `defaults`, and again before validation, then with `old` for an update. */
   stamp?(object: T, nowMs: number, old?: T): void
   /** Fills in the defaults that an object stored by an earlier version lacks, before a write, so that they do not count as a change. */
   storedDefaults?(object: T): void
-  /** Resets what a client may not set at creation (status, for most). Metadata is `beforeCreate`'s. */
+  /** Resets the fields that a client may not set on create, which for most kinds is the status. `beforeCreate` handles the metadata. */
   prepareForCreate(object: T, gates?: Gates): void
-  /** Carries over from `old` what an update of the main resource may not change (status, for most). */
+  /** Copies from `old` the fields that an update of the main resource may not change, which for most kinds is the status. */
   prepareForUpdate(object: T, old: T, gates?: Gates): void
-  /** The same for `/status`: everything but status and what upstream lets through comes from `old`. */
+  /**
+   * Copies from `old` the fields that an update of `/status` may not change. These are all fields but the status, with
+   * a few exceptions that upstream makes.
+   */
   prepareForStatusUpdate(object: T, old: T, nowMs: number, gates?: Gates): void
-  /** Whether the change from `old` is one `metadata.generation` counts. Absent: this kind has no generation. */
+  /** Returns whether the update increments `metadata.generation`. It is absent for kinds that have no generation. */
   generationChanged?(object: T, old: T): boolean
-  /** Faults of any state of the object, metadata excluded. Run on every write: an object that is right must cost little. */
+  /** Validates the object, excluding its metadata. It runs on every write, so it must be cheap for a valid object. */
   validate(object: T, gates?: Gates): readonly FieldError[]
-  /** Faults of a new object beyond those. */
+  /** Returns the additional errors that apply only on create. */
   validateNew?(object: T, gates?: Gates): readonly FieldError[]
-  /** Faults of a change: what may not change, or not so. */
+  /** Returns errors for changes that are not allowed, such as changes to immutable fields. */
   validateUpdate(object: T, old: T, gates?: Gates): readonly FieldError[]
   validateStatusUpdate(object: T, old: T, gates?: Gates): readonly FieldError[]
   /** Returns all errors of a create or update in their final order and wording. */
   reported?(errors: FieldError[]): FieldError[]
-  /** What an applier does not come to own, since a request of that subresource cannot write it (upstream's GetResetFields). Absent: the spec. */
+  /**
+   * The fields that a `/status` request cannot write, so that its field manager does not become their owner (upstream's
+   * `GetResetFields`). The default is the spec.
+   */
   readonly statusResets?: FieldSet
-  /** The same of a request of the object itself. Absent: the status. */
+  /** Like `statusResets`, but for requests to the main resource. The default is the status. */
   readonly resets?: FieldSet
-  /** Finalizers need no domain in their names: in any write, or only in one of the status. */
+  /** Allows finalizer names without a domain, either in all writes (`true`) or only in status updates. */
   readonly anyFinalizer?: true | 'status'
-  /** What whoever writes the object should know though it is accepted. `old`: undefined for a new object. */
+  /** Returns warnings for the client about an accepted object. `old` is undefined on create. */
   warnings?(object: T, old: T | undefined, gates?: Gates): readonly string[]
-  /** The same of a new object before `prepareForCreate` has changed it, and of a status that is written. */
+  /**
+   * Returns warnings about a new object as the client sent it, before `prepareForCreate` changes it. `statusWarnings`
+   * does the same for a status update.
+   */
   sentWarnings?(object: T, gates?: Gates): readonly string[]
   statusWarnings?(object: T, gates?: Gates): readonly string[]
-  /** Told to who deletes one without a word of its dependents. */
+  /** The warning for a client that deletes an object without specifying a propagation policy. */
   readonly orphanWarning?: string
-  /** Why to use another kind instead: told with every request. */
+  /** A deprecation warning that is returned with every request. */
   readonly deprecation?: string
   /** Whether PUT may create, and whether an update may leave out the resource version. */
   readonly allowCreateOnUpdate: boolean
   readonly allowUnconditionalUpdate: boolean
 
-  /** Values of the selectable fields; `metadata.name` and `metadata.namespace` are always there. */
+  /** Returns the values of the selectable fields. `metadata.name` and `metadata.namespace` are always added. */
   fields(object: T): Record<string, string>
   readonly selectableFields: readonly string[]
-  /** How others are refused, if not as most kinds refuse them. */
+  /** Returns the error message for an unsupported field in a selector, if it differs from the standard message. */
   readonly fieldRefusal?: (name: string) => string
-  /** A selector may not name `metadata.namespace`, although its objects are in namespaces. */
+  /** A field selector may not use `metadata.namespace`, although the kind is namespaced. */
   readonly refusesNamespaceField?: true
 
   readonly columns: readonly TableColumn[]
-  /** One cell a column, as kubectl get prints them. `nowMs`: the cluster's clock, Unix milliseconds. */
+  /** Returns one cell per column, as `kubectl get` prints them. `nowMs` is the cluster time in Unix milliseconds. */
   cells(object: T, nowMs: number, gates?: Gates): TableCell[]
   /** Replaces `cells` in a list whose rows depend on each other. */
   cellsAmong?(objects: readonly T[]): (object: ApiObject, nowMs: number) => TableCell[]
 
   /**
-   * Graceful deletion: the seconds to wait, given what the DeleteOptions asked for. 0 deletes at once. Absent: always at once.
-   * Upstream's RESTGracefulDeleteStrategy.CheckGracefulDelete.
+   * Returns the grace period for a deletion, given the period that the DeleteOptions requested. If it returns 0 or is
+   * absent, the object is deleted immediately. This is upstream's `RESTGracefulDeleteStrategy.CheckGracefulDelete`.
    */
   graceSeconds?(object: T, requestedSeconds: number | undefined): number
-  /** Its end has two steps: it is marked, others tidy up, and it goes when nothing holds it any more. Absent: only finalizers hold it. */
+  /**
+   * Set for kinds that are deleted in two steps. The object is first marked as terminating, and is removed after
+   * controllers have cleaned up. If this is absent, only finalizers delay a deletion.
+   */
   readonly ending?: Ending<T>
-  /** A deletion is answered with the object, not with a Status (upstream's ReturnDeletedObject). */
+  /** A delete request returns the object instead of a Status (upstream's `ReturnDeletedObject`). */
   readonly answersDeleted?: true
-  /** Nothing is owned by it: the garbage collector never looks at it (upstream's GarbageCollectionPolicy Unsupported). */
+  /**
+   * Objects of this kind have no dependents, so the garbage collector ignores them (upstream's GarbageCollectionPolicy
+   * Unsupported).
+   */
   readonly ownsNothing?: true
-  /** Who deletes it without a word of its dependents leaves them behind (upstream's GarbageCollectionPolicy OrphanDependents). */
+  /** A deletion without a propagation policy orphans the dependents (upstream's GarbageCollectionPolicy OrphanDependents). */
   readonly orphansDependents?: true
   readonly scale?: ScaleMapping<T>
-  /** Events expire: their storage's time to live, unless configured otherwise. */
+  /** The default time to live in the store, for kinds that expire, such as events. */
   readonly ttlSeconds?: number
 }
 
@@ -129,53 +156,66 @@ export interface ConversionWebhook {
   readonly conversionReviewVersions?: readonly string[]
 }
 
-/** A kind of another version or group that shows the objects of a stored one. Results may share parts with the object given. */
+/** Serves the objects of a stored kind under another version or group. A converted object may share subtrees with the input. */
 export interface View<T extends ApiObject = ApiObject> {
   readonly kind: Kind
   toStored(object: T): ApiObject
   fromStored(object: ApiObject): T
-  /** Who converts between the versions. What is above gets what he gave, and makes it one of the kind. */
+  /**
+   * The webhook that converts between the versions. `toStored` and `fromStored` then receive its output and turn that
+   * into an object of the target kind.
+   */
   readonly webhook?: ConversionWebhook
 }
 
 export interface Ending<T extends ApiObject = ApiObject> {
-  /** The deletion has begun: changes what the object says of itself. */
+  /** Updates the object to show that its deletion has started. */
   begin(object: T, nowMs: number): void
-  /** Something beside the metadata's finalizers holds it. */
+  /** Returns whether anything other than `metadata.finalizers` still blocks the deletion. */
   isHeld(object: T): boolean
 }
 
 export type Verb = 'create' | 'delete' | 'deletecollection' | 'get' | 'list' | 'patch' | 'update' | 'watch'
 
 export interface Subresource {
-  readonly name: string // status, scale, log, binding, eviction, exec, attach, portforward, proxy, ephemeralcontainers, resize, token, finalize, approval
+  /**
+   * One of status, scale, log, binding, eviction, exec, attach, portforward, proxy, ephemeralcontainers, resize, token,
+   * finalize and approval.
+   */
+  readonly name: string
   readonly kind: string
   readonly verbs: readonly string[]
-  /** Where the kind is of another group version than its resource: Scale of autoscaling/v1, Eviction of policy/v1. */
+  /**
+   * Set if the subresource's kind has a different group version than the resource, such as autoscaling/v1 Scale or
+   * policy/v1 Eviction.
+   */
   readonly group?: string
   readonly version?: string
-  /** It changes a part of its object, as `status` does: the server needs no handler of its own for it. */
+  /**
+   * Set if the subresource just updates some fields of the object, as `status` does. The server then needs no dedicated
+   * handler for it.
+   */
   readonly part?: Part
 }
 
-/** What an update through a subresource does to an object. */
+/** Defines how an update through a subresource is prepared and validated. */
 export interface Part {
-  /** Carries over from `old` what may not be changed this way. */
+  /** Copies from `old` the fields that this subresource may not change. */
   prepare(object: ApiObject, old: ApiObject, gates?: Gates): void
-  /** Returns the faults beyond those that the kind's `validate` finds. */
+  /** Returns errors in addition to those from the kind's `validate`. */
   validate?(object: ApiObject, old: ApiObject, gates?: Gates): readonly FieldError[]
-  /** The fields that nobody comes to own this way, if they differ from the kind's `resets`. */
+  /** The fields that a field manager cannot own through this subresource, if they differ from the kind's `resets`. */
   readonly resets?: FieldSet
 }
 
-/** How a kind is seen through autoscaling/v1 Scale. */
+/** Maps a kind to the autoscaling/v1 Scale subresource. */
 export interface ScaleMapping<T extends ApiObject = ApiObject> {
-  /** Where their number is kept. Absent: in `spec.replicas`. */
+  /** The path of the desired replica count. The default is `spec.replicas`. */
   readonly path?: readonly string[]
-  /** Undefined: the object does not say. */
+  /** Returns undefined if the object does not specify a replica count. */
   specReplicas(object: T): number | undefined
   statusReplicas(object: T): number
-  /** Label selector in string form; what the autoscaler lists pods with. */
+  /** Returns the label selector as a string. The autoscaler uses it to list the pods. */
   selector(object: T): string
   setReplicas(object: T, replicas: number): void
 }

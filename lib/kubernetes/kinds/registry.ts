@@ -1,4 +1,4 @@
-// The registry: every kind by its names. A new kind is one file and one line here.
+// The registry of all built-in kinds. To add a kind, write its file and add one line here.
 
 import type { Gates } from '../gates/index.js'
 import { mutatingAdmissionPolicyKind } from './admissionregistration/mutating-admission-policy.js'
@@ -69,8 +69,9 @@ import { volumeAttachmentKind } from './storage/volume-attachment.js'
 import { volumeAttributesClassKind } from './storage/volume-attributes-class.js'
 import { storageVersionMigrationKind } from './storagemigration/storage-version-migration.js'
 
-// A new line goes above the last, so that lines of several branches merge by themselves (.gitattributes). A Kind<Pod> is a Kind: its functions
-// are only ever given its own objects.
+// Add a new line above the last entry, so that additions from several branches merge automatically (see
+// .gitattributes). Treating a `Kind<Pod>` as a `Kind` is safe because its functions only ever receive objects of their
+// own kind.
 const served: readonly Kind[] = [
   configMapKind,
   endpointsKind,
@@ -144,10 +145,10 @@ const placeOf = ({ group, plural }: Kind): string => `${group} ${plural}`
 /** The kinds of all versions, in discovery order: by group, then by name. */
 export const allKinds: readonly Kind[] = [...served].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
 
-/** Those that every cluster serves. */
+/** The kinds that every cluster serves, regardless of feature gates. */
 export const kinds: readonly Kind[] = allKinds.filter(({ gate }) => gate === undefined)
 
-/** The kinds that are served with these gates, as they are with them. */
+/** Returns the kinds that are served with these gates, each bound to the gates. */
 export function kindsWith(gates: Gates): readonly Kind[] {
   const opened = new Map<Kind, Kind>()
   const open = (kind: Kind): Kind => {

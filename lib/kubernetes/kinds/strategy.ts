@@ -1,7 +1,9 @@
-// Strategy: what happens to any object before it is stored, in upstream's order (registry/rest BeforeCreate and BeforeUpdate).
+// Prepares and validates an object before it is stored, in upstream's order (`BeforeCreate` and `BeforeUpdate` in
+// registry/rest).
 //
-// These functions change the object given, which the caller owns, and return its faults; an object with faults is not stored.
-// Defaults are the caller's to apply first, as upstream's decoder does. Time, uid and chance are arguments.
+// These functions modify the object in place, so the caller must own it. They return its validation errors, and an
+// object with errors is not stored. The caller must apply defaults first, as upstream's decoder does. The time, the UID
+// and the random source are passed in.
 
 import type { Random } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
@@ -25,12 +27,12 @@ import { isStrictCidrFault } from './validation.js'
 
 export interface Creation {
   readonly namespace: string // The request's namespace, or '' for cluster-scoped kinds.
-  readonly nowMs: number // The cluster's clock.
+  readonly nowMs: number // The current time on the cluster clock.
   readonly uid: string
   readonly random: Random
 }
 
-/** Makes a decoded and defaulted object ready to be stored for the first time. Returns its faults. */
+/** Prepares a decoded and defaulted object for creation, and returns its validation errors. */
 export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, creation: Creation): FieldError[] {
   const meta = object.metadata
   wipeSystemFields(object)
@@ -39,7 +41,8 @@ export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, crea
   meta.uid = creation.uid
   meta.creationTimestamp = formatTime(creation.nowMs)
   if (kind.generationChanged !== undefined) meta.generation = 1
-  else if (meta.generation === 0) delete meta.generation // Any other stays, as upstream, where nobody counts.
+  // As in upstream, a kind that does not track generations keeps any other value that the client sent.
+  else if (meta.generation === 0) delete meta.generation
   if (meta.generateName && !meta.name) meta.name = generateName(meta.generateName, creation.random)
   kind.stamp?.(object, creation.nowMs)
   kind.prepareForCreate(object)
@@ -50,20 +53,20 @@ export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, crea
     ...kind.validate(object),
     ...(kind.validateNew?.(object) ?? [])
   ]
-  // Kinds that take any name are told last that it must fit a path.
+  // Even if the kind accepts any name, the name must be a valid path segment. This is checked last.
   return faults.length > 0 ? (kind.reported?.(faults) ?? faults) : validateNames(meta, pathSegmentFaults)
 }
 
 const setByServer = ['creationTimestamp', 'deletionGracePeriodSeconds', 'deletionTimestamp', 'selfLink', 'uid'] as const
 
-/** What a client says of these in a new object is not even remembered as written by it. */
+/** Removes the metadata fields that only the server sets, so that the client is not recorded as their manager. */
 export function wipeSystemFields({ metadata }: ApiObject): void {
-  for (const name of setByServer) if (name in metadata) delete metadata[name] // To delete what is not there is slow.
+  for (const name of setByServer) if (name in metadata) delete metadata[name] // Deleting an absent property is slow.
 }
 
-/** What an update is judged by, beside the two objects. */
+/** The inputs for validating an update, other than the old and new objects. */
 export interface Judgement {
-  /** The gates that are open, or that the old object uses. */
+  /** The gates that are enabled, plus those that the old object uses. */
   readonly gates?: Gates
   /** Returns the old object in the form in which it is compared with the new one (`withSpellingOf`). */
   comparable<T extends ApiObject>(old: T, object: T): T
@@ -71,7 +74,10 @@ export interface Judgement {
 
 const literally: Judgement = { comparable: old => old }
 
-/** Makes a decoded and defaulted object ready to replace `stored`. Returns its faults. `stored` is not changed, but may be shared. */
+/**
+ * Prepares a decoded and defaulted object to replace `stored`, and returns its validation errors. `stored` is not
+ * modified, but the two may share subtrees afterwards.
+ */
 export function beforeUpdate<T extends ApiObject>(kind: Kind<T>, object: T, stored: T, { gates, comparable } = literally): FieldError[] {
   if (!kind.namespaced) delete object.metadata.namespace
   carryOverMetadata(object.metadata, stored.metadata)
@@ -87,7 +93,10 @@ export function beforeUpdate<T extends ApiObject>(kind: Kind<T>, object: T, stor
   return kind.reported?.(faults) ?? faults
 }
 
-/** What is wrong with the object and was not before: rules grow stricter, and what they find stored must still be changed and deleted. */
+/**
+ * Returns only the errors that the old object did not have. Validation becomes stricter over time, and objects that are
+ * already stored must remain updatable and deletable.
+ */
 function newFaults<T extends ApiObject>(kind: Kind<T>, object: T, old: T, gates: Gates | undefined): readonly FieldError[] {
   const faults = kind.validate(object, gates)
   if (faults.length === 0) return faults
@@ -95,13 +104,16 @@ function newFaults<T extends ApiObject>(kind: Kind<T>, object: T, old: T, gates:
   return faults.filter(fault => !before.has(identityOf(fault)))
 }
 
-/** A CIDR that was stored before validation became strict may move to another place in its object. */
+/**
+ * A CIDR error is compared without its path, so that a CIDR that was stored before validation became strict may move
+ * within its object.
+ */
 const identityOf = (fault: FieldError): string => (isStrictCidrFault(fault) ? fault.message : field.fieldErrorText(fault))
 
 const standardFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion']
 const noFaults: readonly FieldError[] = []
 
-/** A finalizer says whose it is, but for Kubernetes' own. */
+/** A newly added finalizer must have a domain prefix, unless it is one of the standard finalizers. */
 function validateFinalizers(
   { anyFinalizer }: Pick<Kind, 'anyFinalizer'>,
   finalizers: readonly string[] | undefined,
@@ -115,14 +127,14 @@ function validateFinalizers(
   })
 }
 
-/** What to warn of, once an object is found right. `old`: undefined for a new object. */
+/** Returns the warnings for an object that has passed validation. `old` is undefined on create. */
 export function warningsOf<T extends ApiObject>(kind: Kind<T>, object: T, old: T | undefined): readonly string[] {
   return kind.warnings?.(object, old) ?? noWarnings
 }
 
 const noWarnings: readonly string[] = []
 
-/** The same for an update through `/status`. */
+/** Like `beforeUpdate`, but for an update through `/status`. */
 export function beforeStatusUpdate<T extends ApiObject>(kind: Kind<T>, object: T, old: T, nowMs: number): FieldError[] {
   carryOverMetadata(object.metadata, old.metadata)
   kind.prepareForStatusUpdate(object, old, nowMs)
@@ -133,7 +145,7 @@ export function beforeStatusUpdate<T extends ApiObject>(kind: Kind<T>, object: T
   ]
 }
 
-/** The same for an update through a subresource that changes one part of the object. */
+/** Like `beforeUpdate`, but for a subresource that updates only some fields of the object. */
 export function beforePartUpdate(kind: Kind, part: Part, object: ApiObject, stored: ApiObject, judgement = literally): FieldError[] {
   carryOverMetadata(object.metadata, stored.metadata)
   part.prepare(object, stored)
@@ -163,7 +175,7 @@ export function selectableFields<T extends ApiObject>(kind: Kind<T>, object: T):
   }
 }
 
-/** The object as autoscaling/v1 Scale; undefined for kinds that cannot be scaled. */
+/** Converts the object to an autoscaling/v1 Scale. Returns undefined if the kind cannot be scaled. */
 export function toScale<T extends ApiObject>(kind: Kind<T>, object: T): Scale | undefined {
   const { scale } = kind
   if (scale === undefined) return undefined

@@ -1,13 +1,15 @@
-// Tagged rules: the checks that upstream generates from the `+k8s:beta` tags of its types (declarative validation), and enforces since 1.37.
+// Emulates the errors of declarative validation, which upstream generates from the `+k8s:beta` tags on its types and
+// enforces since 1.37.
 //
-// They reject what the kinds' own checks reject. But their errors come last, in the order of the type's fields, and have less detail.
+// These checks reject the same objects as the handwritten ones. However, their errors come last, follow the order of
+// the type's fields, and have less detail.
 
 import { type FieldError, field, immutableFault } from '../object/index.js'
 
 const ofRole = [/\.verbs: Required/]
 const ofBinding = [/^subjects\S+name: Required/, /^roleRef\.name: Required/]
 
-/** The texts of the errors that are replaced, by kind. */
+/** For each kind, the patterns of the errors that declarative validation replaces. */
 const tagged: Readonly<Record<string, readonly RegExp[]>> = {
   ClusterRole: ofRole,
   ClusterRoleBinding: ofBinding,
@@ -33,7 +35,7 @@ const tagged: Readonly<Record<string, readonly RegExp[]>> = {
   VolumeAttachment: [/^spec: /, /^spec\.attacher: (Required|Invalid)/, /^spec\.attacher: /]
 }
 
-/** Returns the errors of a built-in kind as upstream reports them when it enforces its tags. */
+/** Returns the errors of a built-in kind as upstream reports them with declarative validation enforced. */
 export function withTaggedRules(kind: string, errors: FieldError[]): FieldError[] {
   const rules = tagged[kind]
   if (rules === undefined || errors.length === 0 || field.isOverfull(errors)) return errors
@@ -48,7 +50,7 @@ export function withTaggedRules(kind: string, errors: FieldError[]): FieldError[
 
 const isImmutable = ({ message }: FieldError): boolean => message.endsWith(immutableFault)
 
-/** Once an immutable field has changed, the tags check only that it is there. */
+/** Once an immutable field has changed, declarative validation checks only that the field is present. */
 const hides = (changed: FieldError, error: FieldError): boolean =>
   error.field === changed.field ? error !== changed && error.reason !== 'FieldValueRequired' : error.field.startsWith(`${changed.field}.`)
 
@@ -61,7 +63,7 @@ function reworded(error: FieldError): FieldError {
   return { ...error, message: error.field === 'spec.attacher' ? caseless(message) : message }
 }
 
-/** The tags' checks of names count bytes. */
+/** Declarative validation reports the length limits of names in bytes. */
 export const inBytes = (fault: string): string => fault.replace(/characters$/, 'bytes')
 
 const caseless = (fault: string): string =>

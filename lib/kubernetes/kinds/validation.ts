@@ -1,7 +1,7 @@
-// Validation: the checks several kinds share, in upstream's words (pkg/apis/core/validation).
+// Validation checks that several kinds share, with upstream's error messages (pkg/apis/core/validation).
 //
-// In every version, addresses are checked as upstream does with its gate StrictIPCIDRValidation: a leading zero means octal to some
-// and nothing to others. CIDRs follow the gate.
+// In every version, IP addresses are checked as if upstream's StrictIPCIDRValidation gate were on, because some parsers
+// read a leading zero as octal and others ignore it. CIDRs are checked strictly only if the gate is on.
 
 import { familyOf, formatIp, type Ip, isFour, isSame, parseCidr, parseIp, scopeOf } from '../../runtime/std/index.js'
 import {
@@ -27,7 +27,7 @@ export function checkRange(faults: Faults, name: string, value: number, low: num
   if (!(value >= low && value <= high)) faults.invalid(name, value, rangeFault(low, high))
 }
 
-/** An absent port is port 0, as Go has it. */
+/** An absent port is treated as 0, which is Go's zero value. */
 export function checkPort(faults: Faults, name: string, port = 0): void {
   for (const fault of portFaults(port)) faults.invalid(name, port, fault)
 }
@@ -37,7 +37,7 @@ export function checkPortOrName(faults: Faults, name: string, port: IntOrString 
   else faults.match(name, port, portNameFaults)
 }
 
-/** The whole check of an update, where one field may not change. */
+/** A complete `validateUpdate` for a kind whose only rule is that one field is immutable. */
 export function immutable(path: string, value: unknown, old: unknown): readonly FieldError[] {
   const faults = new Faults()
   checkImmutable(faults, path, value, old)
@@ -53,7 +53,7 @@ export function checkCountOrPercent(faults: Faults, name: string, value: IntOrSt
   else if (value !== undefined) faults.match(name, value, percentFaults)
 }
 
-/** A percentage as a number: 5 of `5%`; 0 of nothing. */
+/** Returns the number in an integer or a percentage, such as 5 for `5%`. Returns 0 if the value is absent. */
 export const amountOf = (value: IntOrString | undefined): number =>
   typeof value === 'string' ? Number.parseInt(value, 10) || 0 : (value ?? 0)
 
@@ -62,7 +62,7 @@ export function checkAtMostWhole(faults: Faults, name: string, value: IntOrStrin
     faults.invalid(name, value, 'must not be greater than 100%')
 }
 
-/** What was counted there is not lost again. */
+/** Reports a counter that an update has decreased or removed. */
 export function checkNotDecremented(faults: Faults, name: string, value: number | undefined, old: number | undefined): void {
   if (old !== undefined && (value === undefined || value < old)) faults.invalid(name, value ?? 0, 'cannot be decremented')
 }
@@ -70,7 +70,7 @@ export function checkNotDecremented(faults: Faults, name: string, value: number 
 const pathFormat = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+"
 const pathPattern = /^[A-Za-z0-9/\-._~%!$&'()*+,;=:]+$/
 
-/** `example.com/controller` (IsDomainPrefixedPath). */
+/** Checks for a path such as `example.com/controller`, like upstream's `IsDomainPrefixedPath`. */
 export function checkDomainPath(faults: Faults, name: string, text = ''): void {
   if (text === '') return faults.required(name)
   const slash = text.indexOf('/')
@@ -87,10 +87,10 @@ export const isIPv4 = (text: string): boolean => !text.includes(':') && parseIp(
 export const isCidr = (text: string): boolean => parseCidr(text) !== undefined
 export const isIPv6 = (text: string): boolean => text.includes(':') && ipOf(text) !== undefined
 
-/** Leading zeros pass only where an IPv6 address ends in one of IPv4. */
+/** Leading zeros in an IPv4 address are accepted only if it is embedded at the end of an IPv6 address. */
 const ipOf = (text: string): Ip | undefined => (text.includes(':') ? parseCidr(`${text}/0`)?.address : parseIp(text))
 
-/** The text must be an address. */
+/** `text` must be a valid IP address. */
 export const canonicalIP = (text: string): string => formatIp(ipOf(text) as Ip, familyOf(text))
 
 export function checkIP(faults: Faults, name: string, address = ''): void {
@@ -107,19 +107,19 @@ export function checkIP(faults: Faults, name: string, address = ''): void {
   else faults.invalid(name, address, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')
 }
 
-/** Newer fields take an address in one form only. */
+/** Newer API fields accept an address only in its canonical form. */
 export function checkCanonicalIP(faults: Faults, name: string, address: string): void {
   const canonical = canonicalIP(address)
   if (canonical !== address) faults.invalid(name, address, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
 
-// Upstream also refuses loopback addresses; a cluster whose pods live on 127/8 cannot.
+// Upstream also rejects loopback addresses. We cannot, because our pods have addresses in 127.0.0.0/8.
 const specialRanges: Readonly<Record<string, string>> = {
   linkLocal: 'may not be in the link-local range (169.254.0.0/16, fe80::/10)',
   linkLocalMulticast: 'may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)'
 }
 
-/** An address that traffic of a service can go to (ValidateNonSpecialIP). */
+/** Checks that service traffic can be sent to the address, like upstream's `ValidateNonSpecialIP`. */
 export function checkOrdinaryIP(faults: Faults, name: string, address = ''): void {
   const ip = ipOf(address)
   if (ip === undefined) return faults.invalid(name, address, 'must be a valid IP address')
@@ -146,7 +146,7 @@ const strictFaults = {
 
 export const isStrictCidrFault = ({ message }: FieldError): boolean => Object.values(strictFaults).some(text => message.endsWith(text))
 
-/** The same of a newer field, which takes a range in one form only. */
+/** Like `checkCidr`, but for newer API fields, which accept a CIDR only in its canonical form. */
 export function checkStrictCidr(faults: Faults, name: string, range: string): void {
   const cidr = parseCidr(range)
   if (cidr === undefined) return checkCidr(faults, name, range)
@@ -156,7 +156,7 @@ export function checkStrictCidr(faults: Faults, name: string, range: string): vo
   else if (canonical !== range) faults.invalid(name, range, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
 
-/** An address with the size of its network, in its one canonical form (IsValidInterfaceAddress). */
+/** Checks for an address with a prefix length, in canonical form, like upstream's `IsValidInterfaceAddress`. */
 export function checkInterfaceAddress(faults: Faults, text: string): void {
   const cidr = parseCidr(text)
   if (cidr === undefined) return faults.invalid('', text, 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)')
@@ -164,7 +164,7 @@ export function checkInterfaceAddress(faults: Faults, text: string): void {
   if (canonical !== text) faults.invalid('', text, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
 
-/** At most one address or range of each family, none twice. */
+/** Checks that there is at most one address or CIDR per IP family, and no duplicate. */
 export function checkFamilies(faults: Faults, name: string, texts: readonly string[], what: string): void {
   if (texts.length < 2) return
   const six = texts.filter(text => text.includes(':')).length
@@ -174,13 +174,13 @@ export function checkFamilies(faults: Faults, name: string, texts: readonly stri
   })
 }
 
-/** How many bytes a base64 text stands for. */
+/** Returns the decoded length of a base64 string. */
 export function base64Bytes(text: string): number {
   const padding = text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0
   return Math.max(0, Math.floor((text.length * 3) / 4) - padding)
 }
 
-/** What is made of a template takes labels and annotations from it, and nothing else. */
+/** A template's metadata may have only labels and annotations, because only those are copied to the created object. */
 export function checkTemplateMetadata(faults: Faults, metadata: ObjectMeta): void {
   faults.errors.push(...validateAnnotations(metadata.annotations, faults.path('annotations')))
   faults.labels('labels', metadata.labels)

@@ -1,6 +1,8 @@
-// Walk: a place within an object, which becomes text only when there is something to say of it.
+// Tracks the current field path during a walk through an object. The path is formatted only when there is something to
+// report.
 //
-// A `name` is a child of the place the walk is at: `image`, `httpGet.port`, `[a/b]` for a key of a map, '' for the place itself.
+// A `name` argument is relative to the current field. Examples are `image`, `httpGet.port`, `[a/b]` for a map key, and
+// '' for the current field itself.
 
 type Step = string | number
 type Visit<W, T, C> = (walk: W, item: T, context: C, index: number) => void

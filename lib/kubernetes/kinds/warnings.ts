@@ -1,5 +1,5 @@
-// Warnings: what is accepted of an object and will not do what its author thinks, gathered on a walk through it, in upstream's words
-// (pkg/api/*/warnings.go).
+// Collects warnings about fields that are accepted but probably do not do what their author intends. The messages are
+// upstream's (pkg/api/*/warnings.go).
 
 import { formatIp, isFour, isSame, parseCidr } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
@@ -9,7 +9,7 @@ import { Walk } from './walk.js'
 
 const { quote } = field
 
-/** More than the header of an answer has room for. */
+/** This is more warnings than fit into the headers of a response. */
 const textsMax = 256
 
 export class Warnings extends Walk {
@@ -19,12 +19,12 @@ export class Warnings extends Walk {
     return this.texts.length >= textsMax
   }
 
-  /** `spec.nodeSelector[beta.kubernetes.io/os]: deprecated since …` */
+  /** Adds a warning with the field's path, such as `spec.nodeSelector[beta.kubernetes.io/os]: deprecated since …`. */
   tell(name: string, what: string): void {
     if (!this.isDone()) this.texts.push(`${this.path(name)}: ${what}`)
   }
 
-  /** An address that is right but not written as it should be (k8s.io/apimachinery, util/validation/ip.go). */
+  /** Warns about an address that is valid but not in canonical form (k8s.io/apimachinery, util/validation/ip.go). */
   address(name: string, address: string | undefined): void {
     if (address === undefined || !isIPv6(address)) return
     const canonical = canonicalIP(address)
@@ -40,11 +40,14 @@ export class Warnings extends Walk {
     this.each(name, ranges, (_warnings, range) => this.range('', range, gates))
   }
 
-  /** The same of a range. One whose address has bits beyond its prefix may be meant as the range or as the address. */
+  /**
+   * Warns about a CIDR that is not in canonical form. A CIDR with bits set beyond its prefix is ambiguous, because it
+   * could mean the network or the single address.
+   */
   range(name: string, text: string, gates?: Gates): void {
     const cidr = parseCidr(text)
     if (cidr === undefined) return
-    // As upstream reads it, an IPv4 range in the form of IPv6 is one of IPv4.
+    // Upstream treats an IPv4-mapped IPv6 CIDR as IPv4.
     const family = isFour(cidr.first) ? 'IPv4' : 'IPv6'
     const isStandard = family === cidr.family && (family === 'IPv6' || !/\b0\d/.test(text))
     const range = `${formatIp(cidr.first)}/${family === 'IPv4' ? cidr.bits - 96 : cidr.bits}`

@@ -114,7 +114,8 @@ export function assembleKubelet(
     ...nodePace(options, !runtimes.usual.capabilities.programs),
     ...(plugins && { plugins: () => plugins.status }),
     registered: () => {
-      // An invalid manifest is reported in a single Event, which the API might not accept before the node registers.
+      // Static pods start after the node has registered. An invalid manifest is reported in a single Event, which the
+      // API might not accept before then.
       new StaticPods({ ctx, client, recorder, mirrors: () => listPods().filter(isMirror) }, options).start()
       syncLoop.handleNodeRegistered()
     }

@@ -1,19 +1,21 @@
-// ContainerView: what a kubelet knows of one container of a pod: its latest run, the one before, and why it waits.
+// A `ContainerView` is the kubelet's state for one container of a pod. It holds the latest run, the previous run, and
+// the reason why the container is waiting.
 //
-// Times are milliseconds of the cluster's clock. Values are replaced, never changed: a planner may keep what it was given.
+// Times are in milliseconds on the cluster clock. Views are immutable and are replaced on change, so the planner may
+// retain them.
 
 import { type Container, type ContainerStatus, isToRestart, mayRestartAll, type Pod, restartsAll } from '../kinds/index.js'
 import type { PodAllocation } from './pods/resize.js'
 
 /** One run of a container, from its start to its removal. */
 export interface ContainerRun {
-  readonly id: string // `kabuki://<64 hex digits>`
-  readonly attempt: number // 0 for the first: what restartCount shows.
+  readonly id: string // The ID has the form `kabuki://<64 hex digits>`.
+  readonly attempt: number // This is 0 for the first run, and is reported as `restartCount`.
   readonly phase: 'running' | 'exited'
-  readonly image: string // Normalised.
+  readonly image: string // The normalised image name.
   readonly imageId: string
-  readonly imageAsked?: string // As the pod's spec had it.
-  readonly user?: ContainerStatus['user'] // Absent: its runtime does not tell.
+  readonly imageAsked?: string // The image name as written in the pod's spec.
+  readonly user?: ContainerStatus['user'] // This is absent if the runtime does not report the user.
   readonly startedAtMs: number
   readonly finishedAtMs?: number
   readonly exitCode?: number
@@ -24,17 +26,17 @@ export interface ContainerRun {
 
 export interface ContainerView {
   readonly run: ContainerRun | undefined
-  readonly last: ContainerRun | undefined // The one before `run`; it has exited.
+  readonly last: ContainerRun | undefined // The run before `run`, which has exited.
   readonly restartCount: number
-  /** Why it does not run, if there is more to say than that it has not started or has exited. */
+  /** The reason why the container is not running, if there is a more specific one than that it has not started or has exited. */
   readonly waiting: { readonly reason: string; readonly message?: string } | undefined
-  /** An operation is under way: nothing else is to be started. */
+  /** The operation in progress. No other operation may start until it has finished. */
   readonly busy: 'starting' | 'stopping' | undefined
-  /** It is not to be started before this. */
+  /** The earliest time at which the container may be started. */
   readonly retryAtMs: number
-  readonly started: boolean // The startup probe passed, or there is none.
-  readonly ready: boolean // The readiness probe says so, or there is none.
-  readonly unhealthy: 'liveness' | 'startup' | undefined // Its probe gave up on this run.
+  readonly started: boolean // True if the startup probe has passed, or the container has none.
+  readonly ready: boolean // True if the readiness probe passes, or the container has none.
+  readonly unhealthy: 'liveness' | 'startup' | undefined // The probe that has reached its failure threshold during this run.
 }
 
 export const newContainerView: ContainerView = {
@@ -49,7 +51,10 @@ export const newContainerView: ContainerView = {
   unhealthy: undefined
 }
 
-/** Written out, so that all views have one shape: V8 gives a spread's result a new one, and is slow to make it. */
+/**
+ * The fields are listed explicitly so that all views share one hidden class. V8 gives the result of a spread a new
+ * hidden class, which is slow to create.
+ */
 export const copyOfView = (view: ContainerView): ContainerView => ({
   run: view.run,
   last: view.last,
@@ -63,33 +68,37 @@ export const copyOfView = (view: ContainerView): ContainerView => ({
 })
 
 export interface PodView {
-  readonly containers: ReadonlyMap<string, ContainerView> // Init containers too: names are unique in a pod.
+  /** The views by container name, including init containers. Names are unique within a pod. */
+  readonly containers: ReadonlyMap<string, ContainerView>
   readonly podIp: string | undefined
-  readonly startedAtMs: number | undefined // When this kubelet first took it: status.startTime.
-  /** What its containers have of the node, and why that is not what they ask for. Absent: they have it. */
+  readonly startedAtMs: number | undefined // When this kubelet first accepted the pod, which is reported as `status.startTime`.
+  /**
+   * The resources allocated to the pod's containers, and why they differ from the requested ones. This is absent if
+   * they do not differ.
+   */
   readonly allocation?: Pick<PodAllocation, 'given' | 'givenSpec' | 'refusal' | 'keptBy'>
-  /** The pod as a whole is over or being ended: nothing is started any more. */
+  /** Set if the whole pod has terminated or is terminating. No more containers are started. */
   readonly ending: PodEnding | undefined
 }
 
 export interface PodEnding {
-  readonly why: 'deleted' | 'failed' // failed: by the kubelet's own judgement, for `reason`.
-  readonly reason?: string // DeadlineExceeded, Preempting, OutOfcpu
+  readonly why: 'deleted' | 'failed' // `failed` means that the kubelet itself failed the pod, for the given `reason`.
+  readonly reason?: string // For example DeadlineExceeded, Preempting or OutOfcpu.
   readonly message?: string
-  readonly isRejected?: true // It was never admitted: it has no containers to tell of.
-  readonly disruption?: string // What its condition DisruptionTarget says; absent: it has none.
-  readonly graceSeconds?: number // In place of its own.
+  readonly isRejected?: true // The pod was never admitted, so it has no container statuses.
+  readonly disruption?: string // The message of the pod's DisruptionTarget condition. If it is absent, the condition is not set.
+  readonly graceSeconds?: number // Overrides the pod's own termination grace period.
 }
 
-/** Why its kubelet ends a pod that was admitted. */
+/** The reason why the kubelet terminates a pod that it had admitted. */
 export type Eviction = Omit<PodEnding, 'why' | 'isRejected'> & Required<Pick<PodEnding, 'reason' | 'message'>>
 
-/** An init container that stays: a sidecar. */
+/** A sidecar is an init container that keeps running. */
 export const isSidecar = (container: Container): boolean => container.restartPolicy === 'Always'
 
 export const viewOf = (view: PodView, name: string): ContainerView => view.containers.get(name) ?? newContainerView
 
-/** Those that are added to a pod to look into it run once, and nobody waits for them. */
+/** Returns the init, regular and ephemeral containers. Ephemeral containers run only once, and the pod does not wait for them. */
 export const containersOf = ({ spec }: Pod): readonly Container[] =>
   spec.initContainers === undefined && spec.ephemeralContainers === undefined
     ? spec.containers
@@ -97,10 +106,10 @@ export const containersOf = ({ spec }: Pod): readonly Container[] =>
 
 export const isEphemeral = ({ spec }: Pod, name: string): boolean => spec.ephemeralContainers?.some(one => one.name === name) === true
 
-/** Its spec names another image than the one it runs. */
+/** Returns whether the spec names a different image than the one that the container is running. */
 export const isOutdated = ({ image = '' }: Container, { imageAsked = image }: ContainerRun): boolean => imageAsked !== image
 
-/** Whether that run, now exited, is to be followed by another, as the pod stands. */
+/** Returns whether the container is restarted after exiting with this code, under the pod's current spec. */
 export function isFollowed(pod: Pod, container: Container, exitCode: number): boolean {
   if (isEphemeral(pod, container.name)) return false
   const isInit = pod.spec.initContainers?.some(({ name }) => name === container.name) === true
@@ -108,13 +117,16 @@ export function isFollowed(pod: Pod, container: Container, exitCode: number): bo
   return !(isInit && !isSidecar(container) && exitCode === 0) && isToRestart(pod.spec, container, exitCode)
 }
 
-/** What the status says of a container that was removed for a restart of all. */
+/** The reason and message in the status of a container that was removed by a RestartAllContainers rule. */
 export const removedForRestart = {
   reason: 'RestartingAllContainers',
   message: 'The container is removed because RestartAllContainers in place'
 }
 
-/** Returns the run whose exit has all containers restarted, until they are removed. */
+/**
+ * Returns the exited run that has triggered a restart of all containers. It keeps returning it until the containers
+ * have been removed.
+ */
 export function causeOfRestart(pod: Pod, views: PodView['containers']): ContainerRun | undefined {
   if (!mayRestartAll(pod.spec)) return undefined
   for (const container of containersOf(pod)) {

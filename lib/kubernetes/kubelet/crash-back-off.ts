@@ -1,7 +1,9 @@
-// CrashBackOff: how long a failing container waits before it is started, or its image pulled, again. Pure.
+// Computes how long the kubelet waits before it restarts a failing container or retries an image pull. The functions
+// are pure.
 //
-// As client-go's flowcontrol.Backoff in the kubelet's use: the first restart is immediate, then 10 s after the exit, doubling to
-// 5 min; a run that lasted more than 10 min since the last restart begins anew.
+// This follows client-go's `flowcontrol.Backoff` as the kubelet uses it. The first restart is immediate. The next comes
+// 10 s after the exit, and the delay doubles up to 5 min. The backoff is reset if more than 10 min have passed since
+// the last restart.
 
 export interface BackOffEntry {
   readonly delayMs: number
@@ -24,13 +26,13 @@ export function retryAtMs(entry: BackOffEntry | undefined, failedAtMs: number, p
   return entry === undefined || forgotten(entry, failedAtMs, pace) ? failedAtMs : failedAtMs + entry.delayMs
 }
 
-/** The entry once another try was made after a failure at `failedAtMs`. */
+/** Returns the updated entry after a retry of a failure at `failedAtMs`. */
 export function tried(entry: BackOffEntry | undefined, failedAtMs: number, pace = usualPace): BackOffEntry {
   if (entry === undefined || forgotten(entry, failedAtMs, pace)) return { delayMs: pace.baseMs, updatedAtMs: failedAtMs }
   return { delayMs: Math.min(2 * entry.delayMs, pace.maxMs), updatedAtMs: failedAtMs }
 }
 
-/** As Go prints durations: `10s`, `1m20s`, `5m0s`, `1h0m0s`, `250ms`, `1.5s`. */
+/** Formats a duration as Go does, such as `10s`, `1m20s`, `5m0s`, `1h0m0s`, `250ms` or `1.5s`. */
 export function goDuration(ms: number): string {
   if (ms === 0) return '0s'
   if (ms < 1000) return `${ms}ms`

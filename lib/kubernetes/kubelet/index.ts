@@ -1,4 +1,4 @@
-// kubelet: what a node thinks with: pods to plans, plans to containers, containers to statuses.
+// The kubelet plans the actions for each pod on its node, starts and stops containers accordingly, and reports their status.
 
 export { assembleKubelet, type KubeletComponents, kubeletPortKinds, type RuntimeListener } from './assembly.js'
 export { containersOf, isSidecar } from './container-view.js'

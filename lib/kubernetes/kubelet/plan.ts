@@ -1,10 +1,15 @@
-// Plan: what is to be done now about the containers of one pod. Pure and level-triggered: it looks at what the pod should be
-// and what its containers are, never at what happened.
+// Decides which containers of a pod to start or stop. It is pure and level-triggered: it compares the spec with the
+// current container states, and does not depend on past events.
 //
-// As upstream's computePodActions: init containers one after the other, sidecars among them stay and are restarted; regular
-// containers once all that is done; what failed its liveness or startup probe is stopped; what exited is started again as the
-// restart policy says, not before its back-off; sidecars are stopped when the last regular container is over for good.
-// An exit whose rule restarts all containers comes before all that: the others are stopped, and the pod begins again in its sandbox.
+// The rules follow upstream's `computePodActions`:
+// - Init containers run one after another. Sidecars among them keep running and are restarted.
+// - Regular containers start when initialization is complete.
+// - A container that fails its liveness or startup probe is stopped.
+// - An exited container is restarted according to its restart policy, after its backoff.
+// - Sidecars are stopped when the last regular container has finished for good.
+//
+// An exit that matches a RestartAllContainers rule takes precedence. The other containers are stopped, and the pod
+// starts over in its existing sandbox.
 
 import type { Container, Pod } from '../kinds/index.js'
 import { parseTime } from '../object/index.js'
@@ -25,17 +30,20 @@ export interface Plan {
   readonly stop: readonly Stop[]
   /** No container runs or will run again. */
   readonly over: boolean
-  /** The deadline of the pod has passed: it is to fail. */
+  /** The pod has exceeded its active deadline and must be failed. */
   readonly overdue: boolean
-  /** All containers have ended for a restart, and are to be removed. */
+  /** All containers have stopped for a restart of the whole pod, and must be removed. */
   readonly reset?: true
-  /** When to plan again though nothing happened; Infinity if never. */
+  /** When to plan again even if nothing changes, or Infinity for never. */
   readonly wakeAtMs: number
 }
 
 export interface Stop {
   readonly container: Container
-  /** hook: its postStart failed. image: it is to run another one. all: all containers are restarted. */
+  /**
+   * `hook` means that the postStart hook failed, `image` that the spec names a new image, and `all` that all containers
+   * are being restarted.
+   */
   readonly why: 'liveness' | 'startup' | 'hook' | 'image' | 'resize' | 'all' | 'pod'
 }
 
@@ -45,7 +53,10 @@ interface Draft {
   wakeAtMs: number
 }
 
-/** No back-off slows a restart of all containers. Upstream's kubelet looks at its runtime this often, which does. */
+/**
+ * A restart of all containers has no backoff. Upstream's kubelet polls its runtime at this interval, which limits the
+ * restart rate there.
+ */
 const restartAllMs = 1_000
 const never = Number.POSITIVE_INFINITY
 const planOf = ({ start, stop, wakeAtMs }: Draft, overdue: boolean, over: boolean): Plan => ({ start, stop, wakeAtMs, overdue, over })
@@ -78,7 +89,7 @@ function planRestart(pod: Pod, view: PodView, nowMs: number, dueMs: number): Pla
   return left.length === 0 && dueMs <= nowMs ? { ...plan, reset: true } : plan
 }
 
-/** Nothing of it runs or is being started or stopped. */
+/** Returns whether no container of the pod is running, starting or stopping. */
 export function isIdle(pod: Pod, view: PodView): boolean {
   return containersOf(pod).every(({ name }) => {
     const { run, busy } = viewOf(view, name)
@@ -86,7 +97,7 @@ export function isIdle(pod: Pod, view: PodView): boolean {
   })
 }
 
-/** Every regular container is over for good, or an init container failed for good. */
+/** Returns whether all regular containers have exited, or an init container has failed, with no restart to follow. */
 export function isFinished(pod: Pod, view: PodView): boolean {
   const { spec } = pod
   const isOver = (container: Container): boolean => {
@@ -97,7 +108,10 @@ export function isFinished(pod: Pod, view: PodView): boolean {
   return inits.some(one => isOver(one) && viewOf(view, one.name).run?.exitCode !== 0) || spec.containers.every(isOver)
 }
 
-/** All init containers are done, and all sidecars are started; or a regular container has run, which says the same. */
+/**
+ * Returns whether all init containers have succeeded and all sidecars have started. This is implied once a regular
+ * container has run.
+ */
 export function isInitialized(pod: Pod, view: PodView): boolean {
   if (pod.spec.containers.some(({ name }) => viewOf(view, name).run !== undefined)) return true
   return (pod.spec.initContainers ?? []).every(one => isPassed(one, viewOf(view, one.name)))
@@ -115,7 +129,7 @@ function planRunning(pod: Pod, view: PodView, nowMs: number, draft: Draft): void
     const sidecar = isSidecar(container)
     if (initialized && !sidecar) continue
     planOne(pod, container, view, nowMs, draft, !sidecar)
-    if (!initialized && !isPassed(container, viewOf(view, container.name))) return // The next one waits for it.
+    if (!initialized && !isPassed(container, viewOf(view, container.name))) return // The following containers must wait for this one.
   }
   for (const container of pod.spec.containers) planOne(pod, container, view, nowMs, draft)
 }
@@ -125,7 +139,7 @@ function planOne(pod: Pod, container: Container, view: PodView, nowMs: number, d
   const { run, busy, unhealthy } = state
   if (busy !== undefined) return
   if (run?.phase === 'running') {
-    // As upstream, an init container that is at work is left alone.
+    // As in upstream, a running init container is not restarted when its image changes.
     const why = isOutdated(container, run) && !runsOnce ? 'image' : unhealthy
     if (why !== undefined) draft.stop.push({ container, why })
     return
@@ -143,8 +157,9 @@ function stopAll(pod: Pod, view: PodView, draft: Draft): void {
 }
 
 /**
- * Whether a container of a pod that ends is to be signalled. All are stopped at once, and their preStop hooks run; but a sidecar
- * keeps working until every regular container has ended, and every sidecar that began after it (upstream's terminationOrdering).
+ * Returns whether a container of a terminating pod may be sent its stop signal. The preStop hooks of all containers run
+ * at once, but a sidecar keeps running until all regular containers and all later sidecars have exited (upstream's
+ * `terminationOrdering`).
  */
 export function isNextToEnd(pod: Pod, view: PodView, container: Container): boolean {
   if (!isSidecar(container)) return true
@@ -153,7 +168,7 @@ export function isNextToEnd(pod: Pod, view: PodView, container: Container): bool
   return [...pod.spec.containers, ...later].every(({ name }) => viewOf(view, name).run?.phase !== 'running')
 }
 
-/** When the pod has been active for too long. */
+/** Returns the time at which the pod exceeds its `activeDeadlineSeconds`. */
 function deadlineOf(pod: Pod, view: PodView): number {
   const seconds = pod.spec.activeDeadlineSeconds
   if (seconds === undefined) return never

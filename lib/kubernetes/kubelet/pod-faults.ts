@@ -1,7 +1,8 @@
-// PodFaults: the faults of `kabuki chaos` that are in force for pods, as one kubelet knows them. Pure.
+// Holds the active pod faults of `kabuki chaos` for one kubelet. It has no side effects.
 //
-// A fault is the cause alone: a process that exits, a probe that gets a bad answer, a pull that fails. Restarts, back-offs, events and
-// the status follow as they do from any other cause. Pods are matched at each question, so a fault also holds for those that come later.
+// A fault injects only the cause, such as a process exit, a failed probe or a failed image pull. Restarts, backoffs,
+// events and the status then follow as usual. Pods are matched on every lookup, so a fault also applies to pods that
+// are created later.
 
 import type { Container, Pod } from '../kinds/index.js'
 import { everything, matchesLabels, nothing, parseLabelSelector, type Selector } from '../object/index.js'
@@ -21,10 +22,10 @@ export type PodEffect =
   | { readonly effect: 'pull' }
   | { readonly effect: 'pause' }
 
-/** Without `container`, a crash hits the regular containers, and the other faults hit init containers too. */
+/** Without `container`, a crash affects the regular containers, and the other faults affect init containers too. */
 export type PodFault = PodEffect & { readonly pods: PodChoice; readonly container?: string }
 
-/** Ends what logs and events say of a fault, so that nobody looks for the cause in their program. */
+/** This text ends the logs and events that a fault causes, so that users do not look for the cause in their own program. */
 export const byFault = 'a fault of `kabuki chaos` is in force'
 
 export class PodFaults {
@@ -38,12 +39,15 @@ export class PodFaults {
     return this.#faults.length === 0
   }
 
-  /** These take the place of those before. */
+  /** Replaces all active faults. */
   set(faults: readonly PodFault[] = []): void {
     this.#faults = faults.map(fault => ({ fault, selector: selectorOf(fault.pods) }))
   }
 
-  /** The exit code with which the container crashes; undefined if it does not. Of two faults the later one decides. */
+  /**
+   * Returns the exit code with which the container must crash, or undefined if no crash fault applies. If several
+   * apply, the last one wins.
+   */
   crashCode(pod: Pod, container: Container): number | undefined {
     return this.#of(pod, container).findLast(fault => fault.effect === 'crash')?.exitCode
   }

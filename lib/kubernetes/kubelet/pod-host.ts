@@ -1,4 +1,4 @@
-// PodHost: what the kubelet lends to the workers of its pods.
+// Defines the dependencies that the kubelet provides to its pod workers.
 
 import type { CryptoProtocol } from '../../io/crypto/index.js'
 import type { GrpcHealthProtocol } from '../../io/grpc-health/index.js'
@@ -26,11 +26,11 @@ import type { ObjectWatches } from './volumes/object-watches.js'
 import type { VolumeRemains } from './volumes/remains.js'
 
 export interface PodHost extends NodeHost {
-  /** The one that runs this pod. Its sandbox may choose another until the first container has been created. */
+  /** The runtime that runs this pod. The pod's sandbox may switch to another runtime until the first container has been created. */
   runtime: ContainerRuntime
 }
 
-/** What is the same for all pods of the node. */
+/** The dependencies that all pods of the node share. */
 export interface NodeHost {
   readonly ctx: ClientContext
   readonly client: ApiClient
@@ -38,34 +38,34 @@ export interface NodeHost {
   readonly runtimes: Runtimes
   readonly sockets: Ref<SocketsProtocol>
   readonly health: Ref<GrpcHealthProtocol>
-  /** The port is opened at its first use. */
+  /** Returns the crypto port, which is opened on first use. */
   readonly crypto: () => Ref<CryptoProtocol>
   readonly addresses: PodAddresses
   readonly objects: ObjectWatches
   readonly services: Services
   readonly facts: NodeFacts
-  /** Absent: devices are simulated. */
+  /** This is absent if devices are simulated. */
   readonly draDrivers?: DraDrivers | undefined
-  /** Absent: no driver can register. */
+  /** This is absent if CSI drivers cannot register on this node. */
   readonly csiDrivers?: CsiDrivers | undefined
   readonly devicePlugins?: DevicePlugins | undefined
-  /** How long containers wait that crash. */
+  /** The restart backoff for containers that crash. */
   readonly crashPace: BackOffPace
   readonly gates: Gates
-  /** How long a pod takes to start, and a container to stop, on top of what they really take. */
+  /** An artificial delay that is added to each pod start and each container stop. */
   readonly podDelayMs: number
   readonly faults: PodFaults
-  /** What admitted pods take of the node; who is over is taken off. */
+  /** The node resources that the admitted pods use. Terminated pods are subtracted. */
   readonly load: NodeLoad
-  /** When this life of the kubelet began, on the cluster's clock. */
+  /** When this incarnation of the kubelet started, on the cluster clock. */
   readonly startedMs: number
   readonly remains: VolumeRemains
   readonly probed: ProbeTally
-  /** Gives an admitted pod what its spec asks for now; or why not. */
+  /** Allocates the resources that an admitted pod's spec currently requests. Returns the reason if that is not possible. */
   resize(pod: Pod): ResizeRefusal | undefined
-  /** Has the pod looked at again by then, on the cluster's clock. */
+  /** Schedules another sync of the pod no later than `atMs`, on the cluster clock. */
   wakeAt(uid: string, atMs: number): void
-  /** The worker is done: nothing of the pod is left here. */
+  /** Reports that the pod's worker has finished and has cleaned up everything on this node. */
   released(uid: string): void
 }
 
@@ -75,7 +75,7 @@ export interface Subject {
   readonly init?: boolean
 }
 
-/** What an event is about: a pod, or a container of it by its field path. */
+/** Returns the object reference for an event about a pod. For a container, the reference includes its field path. */
 export function subjectOf({ pod, container, init }: Subject): ObjectReference {
   const { namespace = '', name = '', uid = '', resourceVersion } = pod.metadata
   const reference: ObjectReference = { apiVersion: 'v1', kind: 'Pod', namespace, name, uid }
@@ -86,5 +86,5 @@ export function subjectOf({ pod, container, init }: Subject): ObjectReference {
   return reference
 }
 
-/** `web_default(uid)`: how upstream's messages name a pod. */
+/** Formats a pod as upstream's messages do, such as `web_default(uid)`. */
 export const podText = ({ metadata }: Pod): string => `${metadata.name}_${metadata.namespace}(${metadata.uid})`

@@ -1,19 +1,19 @@
-// RuntimeConfig: what a kubelet tells a runtime of a sandbox, a container and a volume. Plain data.
+// Defines the configuration of sandboxes, containers and volumes that a kubelet passes to a runtime. All of it is plain data.
 
-/** What the containers of one pod share. It is known by the pod's uid. */
+/** The configuration that the containers of one pod share. A sandbox is identified by the pod's UID. */
 export interface SandboxConfig {
-  readonly pod: PodIdentity // With `hostNetwork`, its address is the node's.
-  readonly addresses: readonly string[] // One of each family; the first is `pod.ip`.
+  readonly pod: PodIdentity // With `hostNetwork`, the pod's IP address is the node's.
+  readonly addresses: readonly string[] // One address per IP family. The first is `pod.ip`.
   readonly resolvConf: string // The content of /etc/resolv.conf.
   readonly hosts: string // The content of /etc/hosts.
   readonly sysctls: readonly { readonly name: string; readonly value: string }[]
-  /** The ports of all its containers that have a `hostPort`. */
+  /** The ports of the pod's containers that have a `hostPort`. */
   readonly portMappings: readonly PortMapping[]
   readonly hostNetwork: boolean
   readonly hostPid: boolean
   readonly hostIpc: boolean
-  readonly sharesProcesses: boolean // shareProcessNamespace.
-  readonly hasOwnUsers: boolean // `hostUsers: false`.
+  readonly sharesProcesses: boolean // The pod's `shareProcessNamespace` setting.
+  readonly hasOwnUsers: boolean // True if the pod has `hostUsers: false`.
 }
 
 export interface PortMapping {
@@ -23,63 +23,69 @@ export interface PortMapping {
   readonly hostIP?: string
 }
 
-/** Everything a container is told at its start. Plain data; enough to know it again. */
+/**
+ * The full configuration with which a container is started. It is plain data, and is sufficient to identify the
+ * container after a kubelet restart.
+ */
 export interface ContainerConfig {
   readonly id: string
   readonly pod: PodIdentity
   readonly name: string
   readonly attempt: number
   readonly init: boolean
-  readonly image: string // Normalised: what status shows.
+  readonly image: string // The normalised image name, which the status shows.
   readonly imageId: string
-  /** The images of all containers of its pod, as the spec has them. */
+  /** The images of all containers in the pod, as written in the spec. */
   readonly podImages?: readonly string[]
-  readonly imageAsked: string // As the pod's spec has it: another one there replaces the container.
-  readonly command: readonly string[] | undefined // Instead of the image's ENTRYPOINT.
-  readonly args: readonly string[] | undefined // Instead of the image's CMD.
+  readonly imageAsked: string // The image name as written in the pod's spec. If that changes, the container is replaced.
+  readonly command: readonly string[] | undefined // Overrides the image's ENTRYPOINT.
+  readonly args: readonly string[] | undefined // Overrides the image's CMD.
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string | undefined
-  readonly stdin?: boolean // It is open: who reads it waits, as on a terminal.
-  readonly stdinOnce?: boolean // Until the first who was attached has gone.
+  readonly stdin?: boolean // Keeps stdin open, so that a read blocks as it does on a terminal.
+  readonly stdinOnce?: boolean // Closes stdin when the first attached client disconnects.
   readonly tty?: boolean
   readonly resolvConf: string // The content of /etc/resolv.conf.
   readonly hosts: string // The content of /etc/hosts.
   readonly ports: readonly {
     readonly containerPort: number
     readonly hostPort?: number
-    readonly hostIP?: string // Only there; default: wherever the node is.
+    readonly hostIP?: string // The host address to bind to. The default is all addresses of the node.
     readonly protocol: string
     readonly name?: string
   }[]
   readonly mounts: readonly Mount[]
   readonly volumes: readonly VolumeFiles[]
   readonly sysctls: readonly { readonly name: string; readonly value: string }[]
-  /** What is absent comes from the image's USER, /etc/passwd and /etc/group. `isStrict`: no supplementary groups come from there. */
+  /**
+   * Absent values come from the image's USER, /etc/passwd and /etc/group. With `isStrict`, no supplementary groups are
+   * taken from the image.
+   */
   readonly runAs: { readonly uid?: number; readonly gid?: number; readonly groups?: readonly number[]; readonly isStrict?: boolean }
-  readonly mayEscalate: boolean // allowPrivilegeEscalation.
-  readonly stopSignal?: string // Instead of the image's own.
-  /** As they were when it started. */
+  readonly mayEscalate: boolean // The container's `allowPrivilegeEscalation` setting.
+  readonly stopSignal?: string // Overrides the image's stop signal.
+  /** The resource limits at the time the container started. */
   readonly limits?: { readonly milliCpu?: number; readonly memoryBytes?: number }
   readonly resources?: ContainerResources
   readonly oomScore?: number
-  /** Its users are none of the node's: the pod has a namespace of users (`hostUsers: false`). */
+  /** True if the pod has its own user namespace (`hostUsers: false`). */
   readonly hasOwnUsers?: boolean
   readonly isPrivileged?: boolean
   readonly privileges?: Privileges
-  /** Which processes of other containers it sees. Absent: none. */
+  /** Which processes of other containers are visible in this container. By default none is. */
   readonly sight?: Sight
   readonly readOnlyRootFilesystem: boolean
   readonly terminationMessagePath: string
   readonly terminationMessagePolicy: string // File, FallbackToLogsOnError
   /** For a simulated container: when and how it exits by itself. */
   readonly script: ExitScript | undefined
-  /** A fault has it exit with this code before its program begins. */
+  /** Set by an injected fault, to make the container exit with this code before its program starts. */
   readonly crashCode?: number | undefined
   /** For a simulated container: the kubelet's certificate, which tells the API server on whose behalf the container acts. */
   readonly kubeletCertificate?: KeyPair | undefined
 }
 
-/** All that a runtime without programs needs of a config. */
+/** The subset of the configuration that is enough for a runtime that runs no programs. */
 export type BareConfig = Pick<
   ContainerConfig,
   'id' | 'pod' | 'name' | 'attempt' | 'init' | 'image' | 'imageId' | 'imageAsked' | 'script' | 'crashCode'
@@ -94,15 +100,19 @@ export interface PodIdentity {
   readonly hostname: string
 }
 
-/** `container`: that one alone. `isNode`: of all pods. Neither: of the pod. */
+/**
+ * With `container`, only the processes of that container are visible. With `isNode`, those of all pods are. With
+ * neither, those of the same pod are.
+ */
 export interface Sight {
   readonly container?: string
   readonly isNode?: true
 }
 
 export interface Privileges {
-  readonly capabilities: readonly string[] // After adding and dropping; by their names without CAP_.
-  readonly isFiltered: boolean // By a profile of seccomp: the runtime's default, unless `localProfile` names one.
+  readonly capabilities: readonly string[] // The resulting capabilities after `add` and `drop`, without the CAP_ prefix.
+  /** Whether a seccomp profile applies. It is the runtime's default profile unless `localProfile` names one. */
+  readonly isFiltered: boolean
   readonly localProfile?: string
   readonly isProcUnmasked?: boolean
 }
@@ -114,13 +124,19 @@ export interface KeyPair {
 
 export interface Mount {
   readonly path: string
-  readonly volume: string // Unique on the node: pod uid and name, or what pods share.
-  /** What the pod calls it. Its hostPaths are all in one volume, which `volumes` lists once for each, with its `at`. */
+  readonly volume: string // The volume's node-wide name. It consists of the pod UID and the volume name, unless pods share the volume.
+  /**
+   * The volume's name in the pod's spec. All hostPath volumes of a pod are backed by one volume, which `volumes` lists
+   * once for each of them, with its own `at`.
+   */
   readonly of?: string
   readonly subPath?: string
   readonly readOnly?: boolean
-  readonly isDeeplyReadOnly?: boolean // With all that is mounted below.
-  /** What is mounted there later comes to the container, and also the reverse. Default: neither. */
+  readonly isDeeplyReadOnly?: boolean // Makes all mounts below this one read-only too.
+  /**
+   * With `slave`, later mounts on the host propagate into the container. With `shared`, they propagate both ways. By
+   * default they do not propagate.
+   */
   readonly propagation?: 'slave' | 'shared'
 }
 
@@ -135,40 +151,53 @@ export interface HostMount {
 
 export interface VolumeFiles {
   readonly name: string
-  readonly of?: string // What its pod calls it.
-  readonly at?: string // The directory of it that the pod has. Default: all of it.
+  readonly of?: string // The volume's name in the pod's spec.
+  readonly at?: string // The subdirectory of the volume that the pod uses. The default is the whole volume.
   readonly rootMode?: number // The mode of the root directory. Default: writable by everybody.
-  readonly files: Readonly<Record<string, Uint8Array | string>> // By path relative to its root.
+  readonly files: Readonly<Record<string, Uint8Array | string>> // The file contents, by path relative to the volume's root.
   readonly modes?: Readonly<Record<string, number>> // Permission bits, by path.
-  /** It is written by containers (emptyDir and the like): made once, then left alone. Any other changes when the kubelet says so. */
+  /**
+   * True for volumes that containers write to, such as an emptyDir. They are created once and then left alone, whereas
+   * the kubelet can refresh other volumes.
+   */
   readonly kept: boolean
-  readonly owners?: Readonly<Record<string, number>> // Users by path; default: root.
-  readonly group?: number // The pod's fsGroup: everything in it is that group's.
+  readonly owners?: Readonly<Record<string, number>> // The owner's user ID, by path. The default is root.
+  readonly group?: number // The pod's `fsGroup`, which owns all files in the volume.
   readonly groupPolicy?: string // The pod's fsGroupChangePolicy.
-  readonly lasts?: boolean // It is on the machine's disk until it is removed, and outlives its pods. `files` are only what it begins with.
-  readonly isOnPodDisk?: boolean // It is an emptyDir without a medium: it stays on the node's disk until its pod is removed.
-  readonly bytesMax?: number // Writes over it fail with ENOSPC. A volume that lasts holds at least as much as one without a limit.
-  readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2' // What /proc/mounts calls it. Default: ext4, as a disk has it.
-  readonly isHugePages?: boolean // The `medium` of an emptyDir.
-  readonly isNode?: boolean // The root of the node, in which it mounts what it needs at its start.
-  readonly hostMounts?: readonly HostMount[] // What is mounted in the root of the node, outermost first.
-  readonly nodePath?: string // Where the node has it.
-  readonly folder?: string // A directory of the host whose files it shows and changes. A file there is a block device.
+  /**
+   * True for a persistent volume, which stays on the machine's disk until it is removed and outlives its pods. `files`
+   * is only its initial content.
+   */
+  readonly lasts?: boolean
+  readonly isOnPodDisk?: boolean // True for an emptyDir without a medium, which stays on the node's disk until its pod is removed.
+  /** Writes beyond this size fail with ENOSPC. A persistent volume holds at least as much as a volume without a limit. */
+  readonly bytesMax?: number
+  readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2' // The filesystem type that /proc/mounts shows. The default is ext4.
+  readonly isHugePages?: boolean // True for an emptyDir whose `medium` is huge pages.
+  readonly isNode?: boolean // True for the node's root filesystem, into which the node mounts what it needs at startup.
+  readonly hostMounts?: readonly HostMount[] // The host directories that are mounted in the node's root filesystem, outermost first.
+  readonly nodePath?: string // The volume's path on the node.
+  /** A host directory that backs the volume, for both reads and writes. If the path is a file, it is a block device. */
+  readonly folder?: string
   readonly imageId?: string // For an image volume under a runtime that pulls: the image to mount. `files` is then empty.
-  readonly devices?: Readonly<Record<string, number>> // Block devices in it from the start, with their bytes.
-  /** It is one container's alone, made anew for each of its runs, and does not change while it runs: what a subPath is taken from. */
+  /** The block devices that the volume initially contains, with their sizes in bytes. */
+  readonly devices?: Readonly<Record<string, number>>
+  /**
+   * True for the snapshot from which a `subPath` mount is taken. It belongs to one container, is recreated for each
+   * run, and does not change during the run.
+   */
   readonly isFrozen?: boolean
 }
 
-/** As CRI's LinuxContainerResources. A limit of the whole pod counts for a container that has none. */
+/** Corresponds to CRI's LinuxContainerResources. A pod-level limit applies to a container that has none. */
 export interface ContainerResources {
-  readonly cpuShares: number // 1024 for each core requested; from 2 to 262144.
+  readonly cpuShares: number // There are 1024 shares per requested core, within the range 2 to 262144.
   readonly cpuPeriodMicros: number
   readonly cpuQuotaMicros?: number
   readonly memoryLimitBytes?: number
 }
 
 export interface ExitScript {
-  readonly afterMs: number // On the cluster's clock.
+  readonly afterMs: number // The run time before the exit, on the cluster clock.
   readonly exitCode: number
 }

@@ -1,8 +1,9 @@
-// Runtime: the contract between a kubelet and whatever runs its containers, shaped after the Container Runtime Interface. The runtimes
-// are in lib/containers. The kubelet goes by the capabilities that one declares, never by its name; test/containers/contract holds all to it.
+// Defines the interface between a kubelet and a container runtime, modelled on the Container Runtime Interface. The
+// runtimes are in lib/containers. The kubelet relies only on the capabilities that a runtime declares, never on its
+// name. The tests in test/containers/contract check every runtime against this interface.
 //
-// A container outlives its kubelet: it keeps its `ContainerConfig` and reports to whoever asks. The runtime tells the kubelet of each
-// exit; a kubelet that was away learns of it after `recover`.
+// A container outlives its kubelet. It keeps its `ContainerConfig` and can be queried at any time. The runtime notifies
+// the kubelet of each exit, and a kubelet that was down learns of exits after `recover`.
 
 import type { ConversationRef } from '../../io/http/index.js'
 import type { SocketAddress, Transport } from '../../io/sockets/index.js'
@@ -15,12 +16,15 @@ export type * from './runtime-config.js'
 
 export interface SandboxReport {
   readonly pod: PodIdentity
-  /** A path at which this process can open the pod's network namespace: `/proc/PID/ns/net`. Absent: it has none of its own. */
+  /**
+   * A path at which this process can open the pod's network namespace, such as `/proc/PID/ns/net`. It is absent if the
+   * pod has no namespace of its own.
+   */
   readonly networkNamespace?: string
   readonly events?: readonly RuntimeEvent[]
 }
 
-/** What a user should know of a sandbox or a container, such as a limit that is not enforced. The kubelet records it as an Event. */
+/** A notice for the user about a sandbox or container, such as a limit that is not enforced. The kubelet records it as an Event. */
 export interface RuntimeEvent {
   readonly type: 'Normal' | 'Warning'
   readonly reason: string
@@ -28,17 +32,20 @@ export interface RuntimeEvent {
 }
 
 export interface ImageStatus {
-  readonly image: string // Normalised: `docker.io/library/nginx:latest`.
-  /** `docker.io/library/nginx@sha256:…`. The status shows it, and containers and volumes name their image by it. */
+  readonly image: string // The normalised name, such as `docker.io/library/nginx:latest`.
+  /**
+   * An ID such as `docker.io/library/nginx@sha256:…`. It appears in the status, and containers and volumes refer to
+   * their image by it.
+   */
   readonly imageId: string
   readonly sizeBytes?: number
-  /** As a Dockerfile's USER; empty: root. Undefined: nobody knows. */
+  /** The image's user, in the syntax of a Dockerfile's USER. An empty string means root, and undefined means unknown. */
   readonly user?: string | undefined
 }
 
 export interface ImagePull {
-  readonly image: string // Normalised.
-  /** From an imagePullSecret. Absent: the runtime uses the user's Docker configuration, or none. */
+  readonly image: string // The normalised image name.
+  /** The credentials from an image pull secret. If they are absent, the runtime uses the user's Docker configuration, if any. */
   readonly auth?: RegistryAuth
 }
 
@@ -60,12 +67,12 @@ export interface ListedImage {
   readonly sizeBytes: number
 }
 
-/** What was found of a volume on disk. */
+/** The state in which a volume was found on disk. */
 export interface OpenedVolume {
-  /** `lost`: it had been there, and is made anew. `new`: nothing tells of an earlier one. */
+  /** `lost` means that the volume existed earlier but had to be recreated. `new` means that there is no record of an earlier one. */
   readonly was: 'there' | 'lost' | 'new'
-  readonly missingCount: number // Files that are gone although no run removed them.
-  readonly missing: readonly string[] // The paths of the first of them.
+  readonly missingCount: number // The number of files that are missing although no container removed them.
+  readonly missing: readonly string[] // The paths of the first few missing files.
   readonly events?: readonly RuntimeEvent[]
 }
 
@@ -85,26 +92,26 @@ export interface ContainerReport {
   readonly startedAtMs: number
   readonly isPaused?: boolean
   readonly exit?: ContainerExit
-  /** What a user should know: a port that was moved, an image that is only simulated. */
+  /** Notices for the user, such as a port that was remapped or an image that is only simulated. */
   readonly notes: readonly string[]
   readonly events?: readonly RuntimeEvent[]
-  /** Ports that programs of the host find elsewhere. */
+  /** The ports that programs on the host must reach at a different address. */
   readonly moved?: readonly MovedPort[]
 }
 
 export interface MovedPort {
   readonly transport: Transport
   readonly port: number
-  readonly at: SocketAddress // For programs of the host.
+  readonly at: SocketAddress // The address at which programs on the host reach the port.
 }
 
-/** What a container is seen to do. */
+/** The observed resource usage of a container. */
 export interface Work {
   readonly cpuCores: number
   readonly memoryBytes: number
-  /** It is all that the container takes: its program says so. */
+  /** True if the container's program reports this as its total usage. */
   readonly isWhole?: boolean
-  /** Measured since its start. `cpuCores` is then worked out from it. */
+  /** The measured CPU time since the container started. If it is set, `cpuCores` is derived from it. */
   readonly cpuSeconds?: number
   readonly written?: Written
 }
@@ -113,13 +120,13 @@ export interface ContainerExit {
   readonly atMs: number
   readonly exitCode: number
   readonly signal?: number
-  readonly reason?: string // OOMKilled, ...; default by the exit code.
+  readonly reason?: string // A reason such as OOMKilled. The default depends on the exit code.
   readonly message?: string
 }
 
 export interface ExecResult {
   readonly code: number
-  readonly stdout: Uint8Array // The runtime cuts both at its limit.
+  readonly stdout: Uint8Array // The runtime truncates `stdout` and `stderr` at its size limit.
   readonly stderr: Uint8Array
   readonly timedOut: boolean
 }
@@ -127,15 +134,15 @@ export interface ExecResult {
 export interface ExecCommand {
   readonly argv: readonly string[]
   readonly stdin?: Uint8Array
-  readonly timeoutMs: number // Real.
+  readonly timeoutMs: number // The timeout on the real clock.
 }
 
-/** A command that somebody talks with while it runs. */
+/** An interactive exec or attach session, whose streams are connected to a client while it runs. */
 export interface ContainerTalk {
-  /** Absent: the container's own program. */
+  /** The command to run. If it is absent, the session attaches to the container's main process. */
   readonly argv?: readonly string[]
   readonly tty: boolean
-  readonly stdin: boolean // Otherwise it is at its end.
+  readonly stdin: boolean // If this is false, reading stdin returns end of file.
   readonly stdout: boolean
   readonly stderr: boolean
   readonly with: ConversationRef
@@ -145,7 +152,7 @@ export interface TalkEnd {
   readonly code: number
 }
 
-/** `logs`: as the query of pods/log. */
+/** The options of `logs`, which correspond to the query parameters of `pods/log`. */
 export interface LogOptions {
   readonly follow?: boolean
   readonly tailLines?: number
@@ -153,13 +160,13 @@ export interface LogOptions {
   readonly sinceTime?: string
   readonly timestamps?: boolean
   readonly limitBytes?: number
-  /** Each line as container runtimes write it on a node's disk: with its time, its stream, and whether it is whole. */
+  /** Returns lines in the CRI log file format, with the time, the stream, and whether the line is complete. */
   readonly asFile?: boolean
 }
 
-/** What the keeper of a container's log accepts. */
+/** The protocol of the actor that holds a container's log. */
 export interface LogKeeper {
-  /** Each item is whole lines as the API sends them. */
+  /** Each stream item holds complete lines, formatted as the API sends them. */
   logs(options: LogOptions): Stream<Uint8Array>
 }
 
@@ -167,11 +174,11 @@ export type SignalName = 'SIGTERM' | 'SIGKILL' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT'
 
 export interface PulledImage extends ImageStatus {
   readonly ok: true
-  /** No program runs in its containers. */
+  /** True if containers of this image run no program. */
   readonly simulated: boolean
-  /** What it shows over TLS if it is simulated. */
+  /** The certificate that a simulated container of this image presents over TLS. */
   readonly kubeletCertificate?: KeyPair | undefined
-  /** The files that a stand-in has in the containers of a pod, by absolute path. */
+  /** Returns the files that a stand-in image has in the containers of a pod, by absolute path. */
   readonly filesIn?: (pod: PodIdentity) => VolumeFiles['files']
 }
 
@@ -182,7 +189,7 @@ export type Pull =
 export interface PullOptions {
   /** The Docker configurations in the pod's imagePullSecrets. */
   readonly secrets: readonly string[]
-  /** Called several times a second while the pull waits, with news if there are any. False gives the pull up. */
+  /** Called several times per second during the pull, with the progress if there is an update. Returning false cancels the pull. */
   watch(progress: PullProgress | undefined): boolean
 }
 
@@ -193,107 +200,120 @@ export interface Resize {
   readonly resources: ContainerResources
 }
 
-/** What the Node's status says of a runtime. */
+/** The information about a runtime that is published in the Node's status. */
 export interface RuntimeStatus {
-  readonly version: string // runc://1.4.1
+  readonly version: string // For example, runc://1.4.1.
   readonly images: readonly ListedImage[]
 }
 
 export interface RuntimeCapabilities {
-  /** Containers run programs, which have a sandbox and an environment, answer probes, run commands and write logs. */
+  /** Whether containers run programs, which have a sandbox and an environment, respond to probes, run commands and write logs. */
   readonly programs: boolean
-  /** Containers see files. */
+  /** Whether volumes are mounted into containers. */
   readonly volumes: boolean
-  /** Images have bytes and come from registries. Otherwise every image that can be had is there from the start. */
+  /** Whether images have real content and are pulled from registries. Otherwise all available images are present from the start. */
   readonly registries: boolean
-  /** Containers are processes in namespaces of the kernel, which their sandbox holds. Their usage is measured. */
+  /** Whether containers are processes in kernel namespaces that their sandbox holds. Their usage is then measured. */
   readonly namespaces: boolean
 }
 
-/** A flow that need not wait. */
+/** Returns a flow that completes immediately with `value`. */
 // biome-ignore lint/correctness/useYield: that is its point.
 export function* done<const T>(value: T): Flow<T> {
   return value
 }
 
 export interface ContainerRuntime {
-  /** The handler by which a RuntimeClass chooses it. */
+  /** The handler name by which a RuntimeClass selects this runtime. */
   readonly name: string
   readonly capabilities: RuntimeCapabilities
-  /** Absent: it has nothing to say, or has not run yet. */
+  /** This is absent if the runtime has no status to report, or has not run yet. */
   readonly status?: RuntimeStatus | undefined
-  /** Finds the sandboxes and containers that earlier lives of the kubelet left. False: try again. */
+  /**
+   * Finds the sandboxes and containers that earlier incarnations of the kubelet left behind. Returns false if the
+   * caller must retry.
+   */
   recover(): Flow<boolean>
 
   // Sandboxes.
-  /** Those that `recover` found. */
+  /** Returns the sandboxes that `recover` found. */
   sandboxes(): readonly SandboxReport[]
-  /** Makes it, unless it is there. */
+  /** Creates the sandbox if it does not exist yet. */
   runSandbox(config: SandboxConfig): Flow<Outcome<SandboxReport>>
-  /** Once that has succeeded, another pod may have its address. */
+  /** After this has succeeded, the pod's address may be given to another pod. */
   stopSandbox(uid: string): Flow<Outcome<void>>
   removeSandbox(uid: string): void
 
   // The node's disk.
   /** Whether the disk had a record of that container when the kubelet started. */
   isOnDisk(id: string): boolean
-  /** The UIDs of the pods that had files then. Absent without the capability `programs`. */
+  /** Returns the UIDs of the pods that had files on disk when the kubelet started. This is absent without the capability `programs`. */
   podsOnDisk?(): readonly string[]
   /** Removes a pod's logs and emptyDirs. */
   removePodFiles?(uid: string): void
 
   // Images.
-  /** Undefined: the node does not have it. */
+  /** Returns undefined if the image is not present on the node. */
   imageStatus(image: string): Flow<Pull | undefined>
-  /** Undefined: it was given up. */
+  /** Returns undefined if the pull was cancelled. */
   pullImage(image: string, options: PullOptions): Flow<Pull | undefined>
   /** The names of loaded images that nearly match this one. Absent without the capability `registries`. */
   similarImages?(image: string): Flow<readonly string[]>
-  /** False: it was pulled only with credentials that are not in these Docker configurations. Absent without the capability `registries`. */
+  /**
+   * Returns false if the image was pulled only with credentials that are not in these Docker configurations. This is
+   * absent without the capability `registries`.
+   */
   mayUse?(image: PulledImage, secrets: readonly string[]): boolean
-  /** What kabuki runs in place of that image. Undefined: it has nothing, or this runtime runs the image itself. */
+  /**
+   * Returns the stand-in that kabuki runs in place of the image. Returns undefined if there is none, or if this runtime
+   * runs the real image.
+   */
   standInFor(image: string): PulledImage | undefined
 
   // Containers.
-  /** Those of a pod that `recover` found. */
+  /** Returns the pod's containers that `recover` found. */
   reports(pod: Pod): readonly ContainerReport[]
-  /** The ids of containers whose pods are not among these uids. */
+  /** Returns the IDs of the containers whose pod UID is not in the given set. */
   orphans(known: ReadonlySet<string>): readonly string[]
   start(config: ContainerConfig): Flow<Outcome<ContainerReport>>
-  /** In place of `start`, without the capability `programs`: nobody would read the rest of the config. */
+  /**
+   * Used instead of `start` if the runtime lacks the capability `programs`, because it would not read the rest of the
+   * configuration.
+   */
   startBare?(config: BareConfig): Flow<Outcome<ContainerReport>>
-  /** Undefined: its own stop signal. */
+  /** If `signal` is undefined, the container's own stop signal is sent. */
   stop(id: string, signal: SignalName | undefined): void
-  /** A fault has it exit at once, with that code. */
+  /** Makes the container exit immediately with the given code, for an injected fault. */
   crash(id: string, exitCode: number): void
   remove(id: string): void
 
-  // Containers that run.
-  /** Freezes or thaws its processes. Commands and signals wait until it is thawed, except SIGKILL. */
+  // Running containers.
+  /** Freezes or thaws the container's processes. Commands and all signals except SIGKILL wait until it is thawed. */
   setPaused(id: string, isPaused: boolean): Flow<Outcome<void>>
   resize(resize: Resize): Flow<Outcome<void>>
   exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>>
-  /** Returns when the command has ended. */
+  /** Runs an interactive session, and returns when its command has exited. */
   converse(id: string, talk: ContainerTalk): Flow<Outcome<TalkEnd>>
   /** Absent without the capability `programs`. */
   openLog?(id: string, options: LogOptions): Flow<Outcome<Source<Uint8Array>>>
-  /** What containers are seen to do, by their ids. */
+  /** Returns the observed resource usage of the containers, by ID. */
   works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>>
 
   // Volumes.
-  /** Reads a volume that lasts from the node's disk, or makes it there. */
+  /** Opens a persistent volume on the node's disk, and creates it if necessary. */
   openVolume(volume: VolumeFiles): Flow<Outcome<OpenedVolume>>
   /**
-   * Checks or makes what is at `volume.at`, by the type of a hostPath, and answers what is wrong. With `mountAt` a block device is
-   * there, and its filesystem, of that type, is mounted at that path.
+   * Checks or creates the path `volume.at` according to a hostPath `type`, and returns an error message on failure.
+   * With `mountAt`, the path is a block device, `type` is its filesystem type, and the filesystem is mounted at
+   * `mountAt`.
    */
   provide(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined>
-  /** Brings new files to volumes of containers that run. */
+  /** Updates the files in the volumes of running containers. */
   refresh(volumes: readonly VolumeFiles[]): void
-  /** Null: no plain file of at most that size is there. */
+  /** Returns null if the path is not a regular file of at most `bytesMax` bytes. */
   readVolumeFile(file: VolumeFile): Flow<Uint8Array | null>
-  /** How many bytes these volumes hold. */
+  /** Returns the number of bytes that each volume holds. */
   measure(names: readonly string[]): Flow<Readonly<Record<string, number>>>
-  /** Removes a volume with all that is in it. */
+  /** Removes a volume and its contents. */
   forget(name: string): void
 }

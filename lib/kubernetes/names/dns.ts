@@ -1,10 +1,10 @@
 // The names of the built-in DNS server.
 
-/** It runs on no machine, so losing a node or a control machine does not stop lookups. */
+/** The DNS actor belongs to no machine, so losing a node or a control plane machine does not stop lookups. */
 export const dnsActor = 'root/dns'
-/** Its user, ClusterRole and ClusterRoleBinding. */
+/** The name of the DNS server's user, ClusterRole and ClusterRoleBinding. */
 export const dnsUser = 'kabuki:dns'
-/** The `managed-by` label of its EndpointSlice. */
+/** The `managed-by` label value of the DNS server's EndpointSlice. */
 export const dnsSliceManager = 'dns.kabuki.dev'
-/** The Service `kube-dns` has this while it leads to a user's server. */
+/** The Service `kube-dns` has this annotation while it points to a DNS server of the user. */
 export const dnsReplacedAnnotation = 'kabuki.dev/dns-replaced'

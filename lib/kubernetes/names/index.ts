@@ -1,7 +1,9 @@
-// names: one row for each kind of Kubernetes: what it is called in paths, in objects, by people and in the store.
+// A table with one row for each Kubernetes kind. It gives the kind's names in URL paths, in objects, on the command
+// line and in the store.
 //
-// All read it: the kinds themselves (lib/kubernetes/kinds), clients, and the build, which makes schemas of every row and OpenAPI documents
-// of those that are served. A kind that is not served yet has its row already: to serve it takes one file and one line in the registry.
+// The kinds (lib/kubernetes/kinds), the clients and the build all read this table. The build generates a schema for
+// every row, and OpenAPI documents for the kinds that are served. Kinds that are not served yet already have a row, so
+// serving one takes only a file and a line in the registry.
 
 export interface KindNames {
   readonly group: string // '' is the core group.
@@ -11,8 +13,11 @@ export interface KindNames {
   readonly shortNames: readonly string[]
   readonly categories: readonly string[]
   readonly namespaced: boolean
-  readonly schemaName: string // Upstream's model: `io.k8s.api.core.v1.Pod`.
-  /** Where objects are stored, below `/registry/`, in at most two parts (pkg/kubeapiserver/default_storage_factory_builder.go). */
+  readonly schemaName: string // The name of upstream's OpenAPI model, such as `io.k8s.api.core.v1.Pod`.
+  /**
+   * The key prefix of the objects below `/registry/`, with at most two segments
+   * (pkg/kubeapiserver/default_storage_factory_builder.go).
+   */
   readonly storedUnder: string
 }
 
@@ -20,7 +25,7 @@ type More = Partial<Pick<KindNames, 'shortNames' | 'categories' | 'schemaName' |
 
 const none: readonly string[] = []
 
-/** The first word of a group is the directory of its Go package. */
+/** The schema name uses the first label of the group, which is the directory of its Go package. */
 const row = (namespaced: boolean, groupVersion: string, kind: string, plural: string, more: More): KindNames => {
   const slash = groupVersion.indexOf('/')
   const group = groupVersion.slice(0, Math.max(0, slash))

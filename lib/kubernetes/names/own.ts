@@ -1,4 +1,4 @@
-// Own: the API group of kabuki itself. Its objects are stored nowhere: they show what the main thread knows.
+// The names in kabuki's own API group. Its objects are not stored, but are views of state in the main thread.
 
 export const ownGroup = 'kabuki.dev'
 export const ownVersion = 'v1'

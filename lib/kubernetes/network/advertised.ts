@@ -1,35 +1,36 @@
-// Advertised: how a cluster that spans machines divides 10.0.0.0/8, and which address its API may have. Pure.
+// Pure functions that divide 10.0.0.0/8 in a cluster that spans several machines, and validate the advertised address
+// of its API.
 //
-// Guarantee: no two of these overlap, whichever members and nodes come later.
-//
-//   10.0 to 10.79, 10.100 to 10.179   simulated nodes: twenty /16 for each member. Nothing is routed there
-//   10.96                             Services
-//   10.208 to 10.215                  nodes with stand-ins: a /16 for each member
-//   10.224 to 10.255                  real nodes, from 10.244 on
+// These ranges never overlap, whichever members and nodes join later:
+// - 10.0 to 10.79 and 10.100 to 10.179 are for simulated nodes, with twenty /16 ranges per member. Nothing is routed
+//   there.
+// - 10.96 is for Services.
+// - 10.208 to 10.215 are for nodes with stand-ins, with one /16 per member.
+// - 10.224 to 10.255 are for real nodes, starting at 10.244.
 
 import { clusterPodRange } from '../../io/sockets/index.js'
 import { type IpRange, isFour, isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
 
-/** How many kabukis can be one cluster. */
+/** The maximum number of kabuki processes in one cluster. */
 export const membersMax = 8
 export const realNodesMax = 8192
 
 const standInOctetFirst = 208
-const simulatedOctets = 20 // 5,120 nodes.
-const belowServices = 4 // So many members have their simulated nodes below 10.96.
+const simulatedOctets = 20 // This is enough for 5,120 nodes per member.
+const belowServices = 4 // The number of members whose simulated nodes are below 10.96.
 
-/** The first two numbers of the addresses of that member's nodes and stand-ins. */
+/** Returns the first two octets of the addresses of a member's nodes and stand-ins. */
 export const standInPrefix = (member: number): string => `10.${standInOctetFirst + member}`
 export const allStandInsRange = `${standInPrefix(0)}.0.0/13`
 export const standInRange = (member: number): string => `${standInPrefix(member)}.0.0/16`
 
-/** `index`: of the node among its member's, from 0. */
+/** `index` is the node's zero-based index within its member. */
 export function simulatedPrefix(member: number, index: number): string {
   const first = simulatedOctets * (member < belowServices ? member : member + 1)
   return `10.${first + ((index + 1) >> 8)}.${(index + 1) & 255}`
 }
 
-/** The first 256 are where kubeadm's users have them, and flannel expects them. */
+/** Returns the pod range of a real node. The first 256 are in 10.244.0.0/16, which is usual with kubeadm and which flannel expects. */
 export const realNodeRange = (index: number): string => `10.${224 + ((20 + (index >> 8)) % 32)}.${index & 255}.0/24`
 
 const rangeOf = (text: string): IpRange => parseIpRange(text) as IpRange
@@ -39,7 +40,7 @@ export function overlaps(one: string, other: string): boolean {
   return a !== undefined && b !== undefined && (isInRange(a, b.first) || isInRange(b, a.first))
 }
 
-/** Upstream refuses the same in Endpoints (`ValidateNonSpecialIP`), so its API server does not start with them either. */
+/** Upstream rejects the same addresses in Endpoints (`ValidateNonSpecialIP`), so its API server does not start with them either. */
 const special = [
   ['0.0.0.0/8', 'unspecified'],
   ['127.0.0.0/8', 'a loopback address'],
@@ -47,7 +48,7 @@ const special = [
   ['224.0.0.0/3', 'for multicast or reserved']
 ] as const
 
-/** Why the API cannot be advertised there. `services`: the ranges of Services. */
+/** Returns an error message if the API cannot be advertised at this address. `services` lists the Service IP ranges. */
 export function advertisedFault(address: string, services: readonly string[]): string | undefined {
   const ip = parseIp(address)
   const advice = 'give the IPv4 address by which other machines reach this one'

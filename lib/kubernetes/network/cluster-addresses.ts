@@ -1,10 +1,11 @@
-// ClusterAddresses: who has which address in a cluster that has two /16 of 127.0.0.0/8 to itself. Pure.
+// Pure functions that assign the addresses of a cluster, which owns two /16 ranges of 127.0.0.0/8.
 //
-// Where packets are really routed, nodes, pods and Services have other ranges (`RoutedRanges`). Load balancers are for the host, and stay.
+// If packets are really routed, nodes, pods and Services use other ranges (`RoutedRanges`). Load balancers keep their
+// loopback addresses, because they serve the host.
 //
-// The ranges of its services say of which families a cluster has addresses: it all follows from them. Whoever names no family gets the first.
-// An IPv6 address is a name for one of 127.P.0.0/16, where its owner listens: `fd00:10:244:N::K` for 127.P.N.K (RangePlace.twin).
-// So is an address of a cluster that spans machines (advertised.ts): 10.208.N.K for 127.P.N.K.
+// The Service ranges determine the cluster's IP families, and the first family is the default. An IPv6 address is an
+// alias for an address in 127.P.0.0/16, on which its owner actually listens: `fd00:10:244:N::K` stands for 127.P.N.K
+// (`RangePlace.twin`). Likewise, 10.208.N.K stands for 127.P.N.K in a cluster that spans machines (`advertised.ts`).
 
 import type { RangePlace } from '../../io/sockets/index.js'
 import { assert, familyOf, formatIp, ipAt, parseIpRange } from '../../runtime/std/index.js'
@@ -12,11 +13,11 @@ import { overlaps, standInPrefix, standInRange } from './advertised.js'
 import { addressIn, placeOf } from './node-address.js'
 
 export interface AddressGround {
-  readonly podOctet: number // P: node N is 127.P.N.1, its pods the rest of 127.P.N.0/24.
-  readonly serviceOctet: number // Services are 127.S.0.0/16, unless they are given another range.
-  /** Present: these count instead. */
+  readonly podOctet: number // The octet P. Node N has 127.P.N.1, and its pods have the rest of 127.P.N.0/24.
+  readonly serviceOctet: number // The octet S. Services use 127.S.0.0/16, unless the user specifies another range.
+  /** If set, these ranges replace the loopback ranges. */
   readonly routed?: Partial<RoutedRanges> | undefined
-  /** Other machines may be part of it. */
+  /** Whether other machines may join the cluster. */
   readonly isAdvertised?: boolean | undefined
   /** This process's index among those that form one cluster, below `membersMax`. Default: 0. */
   readonly member?: number | undefined
@@ -24,18 +25,18 @@ export interface AddressGround {
 
 /** Ranges that are not loopback. */
 interface RoutedRanges {
-  /** A /16: node N has its Nth /24. */
+  /** A /16 range, of which node N has the Nth /24. */
   readonly pods: string
-  /** Unless they are given another. */
+  /** The Service range, unless the user specifies another one. */
   readonly services: string
 }
 
-/** As kind has them. */
+/** These match the defaults of kind. */
 export const routedRanges: RoutedRanges = { pods: '10.244.0.0/16', services: '10.96.0.0/16' }
 /** The range of the device that connects a network namespace to the outside. */
 export const uplinkRange = '10.0.2.0/24'
 
-/** Why Services cannot have the range that the user has `given` beside routed pods. */
+/** Returns an error message if the user's Service range cannot be used in a cluster with routed pods. */
 export function routedFault(given: string): string | undefined {
   const advice = `leave out --service-cluster-ip-range, or give a range such as ${routedRanges.services}`
   if (given.includes(':')) return `real containers have no IPv6 addresses: ${advice}`
@@ -47,7 +48,7 @@ export function routedFault(given: string): string | undefined {
   return taken && `the Services' range ${given} overlaps ${taken[0]}, which is for ${taken[1]}: ${advice}`
 }
 
-// Which of 127.P.N.0/24 are no node's.
+// The subnets 127.P.N.0/24 that belong to no node, and the fixed host indexes in them.
 const apiserversNet = 0
 const dnsPlace = 5
 const apiserverPlace = 10
@@ -56,13 +57,13 @@ const balancersNet = 255
 const netPrefix = ({ podOctet, routed }: AddressGround, net: number): string =>
   `${routed?.pods?.split('.', 2).join('.') ?? `127.${podOctet}`}.${net}`
 
-/** `index`: of the node, from 0. */
+/** `index` is the node's zero-based index. */
 export const nodePrefix = (ground: AddressGround, index: number): string =>
   ground.isAdvertised === true ? `${standInPrefix(ground.member ?? 0)}.${index + 1}` : netPrefix(ground, index + 1)
-/** Used if there are several API servers, or if pods are routed. */
+/** Returns an API server's own address. It is used if there are several API servers, or if pods are routed. */
 export const apiserverAddress = (ground: AddressGround, index: number): string =>
   addressIn(netPrefix(ground, apiserversNet), apiserverPlace + index)
-/** The addresses of each of these machines: those with an apiserver, and nodes. */
+/** Maps each control plane machine to its API server's address, and each node to its address range. */
 export const machineRanges = (ground: AddressGround, controls: readonly string[], nodes: readonly string[]): Record<string, string> =>
   Object.fromEntries([
     ...controls.map((machine, index) => [machine, apiserverAddress(ground, index)]),
@@ -70,11 +71,14 @@ export const machineRanges = (ground: AddressGround, controls: readonly string[]
   ])
 export const balancerRange = ({ podOctet }: AddressGround): string => `127.${podOctet}.${balancersNet}.0/24`
 
-/** Where services get their addresses from the start; `given` by the user, with a comma between those of two families, or ''. */
+/**
+ * Returns the initial Service ranges. `given` is the user's comma-separated list with one range per IP family, or empty
+ * for the default.
+ */
 export const serviceRanges = ({ serviceOctet, routed }: AddressGround, given: string): readonly string[] =>
   given === '' ? [routed?.services ?? `127.${serviceOctet}.0.0/16`] : given.split(',')
 
-/** The address there with that number; the first is the API's own. */
+/** Returns the address with the given index in the primary Service range. The first address belongs to the `kubernetes` Service. */
 export function serviceAddress(ground: AddressGround, given: string, index: number): string {
   const range = parseIpRange(serviceRanges(ground, given)[0] as string)
   assert(range !== undefined, 'services have no range', { given })
@@ -83,7 +87,7 @@ export function serviceAddress(ground: AddressGround, given: string, index: numb
 
 const sixPrefix = (net: number): string => (net === 0 ? 'fd00:10:244::' : `fd00:10:244:${net.toString(16)}::`)
 
-/** What addresses begin with that are `four` in IPv4: once for each family of the cluster, in their order. */
+/** Returns a subnet's address prefix in each IP family of the cluster, primary family first. */
 const prefixesOf = (given: string, four: string, net: number): readonly string[] =>
   given.split(',').map(range => (familyOf(range) === 'IPv4' ? four : sixPrefix(net)))
 
@@ -97,22 +101,28 @@ export const dnsAddress = (ground: AddressGround, given: string): string =>
 export const balancerPrefixes = ({ podOctet, isAdvertised }: AddressGround, given: string): readonly string[] =>
   prefixesOf(given, `${isAdvertised === true ? standInPrefix(0) : `127.${podOctet}`}.${balancersNet}`, balancersNet)
 
-/** By which the cluster knows an apiserver that listens at `address`; `index`: of several, or of the only one. */
+/**
+ * Returns the address by which the cluster reaches the API server that listens at `address`. `index` is its position
+ * among the API servers.
+ */
 export const apiserverName = (given: string, address: string, index: number): string =>
   isSixFirst(given) ? addressIn(sixPrefix(apiserversNet), apiserverPlace + index) : address
 
 const isSixFirst = (given: string): boolean => familyOf(given.split(',')[0] as string) === 'IPv6'
 
-/** All addresses of who has that one: `prefix` is that of the second family, if there is one. */
+/** Returns the address, followed by its counterpart in the second IP family if `prefix` for that family is set. */
 export const withTwin = (address: string, prefix: string | undefined): readonly string[] =>
   prefix === undefined || address === '' ? [address] : [address, addressIn(prefix, placeOf(address))]
 
-/** Every range that is the cluster's. `machines`: those of its nodes; `api`: where its only apiserver listens. */
+/**
+ * Returns all address ranges of the cluster. `machines` lists the machines of its nodes. `api` is the API server's
+ * address if there is only one.
+ */
 export function rangePlaces(ground: AddressGround, given: string, machines: readonly string[], api?: string): readonly RangePlace[] {
   const nets = machines.map((machine, index) => ({ net: index + 1, machine }))
   const own = [...nets, { net: apiserversNet }].map(({ net, ...on }) => ({ range: `${netPrefix(ground, net)}.0/24`, ...on }))
   const services = given === '' && ground.routed === undefined ? [] : serviceRanges(ground, given).map(range => ({ range }))
-  // Services leave 127.S.0.0/16 to clients of other machines.
+  // Services do not use 127.S.0.0/16 in this mode, so it is free for clients from other machines.
   const guests = ground.isAdvertised === true ? [{ range: `127.${ground.serviceOctet}.0.0/16`, isForGuests: true }] : []
   if (ground.routed?.pods !== undefined)
     return [...own, ...services, { range: ground.routed.pods }, { range: balancerRange(ground) }, ...guests]
@@ -126,7 +136,7 @@ export function rangePlaces(ground: AddressGround, given: string, machines: read
   return [...own, ...services, ...named, ...only]
 }
 
-/** Load balancers have the same addresses whichever member hands them out. */
+/** Returns the alias ranges of a cluster that spans machines. Load balancers have the same addresses whichever member assigns them. */
 function advertisedPlaces(ground: AddressGround, nets: readonly { readonly net: number; readonly machine: string }[]): RangePlace[] {
   const { podOctet, member = 0 } = ground
   const named = (prefix: string, net: number) => ({ range: `${prefix}.${net}.0/24`, twin: `127.${podOctet}.${net}.0/24`, isFirst: true })

@@ -9,13 +9,13 @@ import { parseIp, scopeOf } from '../../runtime/std/index.js'
 import { overlaps, standInPrefix, standInRange } from './advertised.js'
 import { uplinkRange } from './cluster-addresses.js'
 
-/** The name starts as those of pods' links do, so the same rules apply to it, including NetworkPolicies. */
+/** The name has the same prefix as the links of pods, so the same rules apply to it, including NetworkPolicies. */
 export const hostLinkName = 'podhost'
 const hostEnd = 'kabuki0'
 /** The source address of the host's programs. A cluster with real containers has no second member, so this range is free. */
 const hostAddress = `${standInPrefix(1)}.0.2`
 const controlAddress = `${standInPrefix(0)}.0.1`
-// The same as for pods, in lib/containers/pod-network/routes.ts.
+// Pod links use the same options in lib/containers/pod-network/routes.ts.
 const linkOptions = 'address ee:ee:ee:ee:ee:ee arp off'
 
 const guard = [
@@ -25,7 +25,7 @@ const guard = [
   `add rule ip kabuki input iifname ${hostEnd} ct state != { established, related } reject`
 ].join('; ')
 
-/** `pid`: a process in the cluster's namespace. `destinations`: the addresses and pod ranges of real nodes. */
+/** `pid` is a process in the cluster's network namespace. `destinations` lists the addresses and pod ranges of real nodes. */
 export function hostLinkCommands(pid: number, destinations: readonly string[]): string[] {
   const inside = `nsenter -t ${pid} -n ip`
   const route = (to: string): string => `${inside} route replace ${to} dev ${hostLinkName} src ${controlAddress}`
@@ -41,7 +41,7 @@ export function hostLinkCommands(pid: number, destinations: readonly string[]): 
   ]
 }
 
-/** A node reports its own address, and could name a link-local one. */
+/** Destinations are checked because a node reports its own address, which could be link-local. */
 function isRoutable(destination: string): boolean {
   const ip = parseIp(destination)
   return ip === undefined || (scopeOf(ip) === undefined && !overlaps(uplinkRange, destination))

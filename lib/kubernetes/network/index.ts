@@ -1,4 +1,4 @@
-// network: the addresses of a cluster, and the protocol of its Ingress router.
+// Exports the address layout of a cluster and the protocol of its Ingress router.
 
 export { clusterPodRange, hostAlias } from '../../io/sockets/index.js'
 export { advertisedFault, membersMax, realNodeRange, realNodesMax, simulatedPrefix, standInRange } from './advertised.js'

@@ -1,6 +1,8 @@
-// NodeAddress: a node and its pods have addresses that begin alike, and the first of them is the node's own. Pure.
+// Pure functions for the addresses of a node and its pods. They share a prefix, and the first address belongs to the
+// node.
 //
-// What they begin with is written `127.9.2`, or `fd00:10:244:2::`. The rest is one number, in IPv6 of base 16.
+// A prefix is written as `127.9.2` or `fd00:10:244:2::`. It is followed by a single host index, which is hexadecimal in
+// IPv6.
 
 import { formatIp, parseIp } from '../../runtime/std/index.js'
 
@@ -18,7 +20,10 @@ export const nodeAddressIn = (prefix: string): string => addressIn(prefix, 1)
 
 export const nodeAddressOf = (address: string): string => nodeAddressIn(prefixOf(address))
 
-/** Where a `hostPort` is served: at its `hostIP`, or else at its node and at 127.0.0.1. In no spelling is that all addresses of the host. */
+/**
+ * Returns the addresses on which a `hostPort` is served: its `hostIP`, or else the node's address and 127.0.0.1. A
+ * wildcard `hostIP`, in any notation, never binds all addresses of the host.
+ */
 export function hostPortAddresses(node: string, hostIP: string): readonly string[] {
   const ip = parseIp(hostIP)
   return ip === undefined || ['0.0.0.0', '::'].includes(formatIp(ip)) ? [node, '127.0.0.1'] : [formatIp(ip)]

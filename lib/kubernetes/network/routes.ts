@@ -1,49 +1,60 @@
-// Routes: what an administrator has to route so that the pods of all machines reach each other, and what of it this machine lacks. Pure.
+// Pure functions that compute the routes an administrator must add so that pods on all machines can reach each other,
+// and which of them this machine lacks.
 //
-// Guarantee: a command holds nothing but addresses that were parsed and written anew. A node writes its own status, and commands are run as root.
+// The commands contain only addresses that were parsed and formatted again. This matters because a node writes its own
+// status, and the commands are run as root.
 
 import { clusterPodRange, contains } from '../../io/sockets/index.js'
 import { formatIp, isFour, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import { allStandInsRange, overlaps, standInRange } from './advertised.js'
 import { hostLinkCommands } from './host-link.js'
 
-/** What is read of a Node. */
+/** The fields of a Node that routing needs. */
 export interface RoutedNode {
   readonly metadata: { readonly name?: string }
   readonly spec?: { readonly podCIDR?: string }
   readonly status?: { readonly addresses?: readonly { readonly type: string; readonly address: string }[] }
 }
 
-/** What a kabuki with an advertised address knows without the API. */
+/** The network state that a kabuki process with an advertised address knows without calling the API. */
 export interface NetworkStatus {
   readonly address: string
-  /** All that are one cluster, this one too. */
+  /** All kabuki processes of the cluster, including this one. */
   readonly kabukis: readonly { readonly number: number; readonly address: string }[]
-  /** This machine has the addresses of its stand-ins. */
+  /** Whether the addresses of this machine's stand-ins are routed to it locally. */
   readonly isRouted: boolean
-  /** With real containers: a process in the cluster's network namespace. `isRouted` and `routes` then describe that namespace. */
+  /**
+   * The PID of a process in the cluster's network namespace, if containers are real. `isRouted` and `routes` then
+   * describe that namespace.
+   */
   readonly namespacePid?: number
-  /** Ports that other machines cannot reach, each with the system's code: `UDP 10.208.1.1:53 EACCES`. */
+  /** The ports that other machines cannot reach, each with the system's error code, such as `UDP 10.208.1.1:53 EACCES`. */
   readonly failing: readonly string[]
-  /** The ranges that this machine has routes to, without the default route. Absent: the system does not tell. */
+  /**
+   * The ranges that this machine has routes to, without the default route. It is absent if the operating system does
+   * not report them.
+   */
   readonly routes?: readonly string[] | undefined
 }
 
 export interface RoutedMachine {
-  /** A real node's, or `kabuki-N`. */
+  /** The name of a real node, or `kabuki-N` for a kabuki process. */
   readonly name: string
   readonly address: string
   readonly isKabuki: boolean
-  /** The machine's pod range. A kabuki's also has its DNS server. */
+  /** The machine's pod range. For a kabuki process, it also contains the DNS server. */
   readonly range: string
   readonly namespacePid?: number
 }
 
 const rangeBitsMin = 96 + 16
-/** Linux leaves these ports to root. The setting belongs to a network namespace. */
+/** Allows ports below 1024, which Linux reserves for root. The setting applies per network namespace. */
 export const lowPortsCommand = 'sysctl -w net.ipv4.ip_unprivileged_port_start=0'
 
-/** Kabukis first. A simulated node is on no machine, and a real one is left out until it has an address and a range. */
+/**
+ * Lists the kabuki processes and then the real nodes. Simulated nodes are omitted, and so are real nodes that have no
+ * address or pod range yet.
+ */
 export function routedMachines(
   { kabukis, namespacePid }: Pick<NetworkStatus, 'kabukis' | 'namespacePid'>,
   nodes: readonly RoutedNode[]
@@ -70,7 +81,7 @@ export function routedMachines(
   return [...own, ...real]
 }
 
-/** A node may register with any range, such as that of the whole internet. */
+/** Returns a real node's pod range if it is valid. A node could register with any range, even one that covers the whole internet. */
 function realRangeOf({ spec }: RoutedNode): string | undefined {
   const parsed = parseIpRange(spec?.podCIDR ?? '')
   if (parsed === undefined || parsed.bits < rangeBitsMin || !contains(clusterPodRange, formatIp(parsed.first))) return undefined
@@ -78,7 +89,7 @@ function realRangeOf({ spec }: RoutedNode): string | undefined {
   return overlaps(range, allStandInsRange) ? undefined : range
 }
 
-/** To be run as root there, as often as one likes. */
+/** Returns the commands to run as root on the given machine. They are idempotent. */
 export function routeCommands(on: Pick<RoutedMachine, 'address'>, machines: readonly RoutedMachine[]): string[] {
   const destinationsOf = ({ address, range, isKabuki }: RoutedMachine): string[] =>
     isKabuki ? [] : address === on.address ? [range] : [range, address]
@@ -89,7 +100,7 @@ export function routeCommands(on: Pick<RoutedMachine, 'address'>, machines: read
   })
 }
 
-/** What keeps pods of different machines apart, as far as this one can tell. */
+/** Lists what is missing for pods on different machines to reach each other, as far as this machine can detect. */
 export function networkGaps(network: NetworkStatus, nodes: readonly RoutedNode[]): string[] {
   const machines = routedMachines(network, nodes)
   const own = machines.find(({ address }) => address === network.address)

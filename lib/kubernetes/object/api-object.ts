@@ -1,8 +1,8 @@
-// API objects: what every Kubernetes object has in common, JSON-shaped.
+// The types that all Kubernetes objects share, in their JSON form.
 //
-// Timestamps are RFC 3339 strings, quantities strings, absent fields are absent (never undefined, never null: the
-// schema walk removes nulls as Go's decoder does). Types are mutable; who may mutate is said where an object is
-// handed over. An object read from a cache is frozen: clone it first.
+// Timestamps are RFC 3339 strings, and quantities are strings. An unset field is absent, never undefined or null,
+// because the schema walk removes nulls as Go's decoder does. The types are mutable, and each function that passes an
+// object on documents who may mutate it. An object from a cache is frozen and must be cloned first.
 
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json }
 
@@ -49,7 +49,10 @@ export interface ManagedFieldsEntry {
   subresource?: string
 }
 
-/** A set of field paths: `f:name` a field, `k:{…}` a map-list item by its keys, `v:…` a set item, `.` the item itself. */
+/**
+ * A set of field paths. `f:name` is a field, `k:{…}` is a list item identified by its keys, `v:…` is a set item, and
+ * `.` is the item itself.
+ */
 export interface FieldsV1 {
   [path: string]: FieldsV1
 }
@@ -75,14 +78,14 @@ export interface LabelSelector {
 
 export interface LabelSelectorRequirement {
   key: string
-  operator: string // In, NotIn, Exists, DoesNotExist
+  operator: string // One of In, NotIn, Exists and DoesNotExist.
   values?: string[]
 }
 
-/** metav1.Condition and its older cousins, which lack observedGeneration and add their own probe times. */
+/** Covers metav1.Condition and the older condition types, which lack observedGeneration and have their own probe times. */
 export interface Condition {
   type: string
-  status: string // True, False, Unknown
+  status: string // One of True, False and Unknown.
   observedGeneration?: number
   lastTransitionTime?: string
   lastUpdateTime?: string
@@ -113,7 +116,7 @@ export interface DeleteOptions {
   preconditions?: { uid?: string; resourceVersion?: string }
   ignoreStoreReadErrorWithClusterBreakingPotential?: boolean
   orphanDependents?: boolean
-  propagationPolicy?: string // Orphan, Background, Foreground
+  propagationPolicy?: string // One of Orphan, Background and Foreground.
   dryRun?: string[]
 }
 

@@ -1,7 +1,8 @@
-// Application: what server-side apply makes of a live object, a configuration and the entries of managedFields.
+// Server-side apply computes a new object from the live object, an applied configuration and the managedFields entries
+// (merge/update.go of sigs.k8s.io/structured-merge-diff).
 //
-// What the configuration states is merged in; what its applier stated before and nobody owns any more goes; a field that another manager
-// owns and that would change is a conflict. Nothing given is changed. (merge/update.go of sigs.k8s.io/structured-merge-diff)
+// The configuration is merged into the live object. Fields that the applier set earlier and that no manager owns any
+// longer are removed. Changing a field that another manager owns is a conflict. The inputs are never modified.
 
 import type { ApiObject, ManagedFieldsEntry } from './api-object.js'
 import {
@@ -35,10 +36,10 @@ import {
 import { withZeros } from './zeros.js'
 
 export interface Application {
-  /** Merged, not yet decoded: it may hold nulls and values that are not in canonical form. */
+  /** The merged object. It is not decoded yet, so it may contain nulls and values that are not in canonical form. */
   readonly object: Record<string, unknown>
   readonly entries: ManagedFieldsEntry[]
-  /** What it takes from others: allowed if forced. */
+  /** The fields that the apply takes from other managers, which is allowed only if it is forced. */
   readonly conflicts: readonly Conflict[]
 }
 
@@ -49,11 +50,11 @@ export interface Conflict {
 
 type Configuration = Record<string, unknown>
 
-/** What is wrong with a configuration by its schema; undefined: nothing. */
+/** Returns an error message if the configuration does not match its schema. */
 export const conformityFault = (stated: Configuration, { schemaName, schemas }: TypedBy): string | undefined =>
   faultOf(stated, { ref: schemaName }, schemas)
 
-/** What of it would replace the live object's as a whole. */
+/** Returns the paths in the configuration whose values would replace the live value as a whole. */
 export const atomicsIn = (stated: Configuration, { schemaName, schemas }: TypedBy): readonly string[] =>
   atomicPaths(stated, { ref: schemaName }, schemas)
 
@@ -61,21 +62,22 @@ export const atomicsIn = (stated: Configuration, { schemaName, schemas }: TypedB
 export const mergeBase = (live: ApiObject, { schemaName, schemas }: TypedBy): Configuration =>
   withZeros(schemas, schemaName, withoutEntries(live))
 
-/** The live object with what is stated, whoever owns it. */
+/** Merges the configuration into the live object, ignoring field ownership. */
 export const mergeStated = (live: Configuration, stated: Configuration, { schemaName, schemas }: TypedBy): Configuration =>
   merge(live, stated, { ref: schemaName }, schemas)
 
-/** What an applier comes to own by it. */
+/** Returns the fields that an applier owns after applying the configuration. */
 export const fieldsStated = (stated: Configuration, { schemaName, schemas }: TypedBy, reset: FieldSet = {}): FieldSet =>
   without(fieldsOf(stated, { ref: schemaName }, schemas), reset)
 
-/** `object` without those of the fields `left` that are in none of the sets `kept`. All are of one version. */
+/** Removes the fields in `left` from the object, except those in one of the `kept` sets. All sets must use the same API version. */
 export const withoutFields = (object: Configuration, left: FieldSet, kept: readonly FieldSet[], typed: TypedBy): Configuration =>
   prune(object, left, [...kept, identity], { ref: typed.schemaName }, typed.schemas)
 
 /**
- * `live` undefined: the configuration is all there will be. Entries of other versions name other fields, and stay as they are. Whoever can
- * convert settles them, and gives the merged object as it is `pruned`.
+ * Applies a configuration. If `live` is undefined, the configuration becomes the whole object. Entries of other API
+ * versions use different field names and are left unchanged. A caller that can convert between versions must update
+ * those entries itself, and pass the merged and pruned object as `pruned`.
  */
 export function applyConfiguration(
   live: ApiObject | undefined,
@@ -96,7 +98,7 @@ export function applyConfiguration(
   const kept = [fields, ...others.map(entry => entry.fieldsV1 ?? {})]
   const object = pruned ?? withoutFields(mergeStated(before, stated, typed), last?.fieldsV1 ?? {}, kept, typed)
   const changes = changesOf(before, object, typed, applier.reset, true)
-  // An applier that changes nothing keeps the time of its last change, or has none.
+  // An apply that changes nothing keeps the time of the applier's last change, if it has one.
   if (isEmptySet(changes.gone) && deepEqual(before, object)) {
     if (last?.time === undefined) delete mine.time
     else mine.time = last.time
@@ -105,7 +107,7 @@ export function applyConfiguration(
   return { object, entries: sorted([...ours, ...settled.entries]), conflicts: settled.conflicts }
 }
 
-/** What the entries of one version lose by changes in that version. Others stay as they are. */
+/** Removes changed fields from the entries of one API version, and reports the conflicts. Entries of other versions are unchanged. */
 export function settle(
   entries: readonly ManagedFieldsEntry[],
   apiVersion: string,
@@ -126,7 +128,7 @@ const identity: FieldSet = { 'f:metadata': { 'f:name': {} } }
 const entriesOf = (live: ApiObject, applier: FieldManager, typed: TypedBy): ManagedFieldsEntry[] =>
   live.metadata.managedFields ?? updateManagedFields(live, undefined, { ...applier, manager: 'before-first-apply' }, typed, [])
 
-/** The fields of an earlier configuration that the live object still has as they were stated. */
+/** Returns the fields of an earlier configuration that still have the same values in the live object. */
 export function statedFields(stated: Configuration, live: ApiObject, { schemaName, schemas }: TypedBy): FieldSet {
   const schema = { ref: schemaName }
   const { changed, removed } = compare(stated, withoutEntries(live), schema, schemas)

@@ -1,3 +1,3 @@
-// Canonical: the form in which a text of the API is stored, or why it has none.
+// The result of converting an API string to the canonical form in which it is stored.
 
 export type Canonical = { readonly text: string } | { readonly error: string }

@@ -1,6 +1,6 @@
-// Conditions: what an object's controllers say of it, one entry a type.
+// Functions for an object's status conditions, of which there is one per type.
 //
-// lastTransitionTime changes only when the status does. Functions return new lists and leave the given ones alone.
+// `lastTransitionTime` changes only when the status does. The functions never modify the lists that they are given.
 
 import type { Condition } from './api-object.js'
 import { formatTime } from './timestamp.js'
@@ -11,7 +11,7 @@ export const findCondition = (conditions: readonly Condition[] | undefined, type
 export const isConditionTrue = (conditions: readonly Condition[] | undefined, type: string): boolean =>
   findCondition(conditions, type)?.status === 'True'
 
-/** The list with that condition set; the same list if nothing would change. */
+/** Returns the list with the condition set, or the same list if nothing would change. */
 export function setCondition(conditions: readonly Condition[] | undefined, condition: Condition, nowMs: number): readonly Condition[] {
   const old = findCondition(conditions, condition.type)
   const changed = old === undefined || old.status !== condition.status

@@ -1,7 +1,7 @@
-// Fields: a strict look at what a user wrote into a configuration.
+// A strict reader for configuration that a user wrote.
 //
-// Who reads it asks for each field by name, and gets a value that is right or the default. What is wrong, and what nobody asked for, is told
-// with its path: nothing is accepted and ignored.
+// The caller requests each field by name and gets either a valid value or the default. Invalid fields, and fields that
+// were never requested, are reported with their paths. No field is silently ignored.
 
 import { getOwn, goDurationMs } from '../../runtime/std/index.js'
 import { isMap } from './meta.js'

@@ -1,5 +1,6 @@
-// ConversionText: what upstream's converter of unstructured data says where its decoder says something else (apimachinery, runtime/converter.go).
-// Results of strategic patches and of server-side apply go through that converter.
+// Formats a decoding failure like upstream's unstructured converter, whose messages differ from its JSON decoder's
+// (apimachinery, runtime/converter.go). The results of strategic merge patches and of server-side apply go through that
+// converter.
 
 import type { Failure } from './validate-schema.js'
 
@@ -9,7 +10,8 @@ export function conversionText({ message, mismatch }: Failure): string {
   const given = kindOf(mismatch.value)
   if (form === 'struct') return `cannot restore struct from: ${given}`
   if (form === 'map' || form === 'slice') return `cannot restore ${form} from ${given}`
-  // Go turns a whole number into a text of one character, and one number into another: that it does not is said in other words.
+  // Go could convert an integer to a one-character string, or one numeric type to another. The converter rejects these
+  // cases with a different message.
   const isConvertible = form === 'string' ? given === 'int64' : form !== 'bool' && (given === 'int64' || given === 'float64')
   return isConvertible ? `cannot convert ${given} to ${goType}` : `unrecognized type: ${form}`
 }

@@ -1,5 +1,8 @@
-// Custom: tells the objects of CustomResourceDefinitions from built-in ones by their group alone, for code that has no discovery.
+// Distinguishes custom resources from built-in objects by their API group alone, for code that has no discovery information.
 
-/** A custom kind may have the name of a built-in one, as Knative's Service has. Those in a group of `*.k8s.io`, such as Gateway, count as built-in. */
+/**
+ * The kind is not checked, because a custom kind may share its name with a built-in one, as Knative's Service does.
+ * Kinds in a `*.k8s.io` group, such as Gateway, count as built-in.
+ */
 export const isCustom = ({ apiVersion = '' }: { readonly apiVersion?: string }): boolean =>
   apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')

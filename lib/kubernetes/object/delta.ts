@@ -1,9 +1,10 @@
-// Delta: what one state of an object has that the state before had not, for a reader who keeps that one. It is JSON of the object's own form, with
-// the members that differ, down to the second level: `{…,"metadata":{"resourceVersion":"8",…},"spec":{"nodeName":"n1"}}`. It always says the kind
-// and the name, so that traces can tell what it is about. Neither a delta nor an excerpt has managedFields, which no component reads.
+// A delta holds the changes between two versions of an object, for a reader that has the earlier version. It is JSON in
+// the object's own shape, with only the members that differ, down to the second level:
+// `{…,"metadata":{"resourceVersion":"8",…},"spec":{"nodeName":"n1"}}`. It always includes the kind and the name, so
+// that traces can identify the object. Deltas and excerpts omit managedFields, which no component reads.
 //
-// Guarantee: `withDelta` gives the later state, with its members in their order. Where it could not, there is no delta: if a member is gone or has
-// moved, or has become or was a null, which readers take out.
+// `withDelta` reproduces the later version, including the order of its members. No delta is produced if that is
+// impossible: if a member was removed or moved, or changed from or to null, which readers strip.
 
 import type { ApiObject } from './api-object.js'
 import type { Members } from './members.js'
@@ -12,15 +13,15 @@ const comma = 0x2c
 const opening = 0x7b
 const closing = 0x7d
 const always: readonly string[] = ['kind', 'apiVersion', 'metadata']
-/** What is larger is written into a buffer of its own. */
+/** Larger objects get their own buffer instead of the shared scratch buffer. */
 const scratchBytes = 16 << 10
-/** Fewer are copied faster one by one than through a view. */
+/** Shorter ranges are faster to copy byte by byte than through a subarray. */
 const viewBytesMin = 48
 const scratch = new Uint8Array(scratchBytes)
 
 /**
- * The object without managedFields. `only`: its members but for kind, apiVersion and metadata; undefined: all.
- * The bytes are good until the next excerpt or delta is made.
+ * Returns the object's JSON without managedFields. If `only` is set, it selects the members to include besides kind,
+ * apiVersion and metadata. The bytes are valid only until the next excerpt or delta is made.
  */
 export function excerptOf(object: Members, only?: readonly string[]): Uint8Array {
   const out = new Output(object)
@@ -36,7 +37,7 @@ export function excerptOf(object: Members, only?: readonly string[]): Uint8Array
   return out.end()
 }
 
-/** As `excerptOf`, but without what was the same before. Undefined: no delta can tell it. */
+/** Like `excerptOf`, but omits unchanged members. Returns undefined if a delta cannot express the change. */
 export function deltaOf(before: Members, after: Members, only?: readonly string[]): Uint8Array | undefined {
   const out = new Output(after)
   let old = 0
@@ -56,7 +57,7 @@ export function deltaOf(before: Members, after: Members, only?: readonly string[
   return old < before.count ? undefined : out.end()
 }
 
-/** What the delta leaves alone is shared with `old`. The objects that this makes are frozen. */
+/** Applies a delta. Unchanged values are shared with `old`, and newly created objects are frozen. */
 export function withDelta<T extends ApiObject>(old: T, delta: ApiObject): T {
   const object = joined(old, delta) as Struct
   for (const name in delta) {
@@ -71,11 +72,11 @@ type Struct = Record<string, unknown>
 
 const isStruct = (value: unknown): value is Struct => typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** A spread of frozen objects is slower, but only it keeps a key `__proto__`. */
+/** Spreading frozen objects is slower than `Object.assign`, but only a spread preserves a key named `__proto__`. */
 const joined = (a: object, b: object): object =>
   Object.hasOwn(a, '__proto__') || Object.hasOwn(b, '__proto__') ? { ...a, ...b } : Object.assign({}, a, b)
 
-/** Adds what differs within a member that is an object in both. False: no delta can tell it. */
+/** Adds the differences within a member that is an object in both versions. Returns false if a delta cannot express them. */
 function addInner(out: Output, before: Members, oldOuter: number, after: Members, outer: number): boolean {
   const isMetadata = after.isNamed(outer, 'metadata')
   const managed = isMetadata ? after.findIn(outer, 'managedFields') : -1
@@ -106,7 +107,7 @@ function isAmong(object: Members, member: number, names: readonly string[]): boo
   return false
 }
 
-/** An object made of some members of another, and so never longer. */
+/** Writes a JSON object from selected members of a source object, so the output is never longer than the source. */
 class Output {
   readonly #source: Members
   readonly #bytes: Uint8Array
@@ -122,7 +123,7 @@ class Output {
     this.#copy(this.#source.from(member), this.#source.to(member))
   }
 
-  /** Begins a member that is an object: what is added until `close` is in it. */
+  /** Starts a nested object. Members that are added before `close` go into it. */
   open(member: number): void {
     this.#copy(this.#source.from(member), this.#source.valueFrom(member) + 1)
   }

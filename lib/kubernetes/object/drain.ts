@@ -3,7 +3,7 @@
 import type { ApiObject } from './api-object.js'
 import { controllerOf } from './owner-references.js'
 
-/** The pods of DaemonSets and static pods would come back at once. */
+/** DaemonSet pods and static pods are skipped, because they would be recreated immediately. */
 export const isDrained = (pod: ApiObject): boolean =>
   controllerOf(pod)?.kind !== 'DaemonSet' && pod.metadata.annotations?.['kubernetes.io/config.mirror'] === undefined
 

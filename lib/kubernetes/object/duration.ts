@@ -1,8 +1,8 @@
-// Durations as people read them in `kubectl get`: two or three significant figures (apimachinery's duration.HumanDuration).
+// Formats durations as `kubectl get` shows them, with two or three significant figures (apimachinery's duration.HumanDuration).
 
 import { parseTime } from './timestamp.js'
 
-/** `5m`, `3d4h`. Clocks may differ by under two seconds before it is called invalid. */
+/** Returns a duration such as `5m` or `3d4h`. A negative duration of less than two seconds is tolerated as clock skew. */
 export function humanDuration(ms: number): string {
   const seconds = Math.trunc(ms / 1000)
   if (seconds < -1) return '<invalid>'
@@ -22,7 +22,7 @@ export function humanDuration(ms: number): string {
   return `${years}y`
 }
 
-/** How long ago; `<unknown>` where there is no time. */
+/** Formats the time since the timestamp, or returns `<unknown>` if there is none. */
 export function age(timestamp: string | undefined, nowMs: number): string {
   const then = timestamp === undefined ? undefined : parseTime(timestamp)
   return then === undefined ? '<unknown>' : humanDuration(nowMs - then)

@@ -1,9 +1,10 @@
-// Equality: whether two values are the same to Kubernetes (equality.Semantic in k8s.io/apimachinery).
+// Decides whether two values are equal to Kubernetes (equality.Semantic in k8s.io/apimachinery).
 //
-// Upstream compares Go values. There, an empty list or map equals a missing one, but a pointer to an empty struct does not:
-// `namespaceSelector: {}` selects all namespaces. JSON spells a map and a struct alike, so the schema tells them apart before anything is
-// compared. Decoding drops empty maps (validate-nodes.ts) and storing fills in the structs that are no pointers (zeros.ts). Any `{}` that
-// only one of two such objects has is therefore a difference.
+// Upstream compares Go values, where an empty list or map equals a missing one, but a pointer to an empty struct does
+// not. For example, `namespaceSelector: {}` selects all namespaces. Maps and structs look the same in JSON, so the
+// schema is used to distinguish them before any comparison. Decoding drops empty maps (`validate-nodes.ts`), and
+// storing fills in non-pointer structs (`zeros.ts`). A `{}` that appears in only one of two such objects is therefore a
+// real difference.
 
 import { deepEqual, isMap, setOwn, shallowCopy } from './meta.js'
 import { parseQuantity } from './quantity.js'

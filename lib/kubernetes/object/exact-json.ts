@@ -1,18 +1,19 @@
-// Exact JSON: text and plain data, with whole numbers as they are. JavaScript's numbers end at 2^53; custom objects hold those of Go's int64.
+// Parses and writes JSON without losing the precision of integers. JavaScript numbers are exact only up to 2^53, but
+// custom resources can hold any Go int64.
 //
-// Guarantee: a whole number of 64 bits comes out as it went in. One beyond 2^53 is a bigint in between, whatever the types say; all others, and
-// so nearly all objects, are read and written by JSON.parse and JSON.stringify alone.
+// Every 64-bit integer survives a round trip. One beyond 2^53 is held as a bigint, even where the TypeScript type says
+// number. Objects without such integers, which is nearly all of them, use only `JSON.parse` and `JSON.stringify`.
 
 import { endOfJsonString } from '../../runtime/std/index.js'
 import { setOwn } from './meta.js'
 import { wholeNumber } from './whole-number.js'
 
-const digitsMin = 16 // 2^53 has so many.
+const digitsMin = 16 // The number of digits in 2^53.
 
-/** As JSON.parse. */
+/** Like `JSON.parse`, but returns large integers as bigints. */
 export const readJson = (text: string): unknown => (hasLongNumber(text) ? readExactly(text) : JSON.parse(text))
 
-/** Whether a number may be too long: every sixteenth character is looked at. */
+/** Returns whether the text may contain an integer that is too large. Checking every sixteenth character is enough to find one. */
 function hasLongNumber(text: string): boolean {
   const { length } = text
   for (let at = digitsMin - 1; at < length; at += digitsMin) {
@@ -35,9 +36,9 @@ const wholeForm = /^-?\d{16,19}$/
 
 type Container = unknown[] | Record<string, unknown>
 
-/** No recursion: users nest as deep as they like. */
+/** This avoids recursion, because user input can be nested arbitrarily deep. */
 function readExactly(text: string): unknown {
-  JSON.parse(text) // Throws if it is none: from here on it is.
+  JSON.parse(text) // This throws on invalid JSON, so the code below can assume that the text is valid.
   const root: unknown[] = []
   const open: Container[] = [root]
   let name: string | undefined
@@ -69,7 +70,8 @@ function readExactly(text: string): unknown {
 // Writing ------------------------------------------------------------------------------------------
 
 let isMet = false
-// Where a text is only compared or shown, JSON.stringify goes on, with a number that is nearly the same.
+// This lets plain `JSON.stringify` write a bigint as an approximate number, which is enough for text that is only
+// compared or displayed.
 Object.defineProperty(BigInt.prototype, 'toJSON', {
   configurable: true,
   value(this: bigint): number {
@@ -78,14 +80,14 @@ Object.defineProperty(BigInt.prototype, 'toJSON', {
   }
 })
 
-/** As JSON.stringify. */
+/** Like `JSON.stringify`, but writes bigints exactly. */
 export function writeJson(value: unknown): string {
   isMet = false
   const text = JSON.stringify(value)
   return isMet ? writeExactly(value) : text
 }
 
-/** Half a character: no text that came as UTF-8 has it. Go makes it a question mark, too. */
+/** The marker is a lone surrogate, which cannot occur in text decoded from UTF-8. Go also replaces one with U+FFFD. */
 const mark = '\ud800'
 const marked = /"\\ud800(-?\d+)"(?!:)/g
 

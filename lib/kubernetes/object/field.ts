@@ -1,6 +1,7 @@
-// Field errors: what is wrong with which field, in upstream's words (k8s.io/apimachinery/pkg/util/validation/field).
+// Field errors describe what is wrong with a field, using upstream's messages
+// (k8s.io/apimachinery/pkg/util/validation/field).
 //
-// Paths are strings in upstream's spelling: `spec.containers[0].name`, `metadata.labels[a/b]`.
+// Paths are strings in upstream's format, such as `spec.containers[0].name` or `metadata.labels[a/b]`.
 
 import { writeJson } from './exact-json.js'
 import type { StatusCause } from './status.js'
@@ -8,7 +9,7 @@ import type { StatusCause } from './status.js'
 export interface FieldError {
   readonly reason: FieldErrorReason
   readonly field: string
-  readonly message: string // What follows "field: " in the error's text.
+  readonly message: string // The text that follows "field: " in the formatted error.
 }
 
 export type FieldErrorReason =
@@ -47,7 +48,7 @@ export const notSupported = (field: string, value: unknown, supported: readonly 
     supported.length === 0 ? '' : `supported values: ${supported.map(quote).join(', ')}`
   )
 
-/** A limit below zero means the limit itself is not told. */
+/** If `maxLength` is negative, the message does not mention the limit. */
 export const tooLong = (field: string, maxLength: number): FieldError =>
   fieldError('FieldValueTooLong', field, 'Too long', maxLength < 0 ? 'value is too long' : `may not be more than ${maxLength} bytes`)
 
@@ -59,24 +60,24 @@ export const tooMany = (field: string, count: number, max: number): FieldError =
     max < 0 ? 'has too many items' : `must have at most ${max} ${max === 1 ? 'item' : 'items'}`
   )
 
-// A megabyte can have a million faults, and each may quote all of it. Upstream lists them all; nobody reads so many.
+// Errors are limited, because a one-megabyte object can have a million errors that each quote all of it. Upstream lists them all.
 const faultsMax = 1000
 const faultCharactersMax = 16 << 10
 
-/** Stands for the faults that are not listed. */
+/** A placeholder for an error that is omitted from the list. */
 const unlisted: FieldError = { reason: 'FieldValueTooMany', field: '<nil>', message: 'Too many: further faults are not listed' }
 
-/** Whether faults are only counted by now: who looks for more may stop. */
+/** Returns whether further errors would only be counted, in which case validation may stop. */
 export const isOverfull = (faults: readonly FieldError[]): boolean => faults.at(-1) === unlisted
 
-/** Adds a fault. Once there are enough, or one is very long, further ones are counted but not put into words. */
+/** Adds an error. Once the list is full or an error is very long, further errors are counted but not formatted. */
 export function addFault(faults: FieldError[], make: () => FieldError): void {
   const last = faults.at(-1)
   const isEnough = last === unlisted || (last !== undefined && last.field.length + last.message.length > faultCharactersMax)
   faults.push(isEnough || faults.length >= faultsMax ? unlisted : make())
 }
 
-/** Those that a client is told of. */
+/** Returns the errors that are reported to the client, within the limits above. */
 export function listed(faults: readonly FieldError[]): readonly FieldError[] {
   const told: FieldError[] = []
   for (const fault of faults) {
@@ -86,10 +87,10 @@ export function listed(faults: readonly FieldError[]): readonly FieldError[] {
   return told
 }
 
-/** `field: Message` */
+/** Formats an error as `field: Message`. */
 export const fieldErrorText = (error: FieldError): string => `${error.field}: ${error.message}`
 
-/** One error bare, several in brackets, doubles once: as upstream's aggregate prints them. */
+/** Formats errors like upstream's aggregate. Duplicates are removed, and several errors are enclosed in brackets. */
 export function aggregateText(errors: readonly FieldError[]): string {
   const texts = [...new Set(errors.map(fieldErrorText))]
   return texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`
@@ -112,7 +113,7 @@ export const at = (path: string, key: number | string): string => `${path}[${key
 
 const pathCharactersMax = 2048
 
-/** `spec.containers[0].name`. A path is cut where it grows too long: one long key may lead to many faults. */
+/** Formats a path such as `spec.containers[0].name`. Long paths are truncated, because one long key can appear in many errors. */
 export function pathText(steps: readonly (string | number)[]): string {
   let text = ''
   for (const step of steps) {
@@ -131,7 +132,7 @@ function fieldError(reason: FieldErrorReason, field: string, what: string, detai
   return { reason, field: field === '' ? '<nil>' : field, message: detail === '' ? what : `${what}: ${detail}` }
 }
 
-/** Go's %q. */
+/** Quotes a string like Go's %q. */
 export function quote(text: string): string {
   const quoted = JSON.stringify(text)
   return quoted.includes('\\u00') ? quoted.replace(/\\(\\|u00([01][0-9a-f]))/g, controlText) : quoted
@@ -142,7 +143,7 @@ function controlText(escaped: string, _rest: string, code: string | undefined): 
   return code === '07' ? '\\a' : code === '0b' ? '\\v' : `\\x${code}`
 }
 
-// As upstream since 1.32: strings quoted, numbers and booleans bare, structures as JSON.
+// As in upstream since 1.32, strings are quoted, numbers and booleans are printed as they are, and structures are printed as JSON.
 function render(value: unknown): string {
   if (value === undefined || value === null) return 'null'
   if (typeof value === 'string') return quote(value)
@@ -150,5 +151,5 @@ function render(value: unknown): string {
   return typeof value === 'object' ? text.replace(/[<>&]/g, sign => signs[sign] as string) : text
 }
 
-/** As Go writes them within JSON, so that no browser takes it for a page. */
+/** Go escapes these characters in JSON, so that a browser does not mistake it for HTML. */
 const signs: Readonly<Record<string, string>> = { '<': '\\u003c', '>': '\\u003e', '&': '\\u0026' }

@@ -1,4 +1,5 @@
-// Field selectors: `status.phase=Running,spec.nodeName!=n1`. Equality only, and only of the fields a kind offers.
+// Parses and evaluates field selectors such as `status.phase=Running,spec.nodeName!=n1`. Only equality and inequality
+// are supported, and only for the fields that a kind makes selectable.
 
 export interface FieldRequirement {
   readonly field: string
@@ -21,16 +22,16 @@ const unknownText = (name: string, fields: SelectableFields | undefined): string
     ? (fields.refusal?.(name) ?? `field label not supported: ${name}`)
     : `${JSON.stringify(name)} is not a known field selector: only ${common.map(one => JSON.stringify(one)).join(', ')}`
 
-/** What a kind offers beyond its name. */
+/** The fields that a kind makes selectable in addition to `metadata.name`. */
 export interface SelectableFields {
   readonly names: readonly string[]
-  /** Its objects are in namespaces, and selected by them. */
+  /** Whether `metadata.namespace` is selectable. */
   readonly namespaced: boolean
-  /** How it refuses others, if not as most kinds do. */
+  /** Returns the error message for an unsupported field, if the kind does not use the standard one. */
   readonly refusal?: ((name: string) => string) | undefined
 }
 
-/** `fields`: undefined if the kind never has any of its own. Faults are upstream's words, for a BadRequest. */
+/** `fields` is undefined if the kind has no selectable fields of its own. Errors use upstream's BadRequest messages. */
 export function parseFieldSelector(text: string, fields: SelectableFields | undefined): FieldSelectorResult {
   const known = fields === undefined ? common : [...(fields.namespaced ? common : ['metadata.name']), ...fields.names]
   const requirements: FieldRequirement[] = []
@@ -44,7 +45,7 @@ export function parseFieldSelector(text: string, fields: SelectableFields | unde
   return { ok: true, selector: { requirements } }
 }
 
-/** A field that is not there is the empty string, as upstream's. */
+/** As in upstream, a missing field is treated as the empty string. */
 export function matchesFields(selector: FieldSelector, object: { field(name: string): string | undefined }): boolean {
   for (const { field, operator, value } of selector.requirements) {
     if (((object.field(field) ?? '') === value) !== (operator === '=')) return false
@@ -52,7 +53,7 @@ export function matchesFields(selector: FieldSelector, object: { field(name: str
   return true
 }
 
-/** The value the selector demands of that field, if it demands one: what lets a watch index by node or name. */
+/** Returns the value that the selector requires for a field, if any. This allows watches to be indexed by node or name. */
 export function exactField(selector: FieldSelector, field: string): string | undefined {
   return selector.requirements.find(requirement => requirement.field === field && requirement.operator === '=')?.value
 }

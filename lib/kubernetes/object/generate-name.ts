@@ -1,8 +1,8 @@
-// Generated names: generateName plus five random characters, as upstream's SimpleNameGenerator.
+// Generates names from `generateName` and five random characters, like upstream's SimpleNameGenerator.
 
 import { integerBelow, type Random } from '../../runtime/std/index.js'
 
-/** No vowels and no look-alikes, so that no word is made by chance and none is misread. */
+/** The alphabet has no vowels or look-alike characters, so that suffixes neither form words nor are misread. */
 export const nameAlphabet = 'bcdfghjklmnpqrstvwxz2456789'
 export const generatedLength = 5
 export const generatedNameMax = 63
@@ -19,8 +19,8 @@ export function generateName(base: string, random: Random): string {
 }
 
 /**
- * A hash made of the same alphabet (upstream's SafeEncodeString), for names that must not form words: `pod-template-hash`.
- * Each character is mapped by its code modulo the alphabet's size.
+ * Encodes a hash in the same alphabet (upstream's SafeEncodeString), for values such as `pod-template-hash` that must
+ * not form words. Each character is mapped by its code modulo the alphabet's size.
  */
 export function safeEncode(text: string): string {
   let encoded = ''

@@ -1,8 +1,8 @@
-// Go text: JSON values as Go's fmt prints them, where upstream's messages carry them: `map[name:web]`.
+// Formats JSON values like Go's fmt package, for upstream messages that contain values such as `map[name:web]`.
 
 import { writeJson } from './exact-json.js'
 
-/** `%v` */
+/** Formats a value like Go's `%v`. */
 export function goText(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[${value.map(goText).join(' ')}]`
@@ -10,7 +10,7 @@ export function goText(value: unknown): string {
   return String(value)
 }
 
-/** `%#v` */
+/** Formats a value like Go's `%#v`. */
 export function goSyntax(value: unknown): string {
   if (value === null || value === undefined) return 'interface {}(nil)'
   if (Array.isArray(value)) return `[]interface {}{${value.map(goSyntax).join(', ')}}`
@@ -20,7 +20,7 @@ export function goSyntax(value: unknown): string {
   return writeJson(value)
 }
 
-/** `%T` */
+/** Formats the type of a value like Go's `%T`. */
 export function goType(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return '[]interface {}'

@@ -1,4 +1,4 @@
-// object: what all API objects share: metadata, selectors, quantities, patches, errors, tables. Pure.
+// Pure code that all API objects share: metadata, selectors, quantities, patches, errors and tables.
 
 export type * from './api-object.js'
 export {

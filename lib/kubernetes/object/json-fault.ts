@@ -1,4 +1,5 @@
-// JSON fault: why a text is not JSON, or not a JSON object, in the words of Go's encoding/json, which upstream's answers carry.
+// Explains why a text is not JSON, or not a JSON object. The messages match Go's encoding/json, because upstream's
+// responses contain them.
 
 import { readJson } from './exact-json.js'
 import { nestingMax, sizeFault } from './size.js'
@@ -11,7 +12,7 @@ const blank = /[ \t\r\n]*/y
 const stringForm = /"(?:[ !#-[\]-\uffff]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y
 const endOfInput = 'unexpected end of JSON input'
 
-/** As JSON.parse, but what it throws says why as Go would, and it refuses what is too large to work on. */
+/** Like `JSON.parse`, but throws Go's error messages and rejects values that are too large to process. */
 export function parseJson(text: string): unknown {
   let value: unknown
   try {
@@ -30,7 +31,7 @@ const escapes = /\\u[dD][89abAB][\da-fA-F]{2}\\u[dD][c-fC-F][\da-fA-F]{2}|(\\u[d
 const withoutLoneSurrogates = (text: string): string =>
   /\\u[dD]/.test(text) ? text.replace(escapes, (found, lone) => (lone === undefined ? found : '\\ufffd')) : text
 
-/** Undefined: it is an object, or null. */
+/** Returns an error message unless the text is a JSON object or null. */
 export function jsonFault(text: string): string | undefined {
   let value: unknown
   try {
@@ -56,7 +57,7 @@ const contexts: Readonly<Record<Expected, string>> = {
 
 const words: Readonly<Record<string, string>> = { t: 'true', f: 'false', n: 'null' }
 
-/** Finds the first character that cannot be where it is. No recursion: users nest as deep as they like. */
+/** Finds the first invalid character. It avoids recursion, because user input can be nested arbitrarily deep. */
 class Scanner {
   readonly #text: string
   readonly #open: ('{' | '[')[] = []
@@ -78,7 +79,7 @@ class Scanner {
     }
   }
 
-  /** What may follow; undefined if the character cannot be here. */
+  /** Consumes one token and returns what may follow it, or undefined if the character is not allowed here. */
   #step(expected: Expected, character: string): Expected | undefined {
     const inside = this.#open[this.#open.length - 1]
     switch (expected) {
@@ -162,7 +163,7 @@ class Scanner {
   }
 }
 
-/** As Go quotes a character. */
+/** Quotes a character as Go does. */
 function quoted(character: string): string {
   if (character === "'") return "'\\''"
   if (character === '"') return `'"'`

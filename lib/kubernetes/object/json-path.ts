@@ -1,7 +1,7 @@
-// JSON path: where a printed column or a condition finds its value, in kubectl's dialect (client-go, util/jsonpath):
-// `.status.conditions[?(@.type=="Ready")].status`.
+// Evaluates JSONPath in kubectl's dialect (client-go, util/jsonpath), such as
+// `.status.conditions[?(@.type=="Ready")].status`. Printer columns and conditions use it to find their values.
 //
-// What is not there is not found, and no fault.
+// A missing field yields no values and is not an error.
 
 type Step =
   | { readonly kind: 'field'; readonly name: string }
@@ -10,17 +10,17 @@ type Step =
   | { readonly kind: 'either'; readonly paths: readonly (readonly Step[])[] }
   | { readonly kind: 'filter'; readonly left: Operand; readonly operator: string; readonly right: Operand | undefined }
 
-/** A path from the item at hand, or a value. */
+/** A filter operand is either a path relative to the current item or a literal. */
 type Operand = { readonly path: readonly Step[] } | { readonly value: unknown }
 
 export interface JsonPath {
-  /** All values found, in their order. */
+  /** Returns all matching values in order. */
   find(value: unknown): readonly unknown[]
 }
 
 const stepsMax = 64
 
-/** Undefined: it is no path. */
+/** Returns undefined if the text is not a valid path. */
 export function parseJsonPath(text: string): JsonPath | undefined {
   const steps = readSteps(text.trim())
   return steps === undefined ? undefined : { find: value => follow(steps, [value]) }
@@ -57,7 +57,7 @@ function readSteps(text: string): readonly Step[] | undefined {
   return steps
 }
 
-/** Where the bracket ends that is open at `from`; what is quoted counts for nothing. */
+/** Returns the index that closes the bracket that is open at `from`, or -1. Brackets inside quotes are ignored. */
 function closing(text: string, from: number): number {
   let depth = 1
   let quote = ''
@@ -143,6 +143,6 @@ function holds({ left, operator, right }: Extract<Step, { kind: 'filter' }>, ite
   if (operator === '==') return a === b
   if (operator === '!=') return a !== b
   if (typeof a !== typeof b || (typeof a !== 'number' && typeof a !== 'string')) return false
-  const [x, y] = [a as string, b as string] // Numbers and strings compare alike here.
+  const [x, y] = [a as string, b as string] // The cast is safe, because the same operators work for numbers and strings.
   return operator === '<' ? x < y : operator === '>' ? x > y : operator === '<=' ? x <= y : x >= y
 }

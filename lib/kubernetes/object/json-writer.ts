@@ -1,11 +1,12 @@
-// JsonWriter: plain data as the UTF-8 of its JSON, written straight into bytes.
+// Serializes plain data as JSON directly into UTF-8 bytes. Building a string and then encoding it takes 50% longer and
+// produces garbage.
 //
-// Guarantee: they are the bytes of the text of `writeJson`, except that the keys of maps are sorted, as Go sorts them. A JavaScript object
-// cannot keep that order for keys such as "10" and "9". To make the text and encode it takes half as long again, and leaves garbage.
+// The output equals that of `writeJson`, except that the keys of maps are sorted as in Go. A JavaScript object cannot
+// keep that order for keys such as "10" and "9".
 
 import { indexAt, type SchemaIndex, schemaIndexer } from './schema-index.js'
 
-/** Tells the maps in a value from its structs. */
+/** Records which objects in a value are maps and which are structs. */
 export type MapIndex = SchemaIndex<true>
 
 export const mapsOf = schemaIndexer(({ additionalProperties }) => additionalProperties !== undefined || undefined)
@@ -21,9 +22,9 @@ export const everyMap: MapIndex = {
 
 const encoder = new TextEncoder()
 
-/** What it keeps between two uses. Room for a larger object is given up after it. */
+/** The largest buffer that is kept between uses. A larger buffer is released after its object is written. */
 const keptBytesMax = 64 << 10
-/** A longer text is escaped and encoded faster by the engine. */
+/** Longer strings are escaped and encoded faster by the JavaScript engine. */
 const copiedLengthMax = 512
 
 const quote = 0x22
@@ -41,13 +42,13 @@ export class JsonWriter {
   #bytes = new Uint8Array(0)
   #length = 0
 
-  /** Starts anew, with JSON that ends in an open brace. */
+  /** Resets the writer and writes `head`, which must be JSON that ends in an opening brace. */
   begin(head: Uint8Array): void {
     this.#length = 0
     this.#copy(head)
   }
 
-  /** One more of the object that is open; none if the value is undefined. `maps` is the index of the open object. */
+  /** Writes a member of the open object, unless the value is undefined. `maps` is the index of the open object. */
   member(name: string, value: unknown, maps?: MapIndex): void {
     if (value === undefined) return
     if (this.#bytes[this.#length - 1] !== opening) this.#byte(comma)
@@ -61,7 +62,7 @@ export class JsonWriter {
     this.#byte(closing)
   }
 
-  /** All that was written, in bytes of the caller's own. */
+  /** Returns a copy of the written bytes. */
   take(): Uint8Array {
     const taken = this.#bytes.slice(0, this.#length)
     if (this.#bytes.length > keptBytesMax) this.#bytes = new Uint8Array(0)
@@ -91,7 +92,7 @@ export class JsonWriter {
     if (text.length > copiedLengthMax || !this.#asciiText(text)) this.#copy(encoder.encode(JSON.stringify(text)))
   }
 
-  /** False: it is not all printable ASCII, and nothing was written. */
+  /** Returns false and writes nothing if the string is not entirely printable ASCII. */
   #asciiText(text: string): boolean {
     const { length } = text
     const bytes = this.#room(2 * length + 2)

@@ -1,14 +1,19 @@
-// Label wording: since 1.35 the errors of label keys and values count bytes, not characters, and name a key differently.
+// Adapts label errors to the Kubernetes version. Since 1.35, they count bytes instead of characters and describe a
+// label key differently.
 //
-// Hundreds of rules check labels, and none of them knows the version. So their errors are reworded afterwards, which costs valid objects nothing.
+// Hundreds of validation rules check labels, and none of them knows the version. Their errors are therefore reworded
+// afterwards, which costs nothing for valid objects.
 
 import type { Gates } from '../gates/index.js'
 import type { FieldError } from './field.js'
 
-/** A label value and a DNS label that are too long have the same error: only the field tells them apart. A toleration blames its operator. */
+/**
+ * Matches the fields that hold label values. An overlong label value and an overlong DNS label have the same message,
+ * so only the field distinguishes them. A toleration reports an invalid value on its `operator` field.
+ */
 const valueFields = /(?:labels|selector|\.value|\.operator|values\[\d+\]|forZones\[\d+\]\.name)$/i
 
-/** `isOfLabels`: the text is about nothing but labels. */
+/** `isOfLabels` means that every length error in the text concerns a label. */
 export function labelWording(text: string, gates: Gates | undefined, isOfLabels = true): string {
   if (!gates?.has('LabelErrorsInBytes')) return text
   const lengths = isOfLabels ? /(part must be no more than \d+|no more than 63) characters/g : /(part must be no more than \d+) characters/g

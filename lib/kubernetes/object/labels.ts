@@ -1,7 +1,8 @@
-// Label selectors: the string form of list and watch (`app=web,tier in (a,b),!x`) and the object form in specs.
+// Handles label selectors in the string form of list and watch requests (`app=web,tier in (a,b),!x`) and in the object
+// form of specs.
 //
-// Both become a list of requirements, all of which must hold. No requirement selects everything; `nothing` selects nothing.
-// Faults are upstream's words (k8s.io/apimachinery/pkg/labels, apis/meta/v1/validation).
+// Both forms become a list of requirements that must all hold. An empty list selects everything, and `nothing` selects
+// no object. Errors use upstream's messages (k8s.io/apimachinery/pkg/labels, apis/meta/v1/validation).
 
 import { getOwn } from '../../runtime/std/index.js'
 import type { LabelSelector } from './api-object.js'
@@ -32,12 +33,15 @@ export function matchesLabels(selector: Selector, labels: Readonly<Record<string
   return true
 }
 
-/** The selector of an equality map, as Services have. An empty one selects everything; what null means is the caller's. */
+/**
+ * Converts an equality map, such as a Service's selector. An empty map selects everything. The caller must decide what
+ * a missing map means.
+ */
 export function selectorOfMap(labels: Readonly<Record<string, string>> | undefined): Selector {
   return { requirements: sorted(Object.entries(labels ?? {}).map(([key, value]) => ({ key, operator: '=', values: [value] }))) }
 }
 
-/** The selector of a LabelSelector: absent selects nothing, empty everything. Assumes it is valid. */
+/** Converts a valid LabelSelector. An absent selector selects nothing, and an empty one selects everything. */
 export function selectorOf(object: LabelSelector | undefined): Selector {
   if (object === undefined) return nothing
   const operators: Readonly<Record<string, LabelOperator>> = { In: 'in', NotIn: 'notin', Exists: 'exists', DoesNotExist: '!' }
@@ -51,18 +55,18 @@ export function selectorOf(object: LabelSelector | undefined): Selector {
   }
 }
 
-/** The string form: what Scale carries and `-l` takes. */
+/** Returns the string form, as used in a Scale object and by `kubectl -l`. */
 export function formatSelector(selector: Selector): string {
   return selector.requirements.map(formatRequirement).join(',')
 }
 
-/** The string form of a LabelSelector as kubectl prints it: `<none>` for everything. */
+/** Formats a LabelSelector as kubectl prints it, with `<none>` for an empty selector. */
 export function formatLabelSelector(object: LabelSelector | undefined): string {
   const text = formatSelector(selectorOf(object))
   return text === '' ? '<none>' : text
 }
 
-/** As Go prints a pointer to one, in events that scripts look for. */
+/** Formats a selector as Go prints a `*LabelSelector`. Scripts search events for this text. */
 export function selectorInGo(selector: LabelSelector | undefined): string {
   if (selector === undefined) return 'nil'
   const { matchLabels = {}, matchExpressions = [] } = selector
@@ -85,7 +89,7 @@ export function parseLabelSelector(text: string): SelectorResult {
   }
 }
 
-export const selectorTextMax = 65536 // Characters; a URL longer than this is refused before.
+export const selectorTextMax = 65536 // The limit is in characters. A longer URL is rejected before it reaches the parser.
 
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: string): FieldError[] {
   const errors: FieldError[] = []
@@ -180,7 +184,7 @@ function tokens(text: string): Token[] {
   return found
 }
 
-/** Upstream's grammar: requirement { ',' requirement }, by recursive descent. */
+/** A recursive descent parser for upstream's grammar: requirement { ',' requirement }. */
 class SelectorParser {
   readonly #tokens: readonly Token[]
   #next = 0

@@ -1,7 +1,9 @@
-// Managed fields: who set what of an object, as the entries of metadata.managedFields, for every write.
+// Updates metadata.managedFields on every write, to record which manager set which fields
+// (k8s.io/apimachinery/pkg/util/managedfields).
 //
-// An update gives its manager what it changed; an application gives its manager what the configuration states, and takes nothing from others
-// unless forced (application.ts). Nobody owns an object's identity. (k8s.io/apimachinery/pkg/util/managedfields)
+// An update makes its manager the owner of the fields that it changed. An apply makes its manager an owner of the
+// fields in the configuration, and takes fields from other managers only if it is forced (`application.ts`). The fields
+// that identify an object have no owner.
 
 import type { ApiObject, ManagedFieldsEntry, ObjectMeta } from './api-object.js'
 import { semanticEqual } from './equality.js'
@@ -26,8 +28,8 @@ export interface FieldManager {
   readonly manager: string
   readonly apiVersion: string
   readonly subresource?: string
-  readonly time: string // RFC 3339.
-  /** Fields that such a request cannot write, with all below them: nobody gains or loses them by it. */
+  readonly time: string // A timestamp in RFC 3339 format.
+  /** The fields, including their children, that this kind of request cannot write. The request does not affect their ownership. */
   readonly reset?: FieldSet
 }
 
@@ -36,14 +38,14 @@ export interface TypedBy {
   readonly schemaName: string
 }
 
-/** More managers of updates than this are merged into one, `ancient-changes`, oldest first (upstream's cap). */
+/** Beyond this number of Update entries, the oldest are merged into the manager `ancient-changes`, as in upstream. */
 const updateManagersMax = 10
 const managerBytesMax = 128
 const subresourceBytesMax = 256
 
 /**
- * Entries of an object after `manager` changed it from `old` (undefined: created it). `entries` are those so far. An object that is there and has
- * none is not tracked: somebody took them away on purpose.
+ * Returns the managedFields after `manager` has updated the object, or created it if `old` is undefined. `entries` are
+ * the current entries. An existing object without entries stays untracked, because a client removed them on purpose.
  */
 export function updateManagedFields(
   object: ApiObject,
@@ -60,19 +62,22 @@ export function updateManagedFields(
   if (isEmptySet(gained)) return entries.flatMap(left)
   const made = entryOf(manager, 'Update', gained)
   const mine = entries.find(entry => isSameManager(entry, made))
-  // It does not lose what it gains, so one that writes the same fields again keeps its very set.
+  // Fields that the manager gains are not removed first, so a manager that rewrites the same fields keeps the identical set object.
   if (mine !== undefined) made.fieldsV1 = ordered(union(difference(mine.fieldsV1 ?? emptySet, difference(gone, gained)), gained))
   return sorted(capped([...entries.filter(entry => entry !== mine).flatMap(left), made]))
 }
 
 export interface Changes {
-  /** Added, or set to another value. */
+  /** The fields that were added or set to another value. */
   readonly changed: FieldSet
-  /** Those and the removed ones: all that their owners lose. */
+  /** The changed and the removed fields, all of which their previous owners lose. */
   readonly gone: FieldSet
 }
 
-/** Compares two states in one version. Neither the entries nor the fields in `reset` count. An apply compares literally. */
+/**
+ * Compares two states of an object in the same API version, ignoring managedFields and the fields in `reset`.
+ * Server-side apply sets `isLiteral`.
+ */
 export function changesOf(before: object, after: object, typed: TypedBy, reset = emptySet, isLiteral = false): Changes {
   const { changed, removed } = compared(before, after, typed, skippedWith(reset).ofUpdate, isLiteral)
   return { changed, gone: union(changed, removed) }
@@ -81,20 +86,20 @@ export function changesOf(before: object, after: object, typed: TypedBy, reset =
 const compared = (before: object, after: object, { schemas, schemaName }: TypedBy, skipped: FieldSet, isLiteral = false): Comparison =>
   compare(before as Record<string, unknown>, after as Record<string, unknown>, schemas.get(schemaName) ?? {}, schemas, skipped, isLiteral)
 
-/** Most writes of a new object: all that it has is its creator's. */
+/** Returns the entries of a new object, whose creator owns all its fields. */
 function firstEntries(object: ApiObject, manager: FieldManager, typed: TypedBy): ManagedFieldsEntry[] {
-  // What Go writes as null or empty in any case was there before, and is changed.
+  // Fields that Go always writes, as null or empty, count as changed instead of added.
   const gained = owned(compared({}, object, typed, skippedWith(manager.reset ?? emptySet).ofCreation).changed)
   return isEmptySet(gained) ? [] : [entryOf(manager, 'Update', gained)]
 }
 
-/** Fields that are not even compared. */
+/** The fields that are excluded from comparison. */
 interface Skipped {
   readonly ofUpdate: FieldSet
   readonly ofCreation: FieldSet
 }
 
-const skipped = new WeakMap<FieldSet, Skipped>() // By what is reset, which is a constant of each kind.
+const skipped = new WeakMap<FieldSet, Skipped>() // This cache is keyed by the set of reset fields, which is a constant for each kind.
 
 function skippedWith(reset: FieldSet): Skipped {
   let known = skipped.get(reset)
@@ -105,7 +110,7 @@ function skippedWith(reset: FieldSet): Skipped {
   return known
 }
 
-/** The entry without those fields; none if it has no others. */
+/** Returns the entry without the given fields, or an empty list if no fields remain. */
 export function lessened(entry: ManagedFieldsEntry, gone: FieldSet): ManagedFieldsEntry[] {
   const fieldsV1 = difference(entry.fieldsV1 ?? emptySet, gone)
   return isEmptySet(fieldsV1) ? [] : [fieldsV1 === entry.fieldsV1 ? entry : { ...entry, fieldsV1 }]
@@ -119,14 +124,14 @@ export function entryOf(manager: FieldManager, operation: 'Apply' | 'Update', fi
   return entry
 }
 
-/** An applier is the same in whatever version it speaks. */
+/** An Apply entry belongs to the same manager regardless of its API version. */
 export const isSameManager = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): boolean =>
   a.manager === b.manager &&
   a.operation === b.operation &&
   (a.subresource ?? '') === (b.subresource ?? '') &&
   (a.operation === 'Apply' || a.apiVersion === b.apiVersion)
 
-/** The entries themselves are nobody's. */
+/** Returns the object without managedFields, which have no owner themselves. */
 export function withoutEntries(object: ApiObject): Record<string, unknown> {
   if (object.metadata.managedFields === undefined) return object as unknown as Record<string, unknown>
   const metadata: Record<string, unknown> = {}
@@ -134,7 +139,7 @@ export function withoutEntries(object: ApiObject): Record<string, unknown> {
   return Object.assign(shallowCopy(object), { metadata }) as unknown as Record<string, unknown>
 }
 
-// The object's identity, and what the server alone writes.
+// The metadata fields that identify the object or that only the server writes.
 const unownedMetadata: FieldSet = Object.fromEntries(
   ['name', 'namespace', 'creationTimestamp', 'selfLink', 'uid', 'clusterName', 'generation', 'managedFields', 'resourceVersion'].map(
     name => [`f:${name}`, {}]
@@ -143,10 +148,10 @@ const unownedMetadata: FieldSet = Object.fromEntries(
 const identity: FieldSet = { 'f:apiVersion': {}, 'f:kind': {}, 'f:metadata': unownedMetadata }
 const unowned = union(identity, { 'f:metadata': {} })
 
-/** Those of the fields that can have an owner. */
+/** Returns the subset of the fields that can have an owner. */
 export const owned = (fields: FieldSet): FieldSet => difference(fields, unowned)
 
-/** By operation, time, and name (upstream's order). */
+/** Sorts entries by operation, time and manager name, as upstream does. */
 export const sorted = (entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] => (entries.length < 2 ? entries : entries.sort(byRank))
 
 const byRank = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): number =>
@@ -158,7 +163,7 @@ const byRank = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): number =>
 
 const byText = (a = '', b = ''): number => (a === b ? 0 : a < b ? -1 : 1)
 
-/** The oldest updates beyond the limit become one entry for each version. */
+/** Merges the oldest Update entries beyond the limit into one entry per API version. */
 function capped(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   if (entries.length <= updateManagersMax) return entries
   const updates = entries.filter(entry => entry.operation === 'Update')
@@ -182,7 +187,10 @@ function capped(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   return [...ancient.values(), ...entries.filter(entry => !merged.has(entry))]
 }
 
-/** What a client's update makes of the entries: it may replace them, `[{}]` takes them away, and what cannot be read counts for nothing. */
+/**
+ * Returns the entries to use when a client's update includes managedFields. Valid entries replace the live ones, `[{}]`
+ * clears them, and invalid entries are ignored.
+ */
 export function statedEntries(stated: ManagedFieldsEntry[] | undefined, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   if (stated === undefined || deepEqual(stated, live)) return live
   if (stated.length === 0 || (stated.length === 1 && Object.values(stated[0] as object).every(value => value === ''))) return []
@@ -195,7 +203,7 @@ export function statedEntries(stated: ManagedFieldsEntry[] | undefined, live: Ma
 const managerOf = ({ manager = '', operation, apiVersion, subresource = '' }: ManagedFieldsEntry): string =>
   JSON.stringify([manager, operation, subresource, operation === 'Apply' ? '' : apiVersion])
 
-/** Why entries from outside cannot be read, in upstream's words; undefined: they can. */
+/** Returns upstream's error message if entries from a client cannot be decoded. */
 export function entriesFault(entries: readonly ManagedFieldsEntry[]): string | undefined {
   for (const [index, { operation, apiVersion, fieldsType, fieldsV1 }] of entries.entries()) {
     if (operation !== 'Apply' && operation !== 'Update') return 'operation must be `Apply` or `Update`'
@@ -207,18 +215,21 @@ export function entriesFault(entries: readonly ManagedFieldsEntry[]): string | u
   return undefined
 }
 
-/** A write that changes nothing but the times of entries keeps those of `old`, and so is none: admission or defaults took its change back. */
+/**
+ * Restores the old entries if only their times differ, which makes the write a no-op. This happens when admission or
+ * defaulting reverts the client's change.
+ */
 export function keepTimes(object: ApiObject, old: ApiObject): void {
   const { managedFields: entries } = object.metadata
   const { managedFields: before } = old.metadata
   if (entries === undefined || before === undefined || entries.length !== before.length) return
   if (entries.every((entry, index) => entry.time === before[index]?.time) || !isSameBesideEntries(object, old)) return
-  // As upstream, it is a change if the new time gives the entries another order.
+  // As in upstream, the write does count as a change if the new time reorders the entries.
   const isSame = (entry: ManagedFieldsEntry, index: number): boolean => deepEqual({ ...entry, time: '' }, { ...before[index], time: '' })
   if (entries.every(isSame)) object.metadata.managedFields = before
 }
 
-/** Metadata comes last: it takes longest, and most writes change something else. */
+/** Metadata is compared last, because it is the slowest to compare and most writes change something else. */
 function isSameBesideEntries(object: ApiObject, old: ApiObject): boolean {
   for (const name of Object.keys(object) as (keyof ApiObject)[]) {
     if (name !== 'metadata' && !semanticEqual(object[name], old[name])) return false
@@ -236,11 +247,11 @@ export function validateManagedFields(entries: readonly ManagedFieldsEntry[], pa
   return faults
 }
 
-const plainAgent = /^[ -.0-~]{1,128}$/ // Nearly all of them.
-/** As Go's unicode.IsPrint. */
+const plainAgent = /^[ -.0-~]{1,128}$/ // This fast path matches nearly all manager names.
+/** Matches the characters that Go's unicode.IsPrint rejects. */
 const unprintable = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu
 
-/** `faults`: those found before, to which it adds. */
+/** Appends any errors to `faults` and returns that list. */
 export function validateFieldManager(manager: string, path: string, faults: FieldError[] = []): FieldError[] {
   if (plainAgent.test(manager)) return faults
   if (byteLength(manager) > managerBytesMax) addFault(faults, () => tooLong(path, managerBytesMax))
@@ -251,7 +262,7 @@ export function validateFieldManager(manager: string, path: string, faults: Fiel
   return faults
 }
 
-/** The name of whoever says none: what its user agent begins with, as far as it can be printed. */
+/** Derives the default field manager from a User-Agent: the printable characters before the first slash. */
 export function managerOfAgent(agent: string): string {
   if (plainAgent.test(agent)) return agent
   let name = ''

@@ -1,8 +1,8 @@
-// Members: where the members of an object stand in its JSON, and the members of those that are objects themselves. One scan finds them, in a
-// fraction of the time of a parse, and then each can be read, compared or copied alone.
+// Indexes the byte ranges of a JSON object's members, and of the members of its directly nested objects. A single scan
+// finds them in a fraction of the time of a parse. Each member can then be read, compared or copied separately.
 //
-// A member is known by its number. They are numbered as they stand in the text, so those of `spec` follow `spec` itself.
-// It does not check that the text is JSON, and finds no name that is written with needless escapes.
+// Members are numbered in text order, so the members of `spec` directly follow `spec` itself. The scan does not
+// validate the JSON, and a name that is written with unnecessary escapes cannot be found.
 
 const quote = 0x22
 const backslash = 0x5c
@@ -19,7 +19,7 @@ const decoder = new TextDecoder()
 
 export class Members {
   readonly bytes: Uint8Array
-  /** Two numbers a member: where its name begins, and where its value ends. */
+  /** Two offsets per member: the start of its name and the end of its value. */
   readonly #ranges: readonly number[]
 
   constructor(bytes: Uint8Array) {
@@ -31,12 +31,12 @@ export class Members {
     return this.#ranges.length >> 1
   }
 
-  /** Where `"name":value` begins. */
+  /** Returns the offset at which the member's `"name":value` starts. */
   from(member: number): number {
     return this.#ranges[2 * member] as number
   }
 
-  /** Where its value ends: with the bytes, if these are only a beginning and it goes on. */
+  /** Returns the offset at which the member's value ends, or the length of the bytes if they are truncated within it. */
   to(member: number): number {
     return this.#ranges[2 * member + 1] as number
   }
@@ -48,7 +48,7 @@ export class Members {
     return at
   }
 
-  /** The first member after that one and its own; `count` if there is none. */
+  /** Returns the next member, skipping nested ones, or `count` if there is none. */
   next(member: number): number {
     const { count } = this
     const to = this.to(member)
@@ -57,13 +57,13 @@ export class Members {
     return next
   }
 
-  /** The member of that name, which is ASCII. -1: there is none. */
+  /** Returns the top-level member with the given ASCII name, or -1. */
   find(name: string): number {
     for (let member = 0; member < this.count; member = this.next(member)) if (this.isNamed(member, name)) return member
     return -1
   }
 
-  /** The same among the members of a member, which may be -1 itself. */
+  /** Like `find`, but searches within the member `outer`, which may itself be -1. */
   findIn(outer: number, name: string): number {
     if (outer < 0) return -1
     for (let member = outer + 1, end = this.next(outer); member < end; member++) if (this.isNamed(member, name)) return member
@@ -86,12 +86,12 @@ export class Members {
     return this.bytes[this.valueFrom(member)] === letterN
   }
 
-  /** Its value, as JSON; of -1 `null`. */
+  /** Returns the member's value as JSON text, or `null` for -1. */
   text(member: number): string {
     return member < 0 ? 'null' : decoder.decode(this.bytes.subarray(this.valueFrom(member), this.to(member)))
   }
 
-  /** Whether a member of another object is written the same, name and value. -1 is the same as -1 only. */
+  /** Returns whether two members have the same bytes in name and value. A missing member (-1) equals only another missing member. */
   isSame(member: number, other: Members, its: number): boolean {
     if (member < 0 || its < 0) return member === its
     const length = this.to(member) - this.from(member)
@@ -107,8 +107,8 @@ export class Members {
 function rangesIn(bytes: Uint8Array): number[] {
   const ranges: number[] = []
   let depth = 0
-  let isInObject = false // At depth 2, where a list has no members.
-  // Where the ends of the open members are to be noted; 0: none is open.
+  let isInObject = false // Whether the value at depth 2 is an object. A list has no members.
+  // The slots in `ranges` for the end offsets of the open members, or 0 if none is open.
   let outer = 0
   let inner = 0
   for (let at = 0; at < bytes.length; at++) {
@@ -130,10 +130,10 @@ function rangesIn(bytes: Uint8Array): number[] {
       if (byte !== comma) depth--
     }
   }
-  return ranges.slice() // Without the room that it had to grow.
+  return ranges.slice() // The copy drops the array's spare capacity.
 }
 
-/** Where the string that begins there has its closing quote. */
+/** Returns the offset of the closing quote of the string that starts at `start`. */
 function endOfText(bytes: Uint8Array, start: number): number {
   const { length } = bytes
   for (let at = start + 1; at < length; at++) {

@@ -1,4 +1,4 @@
-// Meta: comparing and cloning JSON, and what every object's metadata must be.
+// Compares and clones JSON values, and validates the metadata that every object has.
 
 import { setOwn } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
@@ -37,35 +37,38 @@ export function cloneJson<T>(value: T): T {
   return copy as T
 }
 
-/** As `{ ...value }`, for a copy that gets more properties: V8 is slow to add them to what was spread. */
+/** Like `{ ...value }`, but for a copy that will get more properties. V8 is slow to add properties to the result of a spread. */
 export function shallowCopy<T extends object>(value: T): T {
   const copy: Record<string, unknown> = {}
   for (const name in value) setOwn(copy, name, value[name])
   return copy as T
 }
 
-/** Gives `object` the members of `source` in place of its own. Object.assign would make one named `__proto__` its prototype. */
+/**
+ * Replaces all properties of `object` with those of `source`. `Object.assign` would turn a property named `__proto__`
+ * into the prototype.
+ */
 export function replaceMembers(object: object, source: object): void {
   const target = object as Record<string, unknown>
   for (const name of Object.keys(target)) delete target[name]
   for (const [name, value] of Object.entries(source)) setOwn(target, name, value)
 }
 
-/** An object of JSON: no list and not null. */
+/** Returns whether the value is a JSON object, and not a list or null. */
 export const isMap = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 export { setOwn }
 
-/** `apps/v1`, or `v1` where the group is the core's. */
+/** Returns an apiVersion such as `apps/v1`, or just `v1` for the core group. */
 export const apiVersionOf = ({ group, version }: { readonly group: string; readonly version: string }): string =>
   group === '' ? version : `${group}/${version}`
 
-/** `namespace/name`, or the name alone where there is no namespace. */
+/** Returns `namespace/name`, or just the name if the object has no namespace. */
 export const objectKey = (meta: ObjectMeta): string =>
   meta.namespace === undefined || meta.namespace === '' ? (meta.name ?? '') : `${meta.namespace}/${meta.name ?? ''}`
 
-/** Is it deleted once its finalizers are gone and its grace is over? */
+/** Returns whether the object is marked for deletion, and waits only for its finalizers and grace period. */
 export const isBeingDeleted = (object: ApiObject): boolean => object.metadata.deletionTimestamp !== undefined
 
 export interface MetadataRule {
@@ -74,7 +77,7 @@ export interface MetadataRule {
   nameFaults(name: string, isPrefix: boolean): readonly string[]
 }
 
-/** Metadata of a new object, its name already generated (ValidateObjectMeta). */
+/** Validates the metadata of a new object, after its name has been generated (upstream's ValidateObjectMeta). */
 export function validateMetadata(meta: ObjectMeta, rule: MetadataRule, path = 'metadata'): FieldError[] {
   const errors = validateNames(meta, rule.nameFaults, path)
   if (rule.namespaced) {
@@ -98,7 +101,7 @@ export function validateNames(meta: ObjectMeta, nameFaults: MetadataRule['nameFa
   return errors
 }
 
-/** Metadata of an update (ValidateObjectMetaUpdate). Call `carryOverMetadata` before. */
+/** Validates the metadata of an update (upstream's ValidateObjectMetaUpdate). Call `carryOverMetadata` first. */
 export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, gates?: Gates): FieldError[] {
   const path = 'metadata'
   const errors: FieldError[] = []
@@ -130,8 +133,9 @@ export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, gates?
 }
 
 /**
- * What a client may leave out of an update, or cannot set by it, comes from the old object. Changes `meta`.
- * As upstream, a wrong creationTimestamp or generation is ignored, while a wrong uid or deletionTimestamp stays and is refused.
+ * Copies the fields that a client may omit or cannot set in an update from the old metadata into `meta`. As in
+ * upstream, a wrong creationTimestamp or generation is ignored. A wrong uid or a newly set deletionTimestamp is kept,
+ * so that validation rejects it.
  */
 export function carryOverMetadata(meta: ObjectMeta, old: ObjectMeta): void {
   for (const field of ['creationTimestamp', 'generation'] as const) {
@@ -207,13 +211,13 @@ function validateOwnerReferences(references: readonly OwnerReference[], path: st
   return errors
 }
 
-/** The same instant may be spelled in two ways. */
+/** Compares parsed times, because the same instant can be written in different ways. */
 function sameTime(a: string | number | undefined, b: string | number | undefined): boolean {
   if (a === b) return true
   return typeof a === 'string' && typeof b === 'string' && parseTime(a) !== undefined && parseTime(a) === parseTime(b)
 }
 
-/** A value of JSON with the names of its maps in order, as Go writes them. */
+/** Returns a copy of a JSON value with the keys of its maps sorted, as Go writes them. */
 export function withSortedNames(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withSortedNames)
   if (!isMap(value)) return value

@@ -1,7 +1,8 @@
-// Names: which strings may name objects, labels, annotations, ports and keys; faults in upstream's words
-// (k8s.io/apimachinery/pkg/util/validation). A check returns its faults; none means valid.
+// Validates the names of objects, labels, annotations, ports and keys, with upstream's messages
+// (k8s.io/apimachinery/pkg/util/validation). Each check returns a list of errors, which is empty for a valid name.
 //
-// Every write checks many names, nearly all of them right: a right one costs a match and no allocation.
+// Every write checks many names, and nearly all are valid. A valid name therefore costs one regex match and no
+// allocation.
 
 export type NameCheck = (text: string) => readonly string[]
 
@@ -22,7 +23,8 @@ const percentFormat = '[0-9]+%'
 const httpHeaderFormat = '[-A-Za-z0-9]+'
 const dns1123LabelWithUnderscoreFormat = '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?'
 
-// Equivalents of the formats above that cannot backtrack badly: one character class, ends checked apart.
+// These patterns are equivalent to the formats above but cannot backtrack badly. Each repeats one character class and
+// checks its ends separately.
 const dns1123Label = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?$/
 const dns1035Label = /^[a-z](?:[-a-z0-9]*[a-z0-9])?$/
 const qualifiedName = /^[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?$/
@@ -35,7 +37,7 @@ const portName = /^[-a-z0-9]+$/
 const httpHeader = /^[-A-Za-z0-9]+$/
 const percent = /^[0-9]+%$/
 
-/** Length in UTF-8, which is what upstream limits. */
+/** Returns the length in UTF-8 bytes, which is the unit of upstream's limits. */
 export function byteLength(text: string): number {
   let bytes = text.length
   for (let index = 0; index < text.length; index++) {
@@ -50,7 +52,7 @@ export function byteLength(text: string): number {
   return bytes
 }
 
-// Upstream says characters and means bytes.
+// Upstream's message says characters, although the limit is in bytes.
 export const maxBytesFault = (max: number): string => `must be no more than ${max} characters`
 
 export const rangeFault = (low: number, high: number): string => `must be between ${low} and ${high}, inclusive`
@@ -79,7 +81,7 @@ export function dns1123SubdomainFaults(text: string): readonly string[] {
   return faults
 }
 
-/** `*.example.com`, which stands for every name below. */
+/** Validates a wildcard domain such as `*.example.com`. */
 export function wildcardDomainFaults(text: string): readonly string[] {
   const isWildcard = text.startsWith('*.') && isSubdomain(text.slice(2))
   if (text.length <= dnsSubdomainBytesMax && isWildcard) return none
@@ -92,7 +94,7 @@ export function wildcardDomainFaults(text: string): readonly string[] {
   return faults
 }
 
-/** Search domains of a pod's DNS: labels may begin with an underscore. */
+/** Validates a DNS search domain of a pod, whose labels may start with an underscore. */
 export function searchDomainFaults(text: string): readonly string[] {
   if (text.length <= dnsSubdomainBytesMax && subdomainWithUnderscore.test(text)) return none
   const faults = lengthFaults(text, dnsSubdomainBytesMax)
@@ -116,7 +118,10 @@ export function dns1035LabelFaults(text: string): readonly string[] {
   return faults
 }
 
-/** Label keys, annotation keys (in lower case), finalizers, condition types, resource names: `[prefix/]name`. */
+/**
+ * Validates the form `[prefix/]name`. It applies to label keys, lower-cased annotation keys, finalizers, condition
+ * types and resource names.
+ */
 export function qualifiedNameFaults(text: string): readonly string[] {
   const slash = text.indexOf('/')
   if (text.length - slash - 1 <= labelValueBytesMax) {
@@ -154,7 +159,7 @@ export function labelValueFaults(text: string): readonly string[] {
   return faults
 }
 
-/** Keys of ConfigMaps and Secrets. */
+/** Validates a key of a ConfigMap or Secret. */
 export function configKeyFaults(text: string): readonly string[] {
   if (text.length <= dnsSubdomainBytesMax && configKey.test(text) && !text.startsWith('..') && text !== '.') return none
   const faults = lengthFaults(text, dnsSubdomainBytesMax)
@@ -168,7 +173,7 @@ export function configKeyFaults(text: string): readonly string[] {
   return faults
 }
 
-/** Environment variables: any printable ASCII but '=' (upstream's relaxed rule, general since 1.34). */
+/** Allows any printable ASCII character except '='. This is upstream's relaxed rule, which is generally available since 1.34. */
 export function envNameFaults(text: string): readonly string[] {
   if (text === '') return ['environment variable name must be non-empty']
   if (envName.test(text)) return none
@@ -206,15 +211,16 @@ export function conditionReasonFaults(text: string): readonly string[] {
   return [regexFault(rule, '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?', ...examples)]
 }
 
-/** What may be one segment of a URL path: names of the kinds that need no DNS name. */
+/** Validates a single URL path segment. This is the rule for kinds whose names need not be DNS names. */
 export function pathSegmentFaults(text: string, isPrefix: boolean): string[] {
   if (!isPrefix && (text === '.' || text === '..')) return [`may not be '${text}'`]
   return ['/', '%'].filter(illegal => text.includes(illegal)).map(illegal => `may not contain '${illegal}'`)
 }
 
 /**
- * A check of object names from a check of strings: a generateName's prefix may end in a dash, which the generated part follows
- * (upstream's NameIsDNSSubdomain and its like replace the last two characters by one, so the longest name plus a dash is a valid prefix).
+ * Turns a string check into an object name check. A generateName prefix may end in a dash, because the generated suffix
+ * follows it. Like upstream's NameIsDNSSubdomain, this replaces the last two characters with one, so a name of maximum
+ * length plus a dash is a valid prefix.
  */
 export const nameRule =
   (check: NameCheck) =>

@@ -1,11 +1,11 @@
-// Owner references: who an object belongs to. The owner that manages it is its controller; there is at most one.
+// Functions for owner references. An object has at most one controller, which is the owner that manages it.
 
 import type { ApiObject, OwnerReference } from './api-object.js'
 
 export const controllerOf = (object: ApiObject): OwnerReference | undefined =>
   object.metadata.ownerReferences?.find(reference => reference.controller === true)
 
-/** Whether it is tied to something else: it names an owner, has a finalizer, or is being deleted. */
+/** Returns whether the object has an owner reference or a finalizer, or is being deleted. */
 export const isTied = ({ metadata: { ownerReferences = [], finalizers = [], deletionTimestamp } }: ApiObject): boolean =>
   ownerReferences.length > 0 || finalizers.length > 0 || deletionTimestamp !== undefined
 
@@ -13,7 +13,10 @@ export function isControlledBy(object: ApiObject, owner: ApiObject): boolean {
   return owner.metadata.uid !== undefined && controllerOf(object)?.uid === owner.metadata.uid
 }
 
-/** The reference a controller puts on what it creates (metav1.NewControllerRef). `owner` is stored: it has a name and a uid. */
+/**
+ * Returns the reference that a controller sets on the objects it creates (metav1.NewControllerRef). `owner` must have a
+ * name and a UID.
+ */
 export function controllerReference(owner: ApiObject): OwnerReference {
   return {
     apiVersion: owner.apiVersion,

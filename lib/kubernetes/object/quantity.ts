@@ -1,8 +1,11 @@
-// Quantity: an exact amount with a unit's prefix (`250m`, `1.5Gi`, `1e3`), as k8s.io/apimachinery/pkg/api/resource.
+// A quantity is an exact amount with a unit suffix, such as `250m`, `1.5Gi` or `1e3`, as in
+// k8s.io/apimachinery/pkg/api/resource.
 //
-// Amounts are whole billionths; what is finer is rounded away from zero, as upstream does. Guarantee: `format(parse(text))`
-// is upstream's canonical form, and equal amounts of one format have one form. It reads as itself, but for binary amounts that are no multiple
-// of 1024: their text has no suffix, so upstream reads it as decimal next time (48928000, written of 47781.25Ki, becomes 48928k).
+// Amounts are stored as whole billionths. Finer values are rounded away from zero, as upstream does. Parsing and then
+// formatting yields upstream's canonical form, and equal amounts in the same format have the same text.
+//
+// The canonical form is stable, except for binary amounts that are not a multiple of 1024. Their text has no suffix, so
+// it is parsed as decimal the next time: 47781.25Ki is written as 48928000, which then becomes 48928k.
 
 export type QuantityFormat = 'DecimalSI' | 'BinarySI' | 'DecimalExponent'
 
@@ -13,14 +16,15 @@ export interface Quantity {
 
 export type QuantityResult = { readonly ok: true; readonly quantity: Quantity } | { readonly ok: false; readonly fault: string }
 
-export const quantityTextMax = 256 // Characters; upstream names no limit, but no honest amount is longer.
-const exponentMax = 64 // |e| beyond it saturates or vanishes for every amount a quantity can hold.
+export const quantityTextMax = 256 // The limit is in characters. Upstream has none, but no realistic quantity is longer.
+const exponentMax = 64 // With a larger absolute exponent, every amount overflows or underflows.
 
 const formatFault = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
 const suffixFault = "unable to parse quantity's suffix"
 
 const nanoPerUnit = 1_000_000_000n
-// Upstream's internal amounts saturate at the largest int64 when they leave the fast path (binary, or over 18 digits).
+// Upstream caps an amount at the largest int64 when it leaves the fast path, which happens for binary amounts and for
+// more than 18 digits.
 const unitsMax = (1n << 63n) - 1n
 
 const decimalExponents: Readonly<Record<string, number>> = { n: -9, u: -6, m: -3, '': 0, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18 }
@@ -38,7 +42,7 @@ export function parseQuantity(text: string): QuantityResult {
   const [, sign = '', whole = '', fraction = '', letters = '', exponentText = ''] = match
   const unit = unitOf(letters, exponentText)
   if (unit === undefined) return { ok: false, fault: suffixFault }
-  const digits = BigInt(`0${whole}${fraction}`) // As upstream: no digits are zero.
+  const digits = BigInt(`0${whole}${fraction}`) // As in upstream, a quantity without digits is zero.
   const exact = unit.binary
     ? scaled(digits << BigInt(10 * unit.exponent), 9 - fraction.length)
     : scaled(digits, 9 + unit.exponent - fraction.length)
@@ -48,27 +52,27 @@ export function parseQuantity(text: string): QuantityResult {
   return { ok: true, quantity: { nano: sign === '-' ? -nano : nano, format: unit.format } }
 }
 
-/** Parses what validation has let through; a fault is a bug of the caller's. */
+/** Parses a quantity that has already been validated. Invalid text is a bug in the caller and throws. */
 export function quantity(text: string): Quantity {
   const result = parseQuantity(text)
   if (!result.ok) throw new Error(`quantity ${JSON.stringify(text)}: ${result.fault}`)
   return result.quantity
 }
 
-/** The canonical form. */
+/** Formats a quantity in its canonical form. */
 export function formatQuantity({ nano, format }: Quantity): string {
   if (nano === 0n) return '0'
   const sign = nano < 0n ? '-' : ''
   const amount = nano < 0n ? -nano : nano
-  // As upstream: small or fractional binary amounts are printed decimally, for nothing is lost then.
+  // As in upstream, small or fractional binary amounts are printed in decimal, which loses no precision.
   const binary = format === 'BinarySI' && amount >= 1024n * nanoPerUnit && amount % nanoPerUnit === 0n
   return sign + (binary ? formatBinary(amount / nanoPerUnit) : formatDecimal(amount, format === 'DecimalExponent'))
 }
 
-/** True for almost every canonical text, and for no other. None of them is finer than thousandths. */
+/** A fast check that accepts most canonical quantities and no others. It accepts no quantity that is finer than thousandths. */
 export const isCanonicalQuantity = (text: string): boolean => canonicalForm.test(text)
 
-/** The text in canonical form, or as it is if it does not parse. */
+/** Returns the canonical form of the text, or the text itself if it cannot be parsed. */
 export function canonicalQuantity(text: string): string {
   const result = parseQuantity(text)
   return result.ok ? formatQuantity(result.quantity) : text
@@ -76,7 +80,7 @@ export function canonicalQuantity(text: string): string {
 
 export const compareQuantities = (a: Quantity, b: Quantity): number => (a.nano < b.nano ? -1 : a.nano > b.nano ? 1 : 0)
 
-/** The sum, in the format of `a`, or of `b` where `a` is zero (upstream's Add). */
+/** Returns the sum in the format of `a`, or in that of `b` if `a` is zero (upstream's Add). */
 export const addQuantities = (a: Quantity, b: Quantity): Quantity => ({
   nano: a.nano + b.nano,
   format: a.nano === 0n ? b.format : a.format
@@ -87,13 +91,16 @@ export const subtractQuantities = (a: Quantity, b: Quantity): Quantity => ({
   format: a.nano === 0n ? b.format : a.format
 })
 
-/** Rounded up to thousandths: what API objects store of resources. */
+/** Rounds up to thousandths, the precision with which API objects store resources. */
 export const roundUpToMilli = (q: Quantity): Quantity => ({ ...q, nano: divideUp(q.nano, 1_000_000n) * 1_000_000n })
 
-/** Whole thousandths, rounded up: the scheduler's unit of CPU. */
+/** Returns the amount in thousandths, rounded up. The scheduler counts CPU in this unit. */
 export const milliValue = (q: Quantity): number => Number(divideUp(q.nano, 1_000_000n))
 
-/** Whole units, rounded up: the scheduler's unit of everything else. Above 2^53 it is approximate. */
+/**
+ * Returns the amount in whole units, rounded up. The scheduler counts all resources except CPU in this unit. It is
+ * approximate above 2^53.
+ */
 export const unitValue = (q: Quantity): number => Number(divideUp(q.nano, nanoPerUnit))
 
 export const fromMilli = (milli: number, format: QuantityFormat = 'DecimalSI'): Quantity => ({ nano: BigInt(milli) * 1_000_000n, format })
@@ -119,12 +126,12 @@ function unitOf(letters: string, exponentText: string): Unit | undefined {
   return exponent === undefined ? undefined : { binary: false, exponent, format: 'DecimalSI' }
 }
 
-/** value × 10^power, rounded up. */
+/** Returns value × 10^power, rounded up. */
 function scaled(value: bigint, power: number): bigint {
   return power >= 0 ? value * 10n ** BigInt(power) : divideUp(value, 10n ** BigInt(-power))
 }
 
-/** Away from zero. */
+/** Divides and rounds away from zero. */
 function divideUp(value: bigint, by: bigint): bigint {
   const quotient = value / by
   if (value % by === 0n) return quotient

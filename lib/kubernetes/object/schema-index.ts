@@ -1,25 +1,30 @@
-// Schema index: where the fields of one sort stand in a model, such as its maps or its quantities.
+// A schema index records where a model has fields of a certain category, such as maps or quantities. Those fields are
+// called marked.
 //
-// A walk along an index skips every part of an object that cannot hold such a field, so it is cheap enough for each write.
+// A walk that follows an index skips every subtree that cannot contain a marked field, so it is cheap enough to run on
+// each write.
 
 import type { Schema, Schemas } from './schema.js'
 
-/** The items of a list have the index of the list. */
+/** A list shares its index with its items. */
 export interface SchemaIndex<Mark> {
-  /** It is defined if this field is of the sort. */
+  /** This is defined if the field belongs to the indexed category. */
   readonly mark: Mark | undefined
   readonly fields: ReadonlyMap<string, SchemaIndex<Mark>>
   /** The index of a map's values. */
   readonly values: SchemaIndex<Mark> | undefined
 }
 
-/** Returns undefined for a field of another sort. `declaration` is a model and its field: `io.k8s.api.core.v1.Volume.image`. */
+/**
+ * Returns a field's mark, or undefined if it is not in the category. `declaration` names the model and field, as in
+ * `io.k8s.api.core.v1.Volume.image`.
+ */
 type MarkOf<Mark> = (schema: Schema, declaration: string) => Mark | undefined
 type Fields<Mark> = SchemaIndex<Mark>['fields']
 
 const noFields: Fields<never> = new Map()
 
-/** Returns a function that indexes a model at its first use. That returns undefined if the model has no field of the sort. */
+/** Returns a function that builds and caches the index of a model. The index is undefined if the model has no marked field. */
 export function schemaIndexer<Mark>(markOf: MarkOf<Mark>): (schemas: Schemas, model: string) => SchemaIndex<Mark> | undefined {
   const models = new WeakMap<Schema, SchemaIndex<Mark> | undefined>()
 
@@ -47,7 +52,7 @@ export function schemaIndexer<Mark>(markOf: MarkOf<Mark>): (schemas: Schemas, mo
   return ofModel
 }
 
-/** Whether an index leads to a mark other than through the model that it is in. */
+/** Returns whether an index reaches a mark without recursing into the model that contains it. */
 const leadsElsewhere = <Mark>({ mark, fields, values }: SchemaIndex<Mark>, own: Fields<Mark>): boolean =>
   mark !== undefined || (values === undefined ? fields !== own : leadsElsewhere(values, own))
 

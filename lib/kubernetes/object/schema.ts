@@ -1,11 +1,11 @@
-// Schema: the structural schema of an API type, as generated at build time from upstream's packages.
+// The structural schema of an API type, which is generated at build time from upstream's packages.
 //
-// References are by upstream's model name (`io.k8s.api.core.v1.PodSpec`), resolved through `Schemas`,
-// so a schema is small plain data and recursive types cost nothing.
+// References use upstream's model name (`io.k8s.api.core.v1.PodSpec`) and are resolved through `Schemas`. A schema is
+// therefore small plain data, even for recursive types.
 
 export interface Schema {
   readonly type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean'
-  readonly format?: string // int32, int64, double, byte, date-time, date-time-micro, duration, quantity, int-or-string
+  readonly format?: string // One of int32, int64, double, byte, date-time, date-time-micro, duration, quantity and int-or-string.
   readonly ref?: string
   readonly properties?: Readonly<Record<string, Schema>>
   readonly additionalProperties?: Schema
@@ -18,19 +18,19 @@ export interface Schema {
   readonly listMapKeys?: readonly string[]
   readonly intOrString?: true
   readonly preserveUnknownFields?: true
-  /** For a struct or map, or a field that holds one: whether server-side apply replaces it whole or field by field (the default). */
+  /** Whether server-side apply replaces this struct or map as a whole, or merges it field by field (the default). */
   readonly mapType?: 'atomic' | 'granular'
-  /** Filled in where absent. A list's map keys may rest on it (ServicePort.protocol). */
+  /** The value of the field when it is absent. List map keys can depend on it, as with ServicePort.protocol. */
   readonly default?: unknown
-  /** Upstream never writes the field's empty value ('', 0, false, [] or {}): absent and empty are one. */
+  /** Upstream never writes this field's empty value ('', 0, false, [] or {}), so empty and absent are equivalent. */
   readonly omitEmpty?: true
-  /** Upstream's Go type where it differs from the JSON type (`v1.PullPolicy`): error texts name it. */
+  /** Upstream's Go type, such as `v1.PullPolicy`, if it differs from the JSON type. It appears in error messages. */
   readonly goType?: string
-  /** What Go writes for the fields that it never leaves out, where nobody set them: `''`, `0`, `false`, `{}` or `null`. */
+  /** The zero values (`''`, `0`, `false`, `{}` or `null`) that Go writes for unset fields that it never omits. */
   readonly zeros?: Readonly<Record<string, unknown>>
 }
 
 export interface Schemas {
-  /** The schema of that model; undefined if upstream has none of that name. */
+  /** Returns the schema of the named model, or undefined if upstream has no such model. */
   get(name: string): Schema | undefined
 }

@@ -1,12 +1,15 @@
-// Size: how much plain data from outside may hold. Three megabytes of text can be a million maps, each of which gets defaults, an owner
-// and faults, so bytes alone do not bound the work.
+// Limits the depth and the number of values in data from clients. A byte limit alone does not bound the work, because
+// three megabytes can hold a million maps, each of which needs defaulting, ownership tracking and validation.
 
-/** Levels of maps and lists. Upstream allows 10,000, which the threads that copy and compare objects have no stack for. */
+/**
+ * The maximum depth of maps and lists. Upstream allows 10,000, which would overflow the stack of the threads that copy
+ * and compare objects.
+ */
 export const nestingMax = 1000
-/** Values in one object, maps and lists among them. The largest definitions that the store takes have about 100,000. */
+/** The maximum number of values in one object, counting maps and lists. The largest CRDs that fit in the store have about 100,000. */
 export const valuesMax = 400_000
 
-/** Why the value is too much to work on; undefined: it is not. Takes no longer than the limits allow. */
+/** Returns an error message if the value exceeds a limit. The check stops there, so its own cost is bounded too. */
 export function sizeFault(value: unknown): string | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const left = valuesLeft(value, 1, valuesMax)

@@ -1,7 +1,7 @@
-// Status: what the API answers when it cannot do what was asked, in upstream's reasons, codes and words
-// (k8s.io/apimachinery/pkg/api/errors). Clients branch on reason and code; people read the message.
+// The Status errors of the API, with upstream's reasons, codes and messages (k8s.io/apimachinery/pkg/api/errors).
+// Clients branch on the reason and code, and the message is meant for people.
 //
-// Constructors return a StatusError to throw or to answer with.
+// Each constructor returns a `StatusError` that the caller can throw or send as a response.
 
 import type { ListMeta } from './api-object.js'
 import { aggregateText, type FieldError, fieldCauses, listed, quote } from './field.js'
@@ -82,7 +82,7 @@ export interface GroupKind {
   readonly kind: string
 }
 
-/** `deployments.apps`; the core group adds nothing. */
+/** Formats a resource as in `deployments.apps`. The core group has no suffix. */
 export const resourceText = ({ group, resource }: GroupResource): string => (group === '' ? resource : `${resource}.${group}`)
 
 export const staleObject = 'the object has been modified; please apply your changes to the latest version and try again'
@@ -91,7 +91,7 @@ export function notFound(resource: GroupResource, name: string): StatusError {
   return failure(404, 'NotFound', `${resourceText(resource)} ${quote(name)} not found`, about(resource, name))
 }
 
-/** No such path: what upstream answers where no resource is served. */
+/** Returns upstream's error for a path at which no resource is served. */
 export function unknownPath(): StatusError {
   return failure(404, 'NotFound', 'the server could not find the requested resource', {})
 }
@@ -144,10 +144,10 @@ export interface DeniedRequest {
   readonly subresource?: string
   readonly namespace?: string
   readonly name?: string
-  readonly path?: string // Set for requests outside resources.
+  readonly path?: string // This is set for non-resource requests.
 }
 
-/** What authorization answers: who may not do what, where. */
+/** Returns the error for a request that authorization denied. It names the user, verb, resource and scope. */
 export function denied(request: DeniedRequest, reason = ''): StatusError {
   const who = `User ${quote(request.user)}`
   const tail = reason === '' ? '' : `: ${reason}`
@@ -166,7 +166,7 @@ export function methodNotAllowed(resource: GroupResource, action: string): Statu
   return failure(405, 'MethodNotAllowed', message, about(resource, ''))
 }
 
-/** No such method on that path: what upstream answers where no verb is served. */
+/** Returns upstream's error for an HTTP method that a path does not support. */
 export const unknownMethod = (): StatusError =>
   failure(405, 'MethodNotAllowed', 'the server does not allow this method on the requested resource', {})
 
@@ -187,19 +187,22 @@ export function unsupportedMediaType(accepted: readonly string[]): StatusError {
 
 export const expired = (message: string): StatusError => failure(410, 'Expired', message)
 
-/** A watch from a compacted revision. */
+/** Returns the error for a watch that starts at a compacted revision. */
 export const watchTooOld = (): StatusError => expired('The resourceVersion for the provided watch is too old.')
 
-/** An exact list of a compacted revision. */
+/** Returns the error for a list at an exact revision that has been compacted. */
 export const listTooOld = (): StatusError => expired('The resourceVersion for the provided list is too old.')
 
-/** What a watch cache says of a revision before its window. */
+/** Returns the error for a revision that is older than the watch cache's window. */
 export const tooOldForCache = (requested: string, oldest: string): StatusError =>
   expired(`too old resource version: ${requested} (${oldest})`)
 
 const continueExpired = 'The provided continue parameter is too old to display a consistent list result.'
 
-/** A continue token outlived its revision. With a fresh `token` the client may go on inconsistently, as upstream offers. */
+/**
+ * Returns the error for a continue token whose revision was compacted. As in upstream, a new `token` lets the client
+ * continue with an inconsistent list.
+ */
 export function continueTooOld(token?: string): StatusError {
   if (token === undefined) return expired(`${continueExpired} You must start a new list without the continue parameter.`)
   const error = expired(
@@ -211,7 +214,7 @@ export function continueTooOld(token?: string): StatusError {
   return error
 }
 
-/** The client asks for a revision this server has not reached. */
+/** Returns the error for a revision that this server has not reached yet. */
 export function tooLargeResourceVersion(requested: number, current: number, retryAfterSeconds = 1): StatusError {
   const error = timeout(`Too large resource version: ${requested}, current: ${current}`, retryAfterSeconds)
   error.status.details = {
@@ -221,7 +224,7 @@ export function tooLargeResourceVersion(requested: number, current: number, retr
   return error
 }
 
-/** Whether it happened is not known: the client may look. */
+/** Returns the error for an operation that may or may not have taken effect. The client has to check. */
 export function timeout(message: string, retryAfterSeconds = 0): StatusError {
   return failure(504, 'Timeout', `Timeout: ${message}`, retryAfterSeconds > 0 ? { retryAfterSeconds } : {})
 }
@@ -235,7 +238,7 @@ export function tooManyRequests(message = 'Too many requests, please try again l
   return failure(429, 'TooManyRequests', message, { retryAfterSeconds })
 }
 
-/** What the eviction subresource answers while a budget forbids. 0: nobody knows when to come back. */
+/** Returns the error for an eviction that a PodDisruptionBudget forbids. If `retryAfterSeconds` is 0, no retry time is given. */
 export function disruptionBudget(detail: string, retryAfterSeconds = 10): StatusError {
   return failure(429, 'TooManyRequests', "Cannot evict pod as it would violate the pod's disruption budget.", {
     causes: [{ reason: 'DisruptionBudget', message: detail }],
@@ -243,12 +246,12 @@ export function disruptionBudget(detail: string, retryAfterSeconds = 10): Status
   })
 }
 
-/** `why`: `limit is 3145728`. */
+/** `why` is a text such as `limit is 3145728`. */
 export function requestEntityTooLarge(why: string): StatusError {
   return failure(413, 'RequestEntityTooLarge', `Request entity too large: ${why}`)
 }
 
-/** kube-apiserver passes an error of etcd on as it is: with code 500 and no reason. */
+/** kube-apiserver passes etcd errors through unchanged, with code 500 and no reason. */
 export const storageError = (message: string): StatusError =>
   new StatusError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 500 })
 
@@ -256,13 +259,13 @@ export function internalError(message: string): StatusError {
   return failure(500, 'InternalError', `Internal error occurred: ${message}`, { causes: [{ message }] })
 }
 
-/** What upstream answers where an error was not given a reason: its text alone. */
+/** Returns an error with a message but no reason, as upstream does for errors that it has not classified. */
 export const unclassified = (message: string): StatusError =>
   new StatusError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 500 })
 
 export const serviceUnavailable = (message: string): StatusError => failure(503, 'ServiceUnavailable', message)
 
-/** The answer of a DELETE that removed the object. */
+/** Returns the response to a DELETE that removed the object. */
 export function success(resource: GroupResource, name: string, uid?: string): Status {
   const details: StatusDetails = { ...about(resource, name), ...(uid === undefined ? {} : { uid }) }
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details }

@@ -1,6 +1,6 @@
-// Table: meta.k8s.io/v1 Table, what `kubectl get` asks for and prints.
+// The meta.k8s.io/v1 Table format, which `kubectl get` requests and prints.
 //
-// The server decides the columns; kubectl prints those of priority 0, and the others with `-o wide`.
+// The server chooses the columns. kubectl prints those with priority 0 by default, and the others with `-o wide`.
 
 import type { ApiObject, ListMeta, ObjectMeta } from './api-object.js'
 
@@ -9,9 +9,9 @@ export type TableCell = string | number | boolean | null
 export interface TableColumn {
   readonly name: string
   readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'date'
-  readonly format: string // `name` for the column that names the row.
+  readonly format: string // This is `name` for the column that identifies the row.
   readonly description: string
-  readonly priority: number // 0 always, 1 with -o wide.
+  readonly priority: number // A column with priority 0 is always printed. Priority 1 requires -o wide.
 }
 
 export interface TableRow {
@@ -19,7 +19,7 @@ export interface TableRow {
   object?: ApiObject | PartialObjectMetadata
 }
 
-/** Both have the same fields. */
+/** Both versions have the same fields. */
 export type MetaVersion = 'meta.k8s.io/v1' | 'meta.k8s.io/v1beta1'
 
 export interface Table {
@@ -38,13 +38,13 @@ export interface PartialObjectMetadata {
 
 export type IncludeObject = 'None' | 'Metadata' | 'Object'
 
-/** What a table needs of a kind. */
+/** The columns and cells that a kind provides for its table. */
 export interface TableSource<T extends ApiObject = ApiObject> {
   readonly columns: readonly TableColumn[]
   cells(object: T, nowMs: number): TableCell[]
 }
 
-/** Rows in the order given. Upstream leaves `rows` empty, never absent. */
+/** Builds a table with one row per object, in order. As in upstream, `rows` is present even if it is empty. */
 export function table<T extends ApiObject>(
   source: TableSource<T>,
   objects: readonly T[],
@@ -96,7 +96,7 @@ export const column = (name: string, description: string, type: ColumnType = 'st
   priority: 0
 })
 
-/** Printed with -o wide only. */
+/** Returns a column that is printed only with -o wide. */
 export const wideColumn = (name: string, description: string, type: ColumnType = 'string'): TableColumn => ({
   ...column(name, description, type),
   priority: 1
@@ -104,5 +104,5 @@ export const wideColumn = (name: string, description: string, type: ColumnType =
 
 export const nameColumn: TableColumn = { ...column('Name', 'The name of the object, unique within its namespace.'), format: 'name' }
 export const ageColumn: TableColumn = column('Age', 'The time since the object was created.')
-/** For kinds that have no printer of their own upstream. */
+/** The default column for kinds that have no printer of their own in upstream. */
 export const createdColumn: TableColumn = column('Created At', 'When the object was created.', 'date')

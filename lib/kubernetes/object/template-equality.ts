@@ -1,12 +1,13 @@
-// Template equality: whether two pod templates ask for the same pods.
+// Decides whether two pod templates describe the same pods.
 //
-// Controllers have no schemas, and they meet templates that were stored without their zeros: those of earlier releases, and the raw JSON in
-// a ControllerRevision. So the few facts that they need stand here, and a test checks them against every field of the schema.
+// Controllers have no schemas, and they encounter templates that were stored without Go's zero values: those of earlier
+// releases, and the raw JSON in a ControllerRevision. The little schema information that they need is therefore listed
+// here, and a test checks it against every field of the schema.
 
 import { sameQuantity, semanticEqual } from './equality.js'
 import { isMap } from './meta.js'
 
-/** The fields that a valid template may leave out although they are no pointers in Go, as `parent.field`, with their zero values. */
+/** The zero values of the non-pointer Go fields that a valid template may omit, keyed by `parent.field`. */
 const zeros = new Map<string, unknown>([
   ...['template.metadata', 'volumeClaimTemplate.metadata', 'preferredDuringSchedulingIgnoredDuringExecution.preference'].map(zero({})),
   ...['containers.resources', 'initContainers.resources', 'metadata.labels', 'metadata.annotations'].map(zero({})),
@@ -24,9 +25,10 @@ const quantityMaps = new Set(['limits', 'requests', 'overhead'])
 const quantities = new Set(['emptyDir.sizeLimit', 'resourceFieldRef.divisor'])
 
 /**
- * - `semantic`: as upstream compares a Deployment with its ReplicaSets.
- * - `serialized`: as it compares ControllerRevisions, where the spelling of a quantity counts.
- * - `legacy`: as earlier releases of kabuki compared both, for which an empty struct was no struct.
+ * The ways to compare templates:
+ * - `semantic` is how upstream compares a Deployment with its ReplicaSets.
+ * - `serialized` is how upstream compares ControllerRevisions, where the spelling of a quantity matters.
+ * - `legacy` is how earlier releases of kabuki compared both. It treats an empty struct as a missing one.
  */
 export type TemplateEquality = 'semantic' | 'serialized' | 'legacy'
 

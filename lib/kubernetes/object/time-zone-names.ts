@@ -1,7 +1,7 @@
-// Time zone names: every zone and link of the IANA time zone database, release 2025c, which is in the public domain.
+// Lists every zone and link of the IANA time zone database, release 2025c, which is in the public domain.
 //
-// Intl cannot supply this list: it ignores case, knows names of its own such as `PST`, and differs between versions of Node.
-// To update the list, read the file names in Go's lib/time/zoneinfo.zip.
+// Intl cannot supply this list, because it ignores case, has names of its own such as `PST`, and differs between
+// versions of Node. To update the list, read the file names in Go's lib/time/zoneinfo.zip.
 
 /** The names in each directory of the database, separated by white space. */
 export const zoneNamesByDirectory: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-// Time zones: which names Go's time.LoadLocation accepts on Linux, and how far a zone's clocks are ahead of UTC.
+// Validates time zone names as Go's time.LoadLocation does on Linux, and computes a zone's offset from UTC.
 
 import { getOwn } from '../../runtime/std/index.js'
 import { zoneNamesByDirectory } from './time-zone-names.js'
@@ -21,7 +21,10 @@ export function zoneNameFault(zone: string): string | undefined {
   return 'is a directory'
 }
 
-/** Zones with the same clocks today, for valid names that Intl lacks in some or all versions of Node. The cluster's local time is UTC. */
+/**
+ * Maps valid names that Intl lacks in some or all versions of Node to zones with the same current offsets. The
+ * cluster's local time is UTC.
+ */
 const substitutes = new Map([
   ['Local', 'UTC'],
   ['Factory', 'UTC'],

@@ -1,15 +1,15 @@
-// Timestamps: milliseconds since 1970 to and from RFC 3339, without Date, which pure code has not.
+// Converts between Unix milliseconds and RFC 3339 without `Date`, which pure code may not use.
 //
-// metav1.Time has whole seconds, metav1.MicroTime microseconds; both are written in UTC.
+// metav1.Time has whole seconds and metav1.MicroTime has microseconds. Both are written in UTC.
 
 const dayMs = 86_400_000
 
-/** metav1.Time: `2025-01-31T12:00:00Z`; parts of a second are cut off. */
+/** Formats a metav1.Time, such as `2025-01-31T12:00:00Z`. Fractions of a second are truncated. */
 export function formatTime(ms: number): string {
   return `${formatSeconds(ms)}Z`
 }
 
-/** metav1.MicroTime: `2025-01-31T12:00:00.123000Z`. */
+/** Formats a metav1.MicroTime, such as `2025-01-31T12:00:00.123000Z`. */
 export function formatMicroTime(ms: number): string {
   const micros = Math.floor((ms - Math.floor(ms / 1000) * 1000) * 1000)
   return `${formatSeconds(ms)}.${String(micros).padStart(6, '0')}Z`
@@ -17,7 +17,7 @@ export function formatMicroTime(ms: number): string {
 
 const pattern = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:\.(\d{1,9}))?([Zz]|[+-]\d{2}:\d{2})$/
 
-/** Milliseconds of an RFC 3339 time; undefined if it is none. Finer than a microsecond is cut off. */
+/** Parses an RFC 3339 time to milliseconds, with microsecond precision. Returns undefined if the text is invalid. */
 export function parseTime(text: string): number | undefined {
   const match = pattern.exec(text)
   if (match === null) return undefined
@@ -31,7 +31,7 @@ export function parseTime(text: string): number | undefined {
   return zone.startsWith('-') ? ms + offsetMs : ms - offsetMs
 }
 
-// Most times written are the present: that second is written down once.
+// Most calls format the current time, so the text of the last second is cached.
 let formattedLast = { second: Number.NaN, text: '' }
 
 function formatSeconds(ms: number): string {

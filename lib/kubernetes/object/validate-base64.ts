@@ -1,4 +1,4 @@
-// Base64: the canonical text of bytes in JSON, as Go's encoding/base64 reads and writes them (padded, standard alphabet, line breaks ignored).
+// Validates and canonicalizes base64 like Go's encoding/base64: it is padded, uses the standard alphabet, and line breaks are ignored.
 
 import type { Canonical } from './canonical.js'
 
@@ -11,11 +11,11 @@ export function canonicalBase64(text: string): Canonical {
   if (canonicalForm.test(text)) return { text }
   const corrupt = findCorruption(text)
   if (corrupt !== undefined) return { error: `illegal base64 data at input byte ${corrupt}` }
-  // What is left over in the last digit is dropped by decoding.
+  // Decoding and encoding again clears the unused bits of the last digit.
   return { text: btoa(atob(text.replace(/[\r\n]/g, ''))) }
 }
 
-/** Where Go's decoder stops: the byte of the input its error names. All before it is ASCII, so bytes are characters. */
+/** Returns the byte offset that Go's decoder reports in its error. Everything before it is ASCII, so it equals the character offset. */
 function findCorruption(text: string): number | undefined {
   let digits = 0
   for (let at = 0; at < text.length; at++) {

@@ -1,22 +1,26 @@
-// Duplicate fields: names that occur twice in one object of a JSON text, which a parsed value no longer shows.
+// Finds keys that occur twice in the same object of a JSON text, which cannot be detected after parsing.
 //
-// The text must be valid JSON (parse it first). One pass, no recursion; what is found is the path upstream's strict decoder names:
-// `spec.containers[0].image`. As upstream, it does not look into the unknown fields of a built-in kind.
+// The text must be valid JSON, so parse it first. The search makes one pass without recursion, and reports paths like
+// upstream's strict decoder, such as `spec.containers[0].image`. As in upstream, it does not look inside the unknown
+// fields of a built-in kind.
 
 import { endOfJsonString } from '../../runtime/std/index.js'
 import { pathText } from './field.js'
 
 const duplicatesMax = 100
-/** Steps of all paths that are put into words. Where they run out, the search ends with what it has. */
+/** The total number of path segments that may be formatted. When this budget runs out, the search returns what it has found. */
 const stepsMax = 1_000_000
-/** The characters of a name that cost as much as a step. */
+/** This many characters of a path count as one segment against the budget. */
 const stepCharacters = 32
 const [space, quoteMark, backslash] = [0x20, 0x22, 0x5c]
 
-/** False: the text has no more names than the `value` just parsed from it, so none occurs again. To count is faster than to search. */
+/**
+ * Returns false if the text has no more keys than the `value` parsed from it, which rules out duplicates. Counting is
+ * faster than searching.
+ */
 export const mayHaveDuplicates = (text: string, value: unknown): boolean => namesAtMost(text) > namesIn(value)
 
-/** Each name has a colon after its closing quote, or after white space. So may a few texts have. */
+/** Counts the colons that follow a closing quote or white space. Every key has one, but a few string values may as well. */
 function namesAtMost(text: string): number {
   let count = 0
   for (let at = text.indexOf(':'); at >= 0; at = text.indexOf(':', at + 1)) {
@@ -35,7 +39,7 @@ function namesIn(value: unknown): number {
   return count
 }
 
-/** Paths of the names that occur again, each once, in the order of their second occurrence. */
+/** Returns the path of each duplicate key once, in the order of the second occurrences. */
 export const findDuplicateFields = (text: string): string[] => {
   const found: string[] = []
   visitNames(text, (path, isAgain) => {
@@ -45,7 +49,7 @@ export const findDuplicateFields = (text: string): string[] => {
   return found
 }
 
-/** What a strict decoder of a Go type finds, as it comes to it: the names of `unknown` paths, and those that occur again. */
+/** Returns the `unknown` paths and the duplicate keys in the order in which Go's strict decoder would encounter them. */
 export function faultsInOrder(text: string, unknown: readonly string[]): readonly { readonly path: string; readonly isUnknown: boolean }[] {
   const left = new Set(unknown)
   const isSkipped = (place: string): boolean => unknown.some(path => place.startsWith(path) && /^[.[]?$/.test(place.charAt(path.length)))

@@ -1,6 +1,7 @@
-// Nodes: what a schema is compiled to. One class per kind of type; each mirrors what Go's decoder does with a value of that type.
+// The nodes that a schema is compiled to. There is one class per kind of type, and each mirrors how Go's decoder
+// handles a value of that type.
 //
-// Used by validate-schema.ts only.
+// Only `validate-schema.ts` uses this file.
 
 import type { Canonical } from './canonical.js'
 import { writeJson } from './exact-json.js'
@@ -11,39 +12,39 @@ import { canonicalBase64, isCanonicalBase64 } from './validate-base64.js'
 import { canonicalTime, isCanonicalTime, type Precision } from './validate-time.js'
 
 export interface Failure {
-  /** `json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32` */
+  /** For example `json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32`. */
   readonly message: string
-  /** Where: `spec.replicas`. */
+  /** The path of the field, such as `spec.replicas`. */
   readonly path: string
-  /** A value of another type than the field's, and that type. Absent: what is wrong is another thing. */
+  /** The offending value and the expected type. This is set only if the failure is a type mismatch. */
   readonly mismatch?: { readonly value: unknown; readonly form: Form; readonly goType: string }
 }
 
-/** What Go's type comes down to. */
+/** The underlying kind of a Go type. */
 export type Form = 'struct' | 'map' | 'slice' | 'string' | 'bool' | 'int32' | 'int64' | 'float64'
 
-// sigs.k8s.io/json collects no more.
+// sigs.k8s.io/json collects at most this many unknown fields.
 export const unknownMax = 100
 
-/** What is compiled of a schema: a quick look that finds nothing to do in most objects, and a walk that does it. */
+/** A compiled schema. `isClean` is a fast check that most objects pass, and `walk` canonicalizes those that do not. */
 export interface Node {
   /** Go's name of the type, for error texts. */
   readonly goType: string
-  /** What a null in a list or map stands for. */
+  /** The value that replaces a null in a list or map. */
   readonly zero: unknown
   isClean(value: unknown): boolean
-  /** The value in canonical form; undefined if it has none, after telling the run why. */
+  /** Returns the value in canonical form. If it is invalid, records the failure and returns undefined. */
   walk(value: unknown, run: Run): unknown
 }
 
-/** The state of one walk: where it is, and what it has found. */
+/** The current path of one walk and the problems that it has found. */
 export class Run {
   readonly unknown = new Set<string>()
   readonly #path: (string | number)[] = []
   readonly #fields: string[] = []
   #struct = ''
   #failure: Failure | undefined
-  /** A type with its own JSON form failed: Go's decoder ends there, while it goes on after any other error. */
+  /** True once a type with a custom JSON decoder has failed. Go's decoder stops there, but continues after any other error. */
   stopped = false
 
   get failure(): Failure | undefined {
@@ -117,7 +118,7 @@ function isEmpty(value: unknown): boolean {
   return true
 }
 
-/** encoding/json's word for what it found. */
+/** Returns the name that encoding/json uses for the type of the value. */
 function wordOf(value: unknown): string {
   if (typeof value === 'boolean') return 'bool'
   return Array.isArray(value) ? 'array' : typeof value
@@ -135,7 +136,7 @@ export class StructNode implements Node {
     this.#keepsUnknown = keepsUnknown
   }
 
-  /** A new one each time, since defaults are written into it. */
+  /** Returns a new object each time, because defaults are written into it. */
   get zero(): object {
     return {}
   }
@@ -279,7 +280,7 @@ export class IntegerNode implements Node {
   }
 }
 
-/** Text with a canonical form, whose reader ends the decoding if it cannot make it out. */
+/** A string type with a canonical form. An invalid value stops the whole decoding. */
 class TextNode implements Node {
   readonly goType = 'string'
   readonly zero: unknown
@@ -310,7 +311,7 @@ export const timeNode = (precision: Precision): Node =>
     text => canonicalTime(text, precision)
   )
 
-// A quantity may be a number too, and whatever else comes is read as text that does not fit.
+// A quantity may also be a number. Any other value is converted to text, which then fails to parse.
 const quantityText = new TextNode('0', isCanonicalQuantity, text => {
   const result = parseQuantity(text.trim())
   return result.ok ? { text: formatQuantity(result.quantity) } : { error: result.fault }
@@ -335,7 +336,7 @@ export const intOrStringNode: Node = {
 
 export const bytesNode: Node = {
   goType: '[]uint8',
-  zero: '', // What a null comes back as, since storing it makes it none.
+  zero: '', // A null is stored as empty bytes, so it is read back as an empty string.
   isClean: value => typeof value === 'string' && isCanonicalBase64(value),
   walk(value, run) {
     if (typeof value !== 'string') return run.misfit(value, this.goType, 'slice')

@@ -1,11 +1,11 @@
-// Validation against a schema: what upstream's decoder does between the bytes of a request and the object that is admitted.
+// Validates an object against its schema, as upstream's decoder does between reading a request and admission.
 //
-// Guarantee: the object that comes back holds only fields its schema knows, of the types it states, without nulls and in canonical form
-// (quantities, times, bytes); an object that already is so comes back as the very same value, at the cost of a look at each field.
-// It says nothing about required fields, defaults, names or enumerations: those are the kind's validation.
+// The returned object contains only known fields with the right types, has no nulls, and has its quantities, times and
+// bytes in canonical form. An object that already meets this is returned as is, after one check of each field. Required
+// fields, defaults, names and enumerations are left to the kind's own validation.
 //
-// Texts are those of Go's encoding/json and sigs.k8s.io/json. What parsing has already erased cannot be told: 1.0 and 1e0 pass as 1
-// (Go refuses them for integers), and integers beyond 2^53 have lost digits.
+// The messages are those of Go's encoding/json and sigs.k8s.io/json. Information that was lost in parsing cannot be
+// checked: 1.0 and 1e0 pass as the integer 1, which Go rejects, and integers beyond 2^53 may have lost digits.
 
 import type { Schema, Schemas } from './schema.js'
 import {
@@ -27,16 +27,19 @@ import {
 export { type Failure, unknownMax } from './validate-nodes.js'
 
 export interface Validation {
-  /** The object, pruned; meaningful only without a failure. */
+  /** The pruned object. It is meaningful only if there is no failure. */
   readonly object: unknown
-  /** Paths of unknown fields, each once, at most `unknownMax`: `spec.containers[0].bar`. */
+  /** The distinct paths of up to `unknownMax` unknown fields, such as `spec.containers[0].bar`. */
   readonly unknown: readonly string[]
   readonly failure?: Failure
 }
 
 export type Validate = (object: unknown) => Validation
 
-/** Upstream tells an empty list or map from a missing one in these fields, so decoding must not drop it. Their kind rejects or removes it. */
+/**
+ * Upstream distinguishes an empty list or map from a missing one in these fields, so decoding must keep it. The kind
+ * later rejects or removes it.
+ */
 const keptEmpty = new Set([
   'EphemeralContainer.ports',
   'EphemeralContainer.resizePolicy',
@@ -48,7 +51,10 @@ const keptEmpty = new Set([
 
 const noUnknown: readonly string[] = []
 
-/** Validators of models by name; undefined for a model that is unknown. Each is compiled when first asked for. */
+/**
+ * Returns a lookup of validators by model name, which yields undefined for an unknown model. Each validator is compiled
+ * on first use.
+ */
 export function createValidators(schemas: Schemas): { get(model: string): Validate | undefined } {
   const compiler = new Compiler(schemas)
   const validators = new Map<string, Validate>()
@@ -64,16 +70,16 @@ export function createValidators(schemas: Schemas): { get(model: string): Valida
   }
 }
 
-/** `unknown field "spec.foo"`: the text of a warning, or a part of a strict error. */
+/** Formats `unknown field "spec.foo"`, for a warning or a strict decoding error. */
 export const unknownFieldText = (path: string): string => `unknown field ${JSON.stringify(path)}`
 
-/** `duplicate field "spec.foo"` */
+/** Formats `duplicate field "spec.foo"`. */
 export const duplicateFieldText = (path: string): string => `duplicate field ${JSON.stringify(path)}`
 
-/** What `fieldValidation=Strict` answers: `strict decoding error: unknown field "spec.foo", ...` */
+/** Formats the error for `fieldValidation=Strict`, such as `strict decoding error: unknown field "spec.foo", ...`. */
 export const strictErrorText = (parts: readonly string[]): string => `strict decoding error: ${parts.join(', ')}`
 
-/** The message of the BadRequest: `Deployment in version "v1" cannot be handled as a Deployment: ...` */
+/** Formats a BadRequest message such as `Deployment in version "v1" cannot be handled as a Deployment: ...`. */
 export function decodeErrorText(kind: string, version: string, expectedKind: string, text: string): string {
   return `${kind} in version ${JSON.stringify(version)} cannot be handled as a ${expectedKind}: ${text}`
 }
@@ -100,7 +106,7 @@ class Compiler {
     if (!schema) throw new Error(`validate: no schema of ${name}`)
     const [packageName, typeName] = name.split('.').slice(-2) as [string, string]
     if (!schema.properties) return this.#remember(name, this.node(schema))
-    // Remembered before its fields are compiled: types may contain themselves.
+    // The node is cached before its fields are compiled, because types can be recursive.
     const struct = new StructNode(typeName, `${packageName}.${typeName}`, schema.preserveUnknownFields === true)
     this.#models.set(name, struct)
     for (const [field, property] of Object.entries(schema.properties))

@@ -1,6 +1,7 @@
-// Time: timestamps as upstream's metav1.Time (whole seconds) and metav1.MicroTime (microseconds) read and write them: RFC 3339, written in UTC.
+// Validates and canonicalizes timestamps like upstream's metav1.Time (whole seconds) and metav1.MicroTime
+// (microseconds). Both use RFC 3339 and are written in UTC.
 //
-// Error texts are those of Go's time.Parse, which name the layout and what did not fit it.
+// The error messages are those of Go's time.Parse, which name the layout and the text that did not match it.
 
 import type { Canonical } from './canonical.js'
 
@@ -15,7 +16,7 @@ const canonicalForms: Readonly<Record<Precision, RegExp>> = {
   micros: /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/
 }
 
-/** True for almost every canonical text, and for no other. */
+/** A fast check that accepts almost all canonical timestamps and no others. */
 export function isCanonicalTime(text: string, precision: Precision): boolean {
   if (!canonicalForms[precision].test(text)) return false
   return rangeError(number(text, 0, 4), fieldsOf(text)) === undefined
@@ -51,7 +52,7 @@ const date: readonly Element[] = [
   [':', /^:/]
 ]
 const zone: Element = ['Z07:00', /^(?:Z|[-+]\d\d:\d\d)/]
-// Go takes a fraction after the seconds even where the layout has none.
+// Go accepts a fraction after the seconds even if the layout has none.
 const elements: Readonly<Record<Precision, readonly Element[]>> = {
   seconds: [...date, ['05', /^\d\d(?:[.,]\d+)?/], zone],
   micros: [...date, ['05', /^\d\d/], ['.000000', /^\.\d{6}/], zone]
@@ -97,7 +98,7 @@ function inUtc(text: string, year: number, precision: Precision): string {
   if (!offset) return text.slice(0, 19) + suffix
   const { month, day, hour, minute, second } = fieldsOf(text)
   const shiftMinutes = (Number(offset[2]) * 60 + Number(offset[3])) * (offset[1] === '-' ? 1 : -1)
-  // Minutes may run over the day's ends, by more than a day if the offset is absurd; months and years follow.
+  // Applying the offset can cross into another day, or several days for an extreme offset. That can also change the month and year.
   let minutes = hour * 60 + minute + shiftMinutes
   let at = { year, month, day }
   for (; minutes < 0; minutes += 1440) at = dayBefore(at)

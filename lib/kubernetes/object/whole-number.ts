@@ -1,8 +1,8 @@
-// Whole number: one of 64 bits, as a number of JavaScript where that is exact.
+// Represents a 64-bit integer as a JavaScript number whenever that is exact.
 
 const [int64Min, int64Max] = [-(2n ** 63n), 2n ** 63n - 1n]
 
-/** The number as a bigint if it has to be one. */
+/** Returns a bigint only if the value fits in an int64 but is not a safe integer. */
 export function wholeNumber(value: bigint): number | bigint {
   const number = Number(value)
   return Number.isSafeInteger(number) || value < int64Min || value > int64Max ? number : value

@@ -1,30 +1,34 @@
-// Zeros: Go writes a field that it may not leave out even if nobody set it: `restartCount: 0`, `lastState: {}`, `lastProbeTime: null`. Clients
-// count on that: those that are generated from the OpenAPI refuse an object without a required field.
+// Go writes the zero value of an unset field that it may not omit, such as `restartCount: 0`, `lastState: {}` or
+// `lastProbeTime: null`. Clients rely on this: those generated from OpenAPI reject an object that lacks a required
+// field.
 //
-// So objects are stored with their zeros, and go to clients as they are stored. To Go's decoder a null is the same as nothing, and so it is
-// here: whoever reads an object takes the nulls out, and no other code meets one.
+// Objects are therefore stored with their zero values and sent to clients as stored. Go's decoder treats a null as an
+// absent field. Here, the code that parses an object removes the nulls, so no other code sees them.
 
 import { shallowCopy } from './meta.js'
 import type { Schema, Schemas } from './schema.js'
 
 type Struct = Record<string, unknown>
 
-/** What there is to fill in of one model. Fields below which there is nothing are not visited. */
+/** The zero values to fill in for one model. Fields with no zero values below them are not visited. */
 interface Plan {
   readonly zeros: readonly { readonly name: string; readonly zero: unknown; readonly isList: boolean }[]
   readonly parts: ReadonlyMap<string, { readonly plan: Plan; readonly isMap: boolean }>
 }
 
-/** The object with the zeros of its model; it is not changed, and shares the parts that lack none. Custom kinds have no zeros. */
+/**
+ * Returns the object with its model's zero values filled in. The input is not modified, and unchanged subtrees are
+ * shared. Custom resources have no zero values.
+ */
 export function withZeros<T extends object>(schemas: Schemas, model: string, object: T, writesNulls = true): T {
   const plan = planOf(schemas, model)
   return plan === undefined ? object : (filled(object, plan, writesNulls) as T)
 }
 
-/** Fields that hold whatever JSON a client sent, or nothing that could be null. */
+/** These fields are skipped, because they hold arbitrary JSON from a client or cannot contain nulls. */
 const opaque = new Set(['data', 'parameters', 'openAPIV3Schema', 'managedFields'])
 
-/** Takes the nulls out of what was just parsed from that text. */
+/** Removes the nulls, in place, from a value that was just parsed from `text`. */
 export function withoutNulls<T>(value: T, text: string): T {
   if (text.includes('":null')) dropNulls(value)
   return value
@@ -40,7 +44,7 @@ function dropNulls(value: unknown): void {
       if (part === null) nulls = [name, ...(nulls ?? [])]
       else if (typeof part === 'object' && !opaque.has(name)) dropNulls(part)
     }
-    // Nulls are written last, and V8 keeps an object fast if it loses its last property.
+    // Nulls are deleted in reverse order. They are written last, and V8 keeps an object fast if only its last property is deleted.
     if (nulls !== undefined) for (const name of nulls) delete struct[name]
   }
 }
@@ -50,7 +54,8 @@ const plans = new WeakMap<Schema, Plan | undefined>()
 function planOf(schemas: Schemas, model: string): Plan | undefined {
   const schema = schemas.get(model)
   if (schema === undefined || plans.has(schema)) return schema && plans.get(schema)
-  plans.set(schema, undefined) // The schema in a CustomResourceDefinition contains itself; it has no zeros to speak of.
+  // This ends the recursion for the self-referential schema in a CustomResourceDefinition, which has no zero values that matter.
+  plans.set(schema, undefined)
   const parts = Object.entries(schema.properties ?? {}).flatMap(([name, { ref, items, additionalProperties }]) => {
     const inner = ref ?? items?.ref ?? additionalProperties?.ref
     const plan = inner === undefined ? undefined : planOf(schemas, inner)
@@ -84,7 +89,7 @@ function filled(value: object, plan: Plan, writesNulls: boolean): object {
     struct[name] = typeof zero === 'object' && zero !== null ? {} : zero
   }
   if (plan.parts.size === 0) return struct
-  // By the fields that it has: a volume has one of thirty.
+  // The loop covers the fields that are present instead of all possible ones. A volume, for example, has only one of thirty.
   for (const name in struct) {
     const part = struct[name]
     const inner = typeof part === 'object' && part !== null ? plan.parts.get(name) : undefined

@@ -1,7 +1,7 @@
-// Custom kinds: the documents of kinds that come while the server runs.
+// Builds the OpenAPI documents of custom kinds, which are added while the server runs.
 //
-// Their paths are those of a kind that is built in, under other names; what all objects have in common is described as everywhere. The build
-// keeps both in one file, the machinery.
+// Their paths are copied from a built-in kind and renamed, and they use the standard models for metadata. The build
+// stores those paths and models in one file, as a `Machinery`.
 
 import type { Schema } from '../object/index.js'
 import { patchModel, patchTypes, serve } from './documents.js'
@@ -30,12 +30,12 @@ export interface CustomKind extends DocumentedKind {
 const group = '/apis/apps/v1/'
 const plural = 'deployments'
 const kindName = 'Deployment'
-// As upstream, a strategic merge needs a type that Go knows.
+// As in upstream, custom kinds do not support strategic merge patches, which need a Go type.
 const ownPatchTypes = patchTypes.filter(type => !type.includes('strategic'))
 const listMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta'
 const scale = { group: 'autoscaling', version: 'v1', kind: 'Scale', plural: '', schemaName: 'io.k8s.api.autoscaling.v1.Scale' }
 
-/** What the build has to keep of all that it knows. */
+/** Extracts the operations and models that the build must store for custom kinds. */
 export function machineryOf(models: Models, operations: readonly Operation[]): Machinery {
   const roots = ['DeleteOptions', 'ListMeta', 'ObjectMeta', 'Status'].map(name => `io.k8s.apimachinery.pkg.apis.meta.v1.${name}`)
   const kept = closure(models, [...roots, scale.schemaName])
@@ -48,11 +48,11 @@ export function machineryOf(models: Models, operations: readonly Operation[]): M
   }
 }
 
-/** The documents of these kinds, by name: `apis/example.com/v1`. */
+/** Returns the OpenAPI v3 documents of the kinds, keyed by a name such as `apis/example.com/v1`. */
 export const customDocuments = (machinery: Machinery, kinds: readonly CustomKind[]): Map<string, Json> =>
   buildDocuments(...described(machinery, kinds))
 
-/** What a document of version 2 says besides, once it has that kind. */
+/** Returns the paths and definitions that a custom kind adds to the OpenAPI v2 document. */
 export function partOfKind(machinery: Machinery, kind: CustomKind): Part {
   const { paths, definitions } = buildSwagger(...described(machinery, [kind]))
   const common = new Set([patchModel, ...machinery.models.map(({ name }) => name)])
@@ -104,7 +104,7 @@ function modelsOf(
   ]
 }
 
-/** Returns the operations of the pattern under the names of a kind. */
+/** Returns the template's operations, renamed for the given kind. */
 export function operationsLike(kind: Omit<CustomKind, 'schema' | 'openApi'>, { operations }: Machinery): Operation[] {
   const { group: own, version, kind: name, plural: resource, namespaced, subresources, schemaName } = kind
   const classOf = (type: string): string => type.replace(/^V1Deployment(?=List$|$)/, schemaName)

@@ -1,4 +1,4 @@
-// OpenAPI: what the documents of version 2 and 3 have in common: which operations are served, on which kind, and how a model reads.
+// The code that OpenAPI v2 and v3 documents share. It selects the served operations, finds their kinds, and renders models.
 
 import type { Schema } from '../object/index.js'
 import type { DocumentedKind, Json, Model, Models } from './model.js'
@@ -11,7 +11,7 @@ export interface GroupVersionKind {
 }
 
 export interface ServedOperation extends Operation {
-  /** `api/v1`, `apis/apps/v1`: the document it belongs to. */
+  /** The name of the document that contains the operation, such as `api/v1` or `apis/apps/v1`. */
   readonly document: string
   readonly action: string
   readonly gvk: GroupVersionKind
@@ -28,7 +28,7 @@ export const patchTypes = [
 
 export const infoOf = ({ version }: Models): Json => ({ title: 'Kubernetes', version: `v${version}.0` })
 
-/** The subset of operations whose resource is among the kinds served. */
+/** Returns the operations whose resource belongs to a served kind. */
 export function serve(operations: readonly Operation[], kinds: readonly DocumentedKind[], models: Models): ServedOperation[] {
   const served: ServedOperation[] = []
   const groups = groupVersionKinds(kinds)
@@ -47,7 +47,7 @@ export function serve(operations: readonly Operation[], kinds: readonly Document
   return served
 }
 
-// What a connection's parameters are called; no operation names these kinds as body or answer.
+// The option kinds of the connect subresources. They are listed here because no operation has them as its body or response.
 const connectKinds: Readonly<Record<string, string>> = {
   attach: 'PodAttachOptions',
   exec: 'PodExecOptions',
@@ -74,11 +74,14 @@ function actionOf({ name, method }: Operation): string {
   return name.startsWith('deleteCollection') ? 'deletecollection' : method
 }
 
-/** `listAppsV1NamespacedDeployment`, `deleteAppsV1CollectionNamespacedDeployment`: code that is generated from the documents is named after it. */
+/**
+ * Returns an operation ID such as `listAppsV1NamespacedDeployment` or `deleteAppsV1CollectionNamespacedDeployment`.
+ * Code generators use it as the method name.
+ */
 export const operationIdOf = (operation: ServedOperation): string =>
   operation.name.replace(/^[a-z]+/, verb => verb + tagOf(operation).split('_').map(capitalize).join(''))
 
-/** `core_v1`, `rbacAuthorization_v1`: by which generated code is grouped. */
+/** Returns a tag such as `core_v1` or `rbacAuthorization_v1`. Code generators group operations by it. */
 export function tagOf({ document }: Pick<ServedOperation, 'document'>): string {
   const [, group = '', version] = document.split('/')
   if (version === undefined) return `core_${group}`
@@ -88,7 +91,7 @@ export function tagOf({ document }: Pick<ServedOperation, 'document'>): string {
 
 const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1)
 
-/** The kind of each model that is one, lists included. */
+/** Maps the name of each model that is a kind, including list kinds, to its group, version and kind. */
 export function groupVersionKinds(kinds: readonly DocumentedKind[]): Map<string, GroupVersionKind> {
   const found = new Map<string, GroupVersionKind>()
   for (const { group, version, kind, plural, schemaName: name } of kinds) {
@@ -101,7 +104,7 @@ export function groupVersionKinds(kinds: readonly DocumentedKind[]): Map<string,
   return found
 }
 
-/** Models that an operation names. */
+/** Yields the models of an operation's body and responses. */
 export function* modelsOfOperation(operation: Operation, models: Models): Generator<string> {
   for (const type of [operation.body, ...Object.values(operation.answers)]) {
     const name = models.nameOfClass.get(type ?? '')
@@ -109,19 +112,19 @@ export function* modelsOfOperation(operation: Operation, models: Models): Genera
   }
 }
 
-/** What an operation takes or answers, by the name of its class. */
+/** Returns the schema of a request or response body, given its class name. */
 export function schemaOfClass(type: string, models: Models, reference: (model: string) => Json): Json {
   const name = models.nameOfClass.get(type)
   return name === undefined ? { type: type === 'string' ? 'string' : 'object' } : reference(name)
 }
 
-/** How the two versions differ in saying the same. */
+/** The differences in how OpenAPI v2 and v3 express a schema. */
 export interface Dialect {
   readonly reference: (model: string) => Json
   readonly ownForm: (schema: Schema) => Json | undefined
-  /** A document that somebody else wrote in version 3, without what this version has no word for. */
+  /** Converts an external v3 schema, such as a CRD's, by removing the keywords that this version lacks. */
   readonly foreign: (document: Json) => Json
-  /** Whether not even the fields that all objects have are told of such a document. */
+  /** Returns whether an external schema is published as a plain object, without even apiVersion, kind and metadata. */
   readonly isBare: (document: Json) => boolean
 }
 
@@ -131,7 +134,8 @@ export function modelDocument(model: Model, models: Models, dialect: Dialect, gv
   if (own) return { ...description, ...own }
   const properties: Record<string, unknown> = {}
   for (const [name, schema] of Object.entries(model.schema.properties ?? {})) {
-    // The client has lost the description of such a property; what its model says is the next best.
+    // The JavaScript client, which is our source, lacks descriptions for some properties. The description of the
+    // referenced model is used instead.
     const text = model.descriptions[name] ?? models.byName.get(schema.ref ?? '')?.description
     const zero = schema.default ?? model.zeros[name]
     properties[name] = {
@@ -173,7 +177,7 @@ function schemaDocument(schema: Schema, dialect: Dialect): Json {
   }
 }
 
-// Upstream states the zero value of elements too.
+// Upstream also declares the zero value of list and map elements as their default.
 function elementDocument(schema: Schema, dialect: Dialect): Json {
   const zero =
     schema.type === 'string' && schema.format !== 'byte' ? '' : schema.type === 'integer' || schema.type === 'number' ? 0 : undefined

@@ -1,5 +1,5 @@
-// openapi: writes the OpenAPI documents of version 2 and 3, as JSON and in protobuf. The build writes those of the kinds that are built in,
-// the server those of kinds that come while it runs.
+// Generates OpenAPI v2 and v3 documents in JSON and protobuf. The build generates those of the built-in kinds, and the
+// server generates those of custom kinds at run time.
 
 export { type CustomKind, customDocuments, type Machinery, machineryOf, operationsLike, partOfKind } from './custom.js'
 export { serve } from './documents.js'

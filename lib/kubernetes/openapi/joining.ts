@@ -1,4 +1,4 @@
-// Joining: what another server says of its paths, as a part of our document of version 2 (kube-openapi, pkg/aggregator).
+// Merges the paths of an aggregated API server into our OpenAPI v2 document (kube-openapi, pkg/aggregator).
 
 import { getOwn } from '../../runtime/std/index.js'
 import type { Json } from './model.js'
@@ -11,7 +11,10 @@ export interface Part {
   readonly definitions: Json
 }
 
-/** The paths under `prefix`, and what they speak of that is not among `ours`. A definition that says something else under the same name gets a number. */
+/**
+ * Returns the other document's paths under `prefix`, with the definitions that they refer to and that `ours` lacks. A
+ * different definition with the same name gets a numeric suffix.
+ */
 export function partOfOther(ours: Json, other: Json, prefix: string): Part {
   const paths = Object.entries((other.paths ?? {}) as Json).filter(([path]) => path.startsWith(prefix))
   const theirs = (other.definitions ?? {}) as Json
@@ -34,7 +37,7 @@ function nameFor(name: string, meaning: unknown, taken: Json): string {
   return own
 }
 
-/** Names of definitions, and of those that they speak of. */
+/** Returns the names of all definitions that the value refers to, directly or indirectly. */
 function spokenOf(value: unknown, definitions: Json): ReadonlySet<string> {
   const found = new Set<string>()
   const wanted = [value]

@@ -1,10 +1,11 @@
-// OpenAPI messages: which field of which protobuf message each part of an OpenAPI document becomes, in versions 2 and 3.
+// Maps the elements of OpenAPI v2 and v3 documents to the fields of protobuf messages.
 //
-// Numbers and names are those of google/gnostic-models (openapiv2/OpenAPIv2.proto, openapiv3/OpenAPIv3.proto), for what the documents of
-// a Kubernetes API contain. A document with anything else does not build.
+// The numbers and names are those of google/gnostic-models (openapiv2/OpenAPIv2.proto, openapiv3/OpenAPIv3.proto). Only
+// the elements that Kubernetes documents use are covered, and any other element fails the build.
 
 /**
- * `string`, `bool`, `int64`, `double`; `any`: a value kept as YAML; else the name of a shape. `[]` before it: a list.
+ * A scalar (`string`, `bool`, `int64` or `double`), `any` for a value that is stored as YAML, or the name of a message.
+ * The prefix `[]` makes it a list.
  */
 export type PartType = string
 
@@ -12,14 +13,14 @@ export type Part = readonly [number: number, type: PartType]
 
 /** How a value of the document becomes a message. */
 export type Shape =
-  /** An object with these keys; those that begin with `x-` go where `extensions` says. */
+  /** An object with fixed keys. Keys that start with `x-` go into the field with the number `extensions`. */
   | { readonly keys: Readonly<Record<string, Part>>; readonly extensions?: number }
-  /** An object whose keys are names: pairs of a name and a value, in the list of this number. */
+  /** An object with arbitrary keys, which becomes a list of name and value pairs in the given field. */
   | { readonly named: Part; readonly extensions?: number }
-  /** One of several parts, the first whose test the value passes. If none does, the message is empty. */
+  /** A oneof, which uses the first field whose predicate accepts the value. If none does, the message is empty. */
   | { readonly oneOf: readonly (readonly [...Part, (value: Value) => boolean])[] }
 
-/** A part of a document, as far as tests look at it. */
+/** A value of the document, as it is passed to a oneof predicate. */
 export type Value = unknown
 
 export type Shapes = Readonly<Record<string, Shape>>
@@ -283,7 +284,7 @@ export const openApiV3: Shapes = {
       [2, 'bool', isA('boolean')]
     ]
   },
-  // Objects and lists have no form here: upstream's `default: {}` is an empty message as well.
+  // This message cannot hold objects or lists. Upstream also encodes `default: {}` as an empty message.
   DefaultType: {
     oneOf: [
       [1, 'double', isA('number')],

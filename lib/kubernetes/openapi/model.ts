@@ -1,9 +1,9 @@
-// Model: an API type under its OpenAPI name, with everything the documents say of it.
+// A model is an API type under its OpenAPI name, with its schema, descriptions and defaults.
 
 import type { KindNames } from '../names/index.js'
 import type { Schema } from '../object/index.js'
 
-/** A kind as documents name it. One that is only the body of a subresource has no plural. */
+/** The names of a kind in OpenAPI documents. `plural` is empty for a kind that is only the body of a subresource. */
 export type DocumentedKind = Pick<KindNames, 'group' | 'version' | 'kind' | 'plural' | 'schemaName'>
 
 export type Json = { readonly [key: string]: unknown }
@@ -12,11 +12,11 @@ export interface Model {
   readonly name: string
   readonly description: string
   readonly schema: Schema
-  /** Descriptions of properties; a property that is absent here has none of its own. */
+  /** The descriptions of the properties that have one. */
   readonly descriptions: Readonly<Record<string, string>>
-  /** What upstream's OpenAPI states as defaults. Most are the zero values of fields that are always written. */
+  /** The defaults in upstream's OpenAPI. Most are the zero values of fields that are always written. */
   readonly zeros: Readonly<Record<string, unknown>>
-  /** How version 3 states it, if somebody else has written that: its own properties are taken from there. */
+  /** An external OpenAPI v3 schema, such as a CRD's. If it is set, the kind's own properties come from it. */
   readonly document?: Json
 }
 
@@ -27,7 +27,7 @@ export interface Models {
   readonly nameOfClass: ReadonlyMap<string, string>
 }
 
-/** The models reached from those named, themselves included, in alphabetical order. */
+/** Returns the named models and all models that they refer to, sorted by name. */
 export function closure(models: Models, roots: Iterable<string>): Model[] {
   const found = new Map<string, Model>()
   const visit = (name: string): void => {

@@ -1,19 +1,20 @@
-// Operation: one method of one path: what it takes and what it answers. Types are classes of the JavaScript client, or models.
+// An operation is one HTTP method on one path, with its parameters, body and responses. Types are given as class names
+// of the JavaScript client, or as model names.
 
 export interface Operation {
-  /** `/api/v1/namespaces/{namespace}/pods/{name}/status` */
+  /** For example `/api/v1/namespaces/{namespace}/pods/{name}/status`. */
   readonly path: string
   readonly method: Method
-  /** The client's name of it: `readNamespacedPod`. */
+  /** The method name in the JavaScript client, such as `readNamespacedPod`. */
   readonly name: string
   readonly description: string
   readonly pathParameters: readonly Parameter[]
   readonly queryParameters: readonly Parameter[]
-  /** The class of the body: `V1Pod`; `any` for patches. */
+  /** The class of the request body, such as `V1Pod`. It is `any` for patches. */
   readonly body?: string
-  /** For a patch: the supported patch types, if not all are supported. */
+  /** The patch types that a patch operation supports, if it does not support all of them. */
   readonly patchTypes?: readonly string[]
-  /** Classes of the answers, by status code. */
+  /** The class of each response body, keyed by status code. */
   readonly answers: Readonly<Record<string, string>>
 }
 

@@ -1,6 +1,6 @@
-// OpenAPI in protobuf: the bytes of a document as kubectl asks for them first.
+// Encodes an OpenAPI document as protobuf, which is the format that kubectl requests first.
 //
-// A document becomes the messages that its shapes describe (messages.ts), and the codec writes them.
+// The document is converted to the messages that `messages.ts` describes, and the codec serializes them.
 
 import { Codec, type WireField, type WireType } from '../../runtime/protobuf/index.js'
 import { writeJson } from '../object/index.js'
@@ -26,7 +26,7 @@ export class OpenApiEncoder {
   }
 
   #message(type: string, value: unknown): Values {
-    if (type === 'any') return { yaml: `${writeJson(value)}\n` } // JSON is YAML.
+    if (type === 'any') return { yaml: `${writeJson(value)}\n` } // JSON is valid YAML.
     const shape = this.#shapes[type]
     if (shape === undefined) throw new Error(`openapi: there is no message ${type}`)
     if ('oneOf' in shape) {
@@ -52,13 +52,13 @@ export class OpenApiEncoder {
 
   #value(type: string, value: unknown): unknown {
     if (type.startsWith('[]')) return [value].flat().map(item => this.#value(type.slice(2), item))
-    // Limits of definitions may be whole numbers of 64 bits.
+    // A schema's minimum or maximum may be a bigint, which must be converted to a number.
     return type === 'double' ? Number(value) : scalars.has(type) ? value : this.#message(type, value)
   }
 }
 
 function fieldsOf(shape: Shape, messages: Record<string, WireField[]>): WireField[] {
-  // Fields that are one of several are named by their numbers, and written even if they are zero.
+  // The fields of a oneof are named by their numbers, and are written even if they are zero.
   if ('oneOf' in shape) return shape.oneOf.map(([number, type]) => fieldOf(String(number), number, type, 'one of'))
   const fields = 'keys' in shape ? Object.entries(shape.keys).map(([key, [number, type]]) => fieldOf(key, number, type)) : []
   const addPairs = (name: string, [number, type]: Part): void => {

@@ -1,4 +1,4 @@
-// OpenAPI v2: the one document of all group versions, as older clients read it.
+// Builds the OpenAPI v2 document, a single document for all group versions that older clients use.
 
 import {
   type Dialect,
@@ -85,8 +85,9 @@ const reference = (model: string): Json => ({ $ref: `#/definitions/${model}` })
 const newWords: ReadonlySet<string> = new Set(['nullable', 'allOf', 'oneOf', 'anyOf', 'not'])
 
 /**
- * What version 2 has no word for goes, and with it what kubectl would then misread: it takes the fields it is told of for all there are
- * (apiextensions-apiserver, pkg/controller/openapi/v2/conversion.go).
+ * Converts a v3 schema by removing the keywords that v2 lacks. An open or nullable schema also loses its type and
+ * properties, because kubectl would assume that the listed fields are the only ones allowed (apiextensions-apiserver,
+ * pkg/controller/openapi/v2/conversion.go).
  */
 function lessened(document: Json): Json {
   const isOpen = document['x-kubernetes-preserve-unknown-fields'] === true || document.nullable === true
@@ -102,11 +103,11 @@ function lessened(document: Json): Json {
   return Object.fromEntries(less.filter(([, value]) => value !== undefined))
 }
 
-/** Names of properties are no words: what is below `properties` is looked into one by one. */
+/** Converts each property separately, because property names must not be treated as keywords. */
 const eachLessened = (properties: Json): Json =>
   Object.fromEntries(Object.entries(properties).map(([name, one]) => [name, lessened(one as Json)]))
 
-/** A field that may be null may be left out. */
+/** A nullable field is not required in v2. */
 function requiredOf({ required, properties }: Json): readonly string[] | undefined {
   const parts = (properties ?? {}) as Readonly<Record<string, Json>>
   const left = (required as readonly string[]).filter(name => parts[name]?.nullable !== true)

@@ -1,6 +1,7 @@
-// OpenAPI v3: one document per group version, and the index that names them with the hash of their content.
+// Builds the OpenAPI v3 documents, one per group version, and the index that lists them with their content hashes.
 //
-// kubectl reads them for `explain`, to find out whether a PATCH takes `fieldValidation`, and to compute strategic merge patches.
+// kubectl reads them for `explain`, to find out whether a PATCH accepts `fieldValidation`, and to compute strategic
+// merge patches.
 
 import {
   type Dialect,
@@ -20,7 +21,7 @@ import {
 import { closure, type DocumentedKind, type Json, type Model, type Models } from './model.js'
 import type { Parameter } from './operation.js'
 
-/** Documents by name: `api/v1`, `apis/apps/v1`. */
+/** Returns the documents, keyed by a name such as `api/v1` or `apis/apps/v1`. */
 export function buildDocuments(
   models: Models,
   operations: readonly ServedOperation[],
@@ -28,7 +29,7 @@ export function buildDocuments(
 ): Map<string, Json> {
   const gvks = groupVersionKinds(kinds)
   const documents = new Map<string, Json>()
-  // A kind that is only the body of a subresource appears in the document of that subresource, and makes no group of its own.
+  // A kind that is only the body of a subresource appears in that subresource's document, and gets no document of its own.
   for (const name of new Set(kinds.filter(kind => kind.plural !== '').map(documentOf))) {
     const own = operations.filter(operation => operation.document === name)
     const roots = new Set(own.flatMap(operation => [...modelsOfOperation(operation, models)]))
@@ -43,7 +44,7 @@ export function buildDocuments(
 export const documentOf = ({ group, version }: { group: string; version: string }): string =>
   group === '' ? `api/${version}` : `apis/${group}/${version}`
 
-/** The answer to `GET /openapi/v3`, given the hashes of the documents. */
+/** Builds the response to `GET /openapi/v3` from the hashes of the documents. */
 export function buildIndex(hashes: ReadonlyMap<string, string>): Json {
   const paths: Record<string, Json> = {}
   for (const [name, hash] of hashes) paths[name] = { serverRelativeURL: `/openapi/v3/${name}?hash=${hash}` }

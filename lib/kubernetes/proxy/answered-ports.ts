@@ -1,6 +1,7 @@
-// AnsweredPorts: ports of its node that a kube-proxy answers itself: the `healthCheckNodePort` of services, and those of its own status.
+// Manages the node ports on which a kube-proxy responds itself: the `healthCheckNodePort` of Services, and its own
+// health and metrics ports.
 //
-// Guarantee: once nothing more is set, exactly the ports that were set are open. One that cannot be opened is tried again.
+// Once the desired ports stop changing, exactly those ports are open. A port that cannot be opened is retried.
 
 import { type Listener, type SocketsHearer, socketsPort } from '../../io/sockets/index.js'
 import { ask, type Context, type Flow, sleep } from '../../runtime/actor/index.js'
@@ -11,7 +12,7 @@ const encoder = new TextEncoder()
 export class AnsweredPorts {
   readonly #ctx: Pick<Context<unknown>, 'port' | 'run' | 'log'>
   readonly #address: string
-  readonly #wanted = new Map<number, string>() // Who answers, by the port.
+  readonly #wanted = new Map<number, string>() // Maps each desired port to its owner.
   readonly #open = new Set<number>()
   #isChanging = false
 
@@ -20,7 +21,10 @@ export class AnsweredPorts {
     this.#address = address
   }
 
-  /** From now on that port is answered by `owner`: a service, namespace/name, or a part of the kube-proxy. Undefined: he has none. */
+  /**
+   * Assigns a port to `owner`, which is a Service's namespace/name or one of the kube-proxy's own endpoints. An
+   * undefined port releases the owner's port.
+   */
   set(owner: string, port: number | undefined): void {
     for (const [known, other] of this.#wanted) if (other === owner && known !== port) this.#wanted.delete(known)
     if (port !== undefined) this.#wanted.set(port, owner)
@@ -49,7 +53,7 @@ export class AnsweredPorts {
     this.#isChanging = false
   }
 
-  /** A port to close or to open; undefined: all is as it should be. */
+  /** Returns the next port to close or open, or undefined if there is none. */
   #next(): number | undefined {
     for (const port of this.#open) if (!this.#wanted.has(port)) return port
     for (const port of this.#wanted.keys()) if (!this.#open.has(port)) return port
@@ -57,7 +61,7 @@ export class AnsweredPorts {
   }
 }
 
-/** An answer over HTTP, after which the connection ends. */
+/** Builds an HTTP response that closes the connection. */
 export function httpAnswer(
   status: string,
   headers: Readonly<Record<string, string | number>>,

@@ -1,4 +1,5 @@
-// Balancer: which endpoint a new connection gets, as kube-proxy's modes have it; with session affinity, the one its client had.
+// Selects the endpoint for a new connection according to the kube-proxy mode. With session affinity, a client keeps its
+// previous endpoint.
 
 import { contains, type Destination } from '../../io/sockets/index.js'
 import { crc32c, type Random } from '../../runtime/std/index.js'
@@ -11,9 +12,9 @@ import type { Rule } from './rules.js'
 export type ProxyMode = 'userspace' | 'iptables' | 'ipvs-rr' | 'ipvs-lc' | 'ipvs-dh' | 'ipvs-sh'
 
 export interface Choice {
-  /** In the order in which to try them; empty: refuse. */
+  /** The endpoints in the order in which to try them. If the list is empty, the connection is refused. */
   readonly endpoints: readonly Destination[]
-  /** Whoever pipes the bytes knows how many connections each has: the one with the fewest is tried. */
+  /** If set, the code that forwards the connection picks the endpoint with the fewest connections, because only it has the counts. */
   readonly isFewest?: true
   readonly why: string
 }
@@ -23,8 +24,8 @@ interface Affinity {
   untilMs: number
 }
 
-const clientsMax = 10_000 // Remembered for affinity; beyond it the oldest is forgotten.
-const triesMax = 4 // Endpoints tried in turn before a connection is refused.
+const clientsMax = 10_000 // The maximum number of session affinity entries. The oldest is evicted first.
+const triesMax = 4 // The maximum number of endpoints to try before a connection is refused.
 
 const same = (a: Destination, b: Destination): boolean => a.address === b.address && a.port === b.port
 
@@ -39,7 +40,7 @@ export class Balancer {
     this.#random = random
   }
 
-  /** `inside`: the client is a pod or a node. `nowMs`: the cluster's clock. */
+  /** `inside` is true if the client is a pod or a node. `nowMs` is in cluster time. */
   choose(rule: Rule, client: string, inside: boolean, nowMs: number): Choice {
     const { servicePort: name, affinityMs } = rule
     const endpoints = inside ? rule.endpointsInside : rule.endpoints
@@ -79,7 +80,7 @@ export class Balancer {
       case 'ipvs-sh':
         return only(addressHash(client), 'by the address of its client')
       case 'ipvs-lc':
-        // Affinity holds on to one, so it has to be known here.
+        // Session affinity must record the endpoint here, so it uses round-robin instead of least connections.
         return affinityMs > 0
           ? only(this.#turn(servicePort), 'its turn')
           : { endpoints, isFewest: true, why: 'it had the fewest connections' }

@@ -1,11 +1,15 @@
-// Cluster DNS: what it answers for the names of Services and pods. Pure.
+// Pure functions that resolve the DNS names of Services and pods, following the Kubernetes DNS specification 1.1.0 and
+// CoreDNS.
 //
-// As the Kubernetes DNS specification 1.1.0 and CoreDNS have it: `service.namespace.svc.cluster.local` is the cluster IP; of a headless
-// service the addresses of its ready endpoints, and `hostname.` before it that of one endpoint; one without a hostname is called by its
-// address (`10-1-2-3`), as pods are (`10-1-2-3.namespace.pod.cluster.local`). `_port._protocol.` before a service asks where that port is
-// (SRV). An ExternalName is an alias, followed within the cluster. Names outside of the cluster are nobody's, unless the port forwards them.
+// - `service.namespace.svc.cluster.local` resolves to the cluster IP, or to the ready endpoints of a headless Service.
+// - A `hostname.` prefix selects one endpoint. An endpoint without a hostname is named after its address (`10-1-2-3`).
+// - Pods are also named after their address (`10-1-2-3.namespace.pod.cluster.local`).
+// - A `_port._protocol.` prefix selects the SRV records of a port.
+// - An ExternalName is a CNAME, which is followed if it points into the cluster.
+// - Names outside the cluster do not exist, unless the port forwards the query.
 //
-// NXDOMAIN says that there is nothing at a name or below it (RFC 8020), so a name that only has others below it is there, without records.
+// NXDOMAIN means that nothing exists at or below a name (RFC 8020). A name that only has children therefore exists,
+// without records.
 
 import { addressOfReverse, type DnsAnswer, type DnsQuestion, type DnsRecord, reverseNameOf } from '../../io/dns/index.js'
 import { hostAlias } from '../../io/sockets/index.js'
@@ -14,11 +18,11 @@ import { clusterDomain, type EndpointSlice, type Service } from '../kinds/index.
 import { serviceNameLabel } from './rules.js'
 
 export interface NameSource {
-  /** Whether the cluster has a name for the host. */
+  /** Whether the cluster has a DNS name for the host machine. */
   readonly hasHostAlias?: boolean
-  service(key: string): Service | undefined // By namespace/name.
+  service(key: string): Service | undefined // The key is namespace/name.
   slices(key: string): readonly EndpointSlice[]
-  /** All there are: only who asks for the name of an address, or for a namespace, looks through them. */
+  /** Returns all Services. Only reverse lookups and queries for a namespace scan them. */
   services(): Iterable<Service>
 }
 
@@ -28,8 +32,8 @@ export const serviceOf = ({ metadata }: EndpointSlice): readonly string[] => {
   return name === undefined ? [] : [`${metadata.namespace}/${name}`]
 }
 
-const aliasesMax = 8 // As many as resolvers follow.
-const recordsMax = 1_000 // Per response. A 64 KiB message holds no more.
+const aliasesMax = 8 // Resolvers follow CNAME chains of about this length.
+const recordsMax = 1_000 // The maximum number of records per response. A 64 KiB message holds no more.
 const schemaVersion = '1.1.0'
 const zone = `.${clusterDomain}`
 const podName = /^([\da-f-]+)\.[^.]+\.pod$/
@@ -49,7 +53,10 @@ export function answerTo(question: DnsQuestion, source: NameSource): DnsAnswer {
   return own === undefined && isAlias ? answer : { ...answer, authority: [authorityOf(own ?? '')] }
 }
 
-/** Whether the world may know more than that answer says. As CoreDNS, that includes the names of addresses which are not the cluster's. */
+/**
+ * Returns whether an external resolver may know more than this response contains. As in CoreDNS, that includes reverse
+ * lookups of addresses outside the cluster.
+ */
 export function isForeign({ name }: DnsQuestion, { status, records }: DnsAnswer): boolean {
   const last = records.at(-1)
   if (last?.type === 'CNAME' && last.target.toLowerCase() === hostAlias.name) return false
@@ -94,7 +101,7 @@ function answerOfService(name: string, type: string, labels: readonly string[], 
   const { spec } = service
   if (spec.type === 'ExternalName') return first === undefined ? alias(name, type, spec.externalName ?? '', source) : unknown
   if (first?.startsWith('_') === true) {
-    // Ports without a name have no such record (2.3.2).
+    // Unnamed ports have no SRV record (Kubernetes DNS specification, 2.3.2).
     const isWanted: IsWanted = ({ name: port = '', protocol = 'TCP' }) =>
       port !== '' && first === `_${protocol.toLowerCase()}` && (second === undefined || second === `_${port}`)
     const found = locationsOf(service, source, undefined, isWanted)
@@ -102,7 +109,8 @@ function answerOfService(name: string, type: string, labels: readonly string[], 
   }
   if (second !== undefined) return unknown
   const addresses = isOwnAddress(service, first) ? clusterIpsOf(service) : endpointsOf(service, source, first).map(({ address }) => address)
-  if (addresses.length === 0) return unknown // 2.4.1: also a headless service without a ready endpoint.
+  // This includes a headless Service without ready endpoints (Kubernetes DNS specification, 2.4.1).
+  if (addresses.length === 0) return unknown
   if (type === 'SRV')
     return located(
       name,
@@ -111,7 +119,7 @@ function answerOfService(name: string, type: string, labels: readonly string[], 
   return addressesAt(name, type, [...new Set(addresses)].sort())
 }
 
-/** Whether the name is that of a cluster IP, and not of endpoints. */
+/** Returns whether the name resolves to the cluster IP and not to endpoints. */
 const isOwnAddress = ({ spec }: Service, hostname: string | undefined): boolean => hostname === undefined && spec.clusterIP !== 'None'
 
 const clusterIpsOf = (service: Service | undefined): readonly string[] =>
@@ -125,7 +133,7 @@ const addressesAt = (name: string, type: string, addresses: readonly string[]): 
 
 const typeOf = (address: string): 'A' | 'AAAA' => (address.includes(':') ? 'AAAA' : 'A')
 
-/** The status is that of the last name (RFC 6604, 3), if that is the cluster's. */
+/** Follows a CNAME chain. If the last name is in the cluster, the response has that name's status (RFC 6604, 3). */
 function alias(name: string, type: string, external: string, source: NameSource): DnsAnswer {
   const records: DnsRecord[] = []
   for (let at = name, target = external.replace(/\.$/, ''); records.length < aliasesMax; ) {
@@ -141,7 +149,7 @@ function alias(name: string, type: string, external: string, source: NameSource)
     at = target
     target = (next.spec.externalName ?? '').replace(/\.$/, '')
   }
-  return { ...nothing, status: 'SERVFAIL' } // They go in a circle.
+  return { ...nothing, status: 'SERVFAIL' } // The chain is too long, which indicates a CNAME loop.
 }
 
 interface Location {
@@ -150,7 +158,7 @@ interface Location {
   readonly addresses: readonly string[]
 }
 
-/** An endpoint is in a slice for each family, and has one record. */
+/** Builds an SRV response. An endpoint appears in one slice per IP family, but gets only one record. */
 function located(name: string, locations: readonly Location[]): DnsAnswer {
   const found = [...new Map(locations.map(one => [`${one.target} ${one.port}`, one])).values()].slice(0, recordsMax)
   const weight = Math.max(1, Math.floor(100 / found.length))
@@ -168,7 +176,7 @@ type IsWanted = (port: { name?: string; protocol?: string }) => boolean
 
 const nameOf = ({ metadata }: Service): string => `${metadata.name}.${metadata.namespace}.svc${zone}`
 
-/** Where a service's ports are: one for each, of a headless service for each endpoint. */
+/** Returns one SRV target per port of a Service, or one per port and endpoint of a headless Service. */
 function locationsOf(service: Service, source: NameSource, only: string | undefined, isWanted: IsWanted): Location[] {
   const own = nameOf(service)
   if (isOwnAddress(service, only))
@@ -179,13 +187,13 @@ function locationsOf(service: Service, source: NameSource, only: string | undefi
 }
 
 interface Endpoint {
-  readonly hostname: string // Its own, or made of its address.
-  readonly isNamed: boolean // It has its own.
+  readonly hostname: string // The endpoint's hostname, or a name derived from its address.
+  readonly isNamed: boolean // Whether the endpoint has an explicit hostname.
   readonly address: string
   readonly ports: NonNullable<EndpointSlice['ports']>
 }
 
-/** Those that are ready; `only`: with that hostname. */
+/** Returns the Service's ready endpoints, limited to one hostname if `only` is set. */
 function endpointsOf({ metadata, spec }: Service, source: NameSource, only?: string): Endpoint[] {
   const slices = source.slices(`${metadata.namespace}/${metadata.name}`).filter(({ addressType }) => addressType !== 'FQDN')
   return slices.flatMap(({ endpoints, ports }) =>
@@ -200,7 +208,10 @@ function endpointsOf({ metadata, spec }: Service, source: NameSource, only?: str
   )
 }
 
-/** The service of a cluster IP, and the ready endpoints with that address: those with a hostname first, then others of headless services (2.4.3). */
+/**
+ * Resolves a reverse lookup to the Service with that cluster IP and the ready endpoints with that address. Endpoints
+ * with a hostname come first, followed by other endpoints of headless Services (Kubernetes DNS specification, 2.4.3).
+ */
 function namesOfAddress(name: string, type: string, source: NameSource): DnsAnswer {
   const asked = name.toLowerCase()
   const named: string[] = []

@@ -1,14 +1,14 @@
-// Decisions: where a kube-proxy has sent its latest connections, and why.
+// Records where a kube-proxy sent its most recent connections, and why.
 
 import type { SocketAddress } from '../../io/sockets/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { Choice, ProxyMode } from './balancer.js'
 import type { Rule } from './rules.js'
 
-const decisionsMax = 256 // Per kube-proxy. The oldest are dropped.
+const decisionsMax = 256 // The number of decisions that each kube-proxy keeps. The oldest are dropped.
 
 export interface Decision {
-  readonly atMs: number // The cluster's clock.
+  readonly atMs: number // This is in cluster time.
   readonly client: string
   readonly rule: string
   readonly service: string
@@ -21,7 +21,7 @@ export interface Explanation {
   readonly mode: ProxyMode
   readonly rules: readonly { readonly name: string; readonly service: string; readonly endpoints: readonly SocketAddress[] }[]
   readonly decisions: readonly Decision[]
-  /** Services that are meant, and why they have no rules. */
+  /** The requested Services that have no rules, each with the reason. */
   readonly others: readonly { readonly service: string; readonly why: string }[]
 }
 
@@ -41,9 +41,12 @@ export class Decisions {
   }
 }
 
-/** `web`, `web.shop`, `shop/web`, with `:80` or not, or the address and port of a listener. */
+/**
+ * Returns a predicate for the rules that match a target. The target is `web`, `web.shop`, `shop/web` or a listener's
+ * address, optionally followed by a port such as `:80`.
+ */
 export function wantedBy(target: string): (rule: Pick<Rule, 'name' | 'service'>) => boolean {
-  const isSix = target.split(':').length > 2 // `fd00::1`, `[fd00::1]:80`.
+  const isSix = target.split(':').length > 2 // An IPv6 target has the form `fd00::1` or `[fd00::1]:80`.
   const [, where = '', port] = (isSix ? /^\[?([^\]]*)(?:\]:(\d+)|\])?$/ : /^(.*?)(?::(\d+))?$/).exec(target) ?? []
   const [name, namespace = 'default'] = where.includes('/') ? where.split('/').reverse() : where.split('.')
   const isAddress = isSix || /^[\d.]+$/.test(where)

@@ -1,5 +1,5 @@
-// Routes connections to the Service `kube-dns` by the rules that each kube-proxy last reported, so that lookups do not depend on a running
-// kube-proxy. Pure.
+// Routes connections to the Service `kube-dns` by the rules that each kube-proxy last reported, so that lookups do not
+// depend on a running kube-proxy. It does no I/O.
 
 import type { Destination, SocketAddress, Transport } from '../../io/sockets/index.js'
 import { Balancer, type ProxyMode } from './balancer.js'
@@ -11,7 +11,7 @@ export type ReportedListener = ServiceListener & { readonly rule?: Rule }
 export const reportedListener = (rule: Rule): ReportedListener =>
   rule.service === 'kube-system/kube-dns' ? { ...rule.listener, rule } : rule.listener
 
-/** Differs whenever the fabric has to act differently. */
+/** Returns a string that changes whenever the fabric has to handle the listener differently. */
 export const reportedText = (listener: ReportedListener): string => listenerText(listener) + (JSON.stringify(listener.rule) ?? '')
 
 interface Connection {
@@ -23,7 +23,7 @@ interface Connection {
 
 export class DnsRoutes {
   readonly #balancer: Balancer
-  /** By rule name, then by kube-proxy. The rule that changed last comes last. */
+  /** Keyed by rule name and then by kube-proxy. The most recently changed rule comes last. */
   readonly #rules = new Map<string, Map<string, Rule>>()
 
   constructor(random: () => number, mode: ProxyMode = 'iptables') {
@@ -40,8 +40,8 @@ export class DnsRoutes {
   }
 
   /**
-   * Undefined: there is no such rule. Without a `proxy`, the newest rule applies. `own`, the server of this process, is preferred to those of
-   * other kabuki processes, which may have no route.
+   * Returns undefined if no rule matches. Without a `proxy`, the newest rule applies. The DNS server of this process,
+   * `own`, is preferred to those of other kabuki processes, which may not be routable.
    */
   endpointsFor(
     connection: Connection,

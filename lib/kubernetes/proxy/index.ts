@@ -1,4 +1,4 @@
-// proxy: what a kube-proxy thinks with: the rules of services, and who gets the next connection.
+// The logic of kube-proxy: the forwarding rules of Services, and the choice of an endpoint for each connection.
 
 export { addressHash, Balancer, type ProxyMode } from './balancer.js'
 export { answerTo, isForeign, serviceOf } from './cluster-dns.js'

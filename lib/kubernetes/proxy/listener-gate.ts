@@ -1,6 +1,8 @@
-// Keeps the listener of a Service closed until one of its pods listens, because a client on the host is refused only if nobody listens.
+// Keeps the listener of a Service closed until one of its pods is listening, because a client on the host gets
+// "connection refused" only if no socket is open.
 //
-// Once open, a listener stays open for as long as it has endpoints: it could get another port of the host if it opened again.
+// Once open, a listener stays open for as long as it has endpoints, because reopening it could assign a different host
+// port.
 
 import { type AwaitedBackends, socketsPort } from '../../io/sockets/index.js'
 import type { Context } from '../../runtime/actor/index.js'
@@ -18,7 +20,7 @@ export class ListenerGate {
 
   admit(names: readonly string[]): void {
     for (const name of names) this.#admitted.add(name)
-    this.#awaited = '' // The port has dropped these from its list.
+    this.#awaited = '' // The sockets port has removed these names from its list, so the next merge must send the list again.
   }
 
   /** Merges what all kube-proxies report, by name. Until a listener is admitted, it is treated like one without endpoints. */

@@ -38,7 +38,7 @@ export function natRulesOf(rules: readonly Rule[], view: NatView): NatRule[] {
     })
 }
 
-/** As upstream, a Service without endpoints rejects, and one that only lacks local endpoints drops. */
+/** As in upstream, connections are rejected if the Service has no endpoints, and dropped if it only lacks local ones. */
 function targetOf({ listener, hasOnlyRemote }: Rule, endpoints: readonly Destination[], { podRange, mode }: NatView): NatTarget {
   if (endpoints.length === 0) return hasOnlyRemote === true ? 'drop' : 'reject'
   if (endpoints.length > endpointsMax || !endpoints.every(({ address }) => contains(podRange, address))) return 'proxy'

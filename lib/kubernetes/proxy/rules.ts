@@ -1,8 +1,9 @@
-// Rules: which listeners a service has, and which endpoints stand behind each, as one node sees them. Pure.
+// Pure functions that compute a Service's listeners and the endpoints of each, from the point of view of one node.
 //
-// As kube-proxy: ready endpoints; if there are none, those that still serve while they terminate. With traffic policy
-// Local only the node's own count, but for NodePorts only if the connection comes from outside, or from
-// another node: what starts on the node itself never needs the detour that policy avoids. Hints count, if all ready endpoints have some and one is for this node, or for its zone.
+// Like kube-proxy, the rules use ready endpoints, or else those that are terminating but still serving. The traffic
+// policy Local restricts them to the node's own endpoints. For NodePorts it applies only to connections from outside or
+// from another node, because a connection from the node itself does not incur the extra hop that the policy avoids.
+// Topology hints apply if all ready endpoints have them and at least one is for this node or its zone.
 
 import type { Destination, Listener } from '../../io/sockets/index.js'
 import { familyOf, joinHostPort } from '../../runtime/std/index.js'
@@ -10,34 +11,41 @@ import type { EndpointSlice, Service, ServicePort } from '../kinds/index.js'
 import { endpointAt } from '../network/index.js'
 
 export interface Rule {
-  readonly name: string // `TCP 127.9.0.10:80`
-  readonly service: string // namespace/name
-  readonly servicePort: string // namespace/name:port/protocol; round robin and affinity are per service port.
+  readonly name: string // For example `TCP 127.9.0.10:80`.
+  readonly service: string // The Service's namespace/name.
+  readonly servicePort: string // The key for round-robin and session affinity, in the form namespace/name:port/protocol.
   readonly listener: ServiceListener
   readonly endpoints: readonly Destination[]
-  readonly endpointsInside: readonly Destination[] // For pods and nodes that do not dial another node.
-  readonly affinityMs: number // 0: none.
-  /** Ranges of addresses that may connect: `loadBalancerSourceRanges`, which counts at the addresses of load balancers. Absent: all. */
+  /** The endpoints for connections from pods and nodes, unless they connect to another node's address. */
+  readonly endpointsInside: readonly Destination[]
+  readonly affinityMs: number // The session affinity timeout, or 0 if there is no affinity.
+  /** The `loadBalancerSourceRanges`, which apply only at load balancer addresses. If absent, any client may connect. */
   readonly sources?: readonly string[]
   /** `endpoints` is empty only because of the traffic policy Local. */
   readonly hasOnlyRemote?: true
 }
 
 export interface ServiceListener extends Listener {
-  /** Kubernetes promises that port on the host: NodePorts, and external IPs. */
+  /** Whether Kubernetes guarantees this exact port on the host, as it does for NodePorts and external IPs. */
   readonly promised: boolean
-  /** Nobody is behind it, and the system would not refuse by itself: the address is not one of loopback. */
+  /**
+   * Set if connections must be refused explicitly. The listener has no backend, and the system refuses connections by
+   * itself only on loopback addresses.
+   */
   readonly isRefused?: true
-  /** Session affinity: one kube-proxy decides for all connections of a client, as only that one knows where it went before. */
+  /**
+   * With session affinity, one kube-proxy must handle all connections of a client, because only it knows the client's
+   * previous endpoint.
+   */
   readonly keepsClients?: true
-  /** Its endpoints, if they are a few TCP ports of pods. It does not open before one of them listens. */
+  /** The endpoints, if they are a small number of TCP ports of pods. The listener opens only once one of them is listening. */
   readonly backends?: readonly Destination[]
 }
 
 export interface NodeView {
   readonly node: string
   readonly zone?: string | undefined
-  /** Where NodePorts are served: the node's own addresses, and 127.0.0.1. */
+  /** The addresses on which NodePorts are served, which are the node's own and 127.0.0.1. */
   readonly nodeAddresses: readonly string[]
 }
 
@@ -50,12 +58,12 @@ const backendsMax = 16
 
 export const ruleName = ({ transport, address, port }: Listener): string => `${transport} ${joinHostPort(address, port)}`
 
-/** All that the fabric does differently by. */
+/** Returns a string of all listener properties that affect how the fabric handles it. */
 export const listenerText = (listener: ServiceListener): string =>
   `${ruleName(listener)}${listener.isRefused === true ? ' refused' : ''}${listener.keepsClients === true ? ' keeps' : ''}` +
   (JSON.stringify(listener.backends) ?? '')
 
-/** Why no kube-proxy has anything to do with connections to a service, if so. */
+/** Returns the reason why kube-proxy does not handle a Service, or undefined if it does. */
 export function withoutRules({ metadata, spec }: Service): string | undefined {
   const labels = metadata.labels ?? {}
   if (spec.type === 'ExternalName') return `is of type ExternalName: its name stands for ${spec.externalName}`
@@ -65,7 +73,7 @@ export function withoutRules({ metadata, spec }: Service): string | undefined {
   return spec.clusterIP === '' ? 'has no address yet' : undefined
 }
 
-/** The rules of one service; none for what has no cluster IP, or is another proxy's. */
+/** Returns the rules of one Service. There are none if it has no cluster IP or belongs to another proxy. */
 export function rulesOf(service: Service, slices: readonly EndpointSlice[], view: NodeView): Rule[] {
   const { node, nodeAddresses } = view
   const { spec, metadata } = service
@@ -92,7 +100,7 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
     const servicePort = `${metadata.namespace}/${metadata.name}:${port.name ?? ''}/${port.protocol ?? 'TCP'}`
     const add = (address: string, number: number, kind: 'cluster' | 'external', more: Partial<Rule> = {}, family = familyOf(address)) => {
       const behind = byFamily.find(one => one.family === family)
-      if (behind === undefined) return // As upstream: it has no addresses of that family.
+      if (behind === undefined) return // As in upstream, an address is ignored if the Service does not have its IP family.
       const promised = kind === 'external'
       const [endpoints, endpointsInside] = promised ? [behind.outer, behind.all] : [behind.inner, behind.inner]
       const transport = port.protocol === 'UDP' ? 'UDP' : 'TCP'
@@ -114,7 +122,7 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
     for (const { ip, ipMode } of service.status?.loadBalancer?.ingress ?? [])
       if (ip !== undefined && ipMode !== 'Proxy') add(ip, port.port, 'external', sources.length > 0 ? { sources } : {})
     const { nodePort = 0 } = port
-    // A node's IPv6 address leads to where its IPv4 one does.
+    // A node's IPv6 address forwards to the same endpoints as its IPv4 address.
     if (nodePort > 0) for (const address of nodeAddresses) add(address, nodePort, 'external', {}, families[0])
   }
   return rules
@@ -134,7 +142,8 @@ interface Candidate extends Destination {
 }
 
 function candidatesOf(port: ServicePort, slices: readonly EndpointSlice[], family: string): Candidate[] {
-  const candidates = new Map<string, Candidate>() // While an endpoint moves between slices it is in both.
+  // The map removes duplicates, because an endpoint that moves between slices is briefly in both.
+  const candidates = new Map<string, Candidate>()
   for (const slice of slices) {
     if (slice.addressType !== family || slice.metadata.labels?.[headlessLabel] !== undefined) continue
     const found = slice.ports?.find(
@@ -150,7 +159,7 @@ function candidatesOf(port: ServicePort, slices: readonly EndpointSlice[], famil
         node: nodeName,
         forNodes: namesOf(hints?.forNodes),
         forZones: namesOf(hints?.forZones),
-        ready: conditions?.ready !== false, // Unknown counts as ready.
+        ready: conditions?.ready !== false, // An unknown readiness counts as ready.
         servesWhileTerminating: conditions?.serving === true && conditions.terminating === true
       }
       if (candidates.get(key)?.ready !== true) candidates.set(key, candidate)
@@ -164,7 +173,10 @@ const namesOf = (hints: readonly { readonly name: string }[] | undefined): reado
 export const hasZoneHints = ({ endpoints }: EndpointSlice): boolean =>
   endpoints?.some(({ hints }) => hints?.forZones !== undefined) === true
 
-/** Those that are for this node, else for its zone, as the hints have it; all where some have none, or none is for it. */
+/**
+ * Returns the endpoints that are hinted for this node, or else for its zone. Returns all endpoints if some have no
+ * hints or none matches.
+ */
 function nearest(candidates: readonly Candidate[], { node, zone = '' }: NodeView): readonly Candidate[] {
   const ready = candidates.filter(candidate => candidate.ready)
   const hinted = (of: (candidate: Candidate) => readonly string[], name: string): readonly Candidate[] =>

@@ -1,15 +1,18 @@
-// Service health: what a node tells load balancers at the `healthCheckNodePort` of a service with externalTrafficPolicy Local: whether it has
-// endpoints of it, so that they send it what it can serve.
+// Serves the `healthCheckNodePort` of a Service with externalTrafficPolicy Local. It reports whether the node has
+// endpoints of the Service, so that load balancers send traffic only to nodes that can serve it.
 
 import type { SocketsHearer } from '../../io/sockets/index.js'
 import type { EndpointSlice, Service } from '../kinds/index.js'
 import { httpAnswer } from './answered-ports.js'
 
-/** As upstream: only load balancers ask, and only where it matters which node they choose. */
+/**
+ * As in upstream, only LoadBalancer Services with the policy Local have a health check port, because only there does
+ * the choice of node matter.
+ */
 export const healthPortOf = ({ spec }: Service): number | undefined =>
   spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local' ? spec.healthCheckNodePort || undefined : undefined
 
-/** Kube-proxy's answer: 200 if the node has ready endpoints, otherwise 503. */
+/** Builds kube-proxy's response, which is 200 if the node has ready endpoints and 503 otherwise. */
 export function healthAnswer(service: string, slices: readonly EndpointSlice[], node: string): ReturnType<SocketsHearer['heard']> {
   const own = slices.flatMap(({ endpoints = [] }) => endpoints.filter(one => one.nodeName === node && one.conditions?.ready !== false))
   const localEndpoints = new Set(own.map(({ addresses }) => addresses[0])).size

@@ -1,5 +1,6 @@
-// Status: what a kube-proxy says of itself, at upstream's ports and paths (pkg/proxy/healthcheck/proxy_health.go, cmd/kube-proxy/app/server.go).
-// Load balancers ask at `healthz` whether its node should get connections; people and Prometheus ask at `metrics` how it works.
+// Serves a kube-proxy's health and metrics on upstream's ports and paths (pkg/proxy/healthcheck/proxy_health.go,
+// cmd/kube-proxy/app/server.go). Load balancers use the `healthz` port to decide whether the node should get
+// connections. Users and Prometheus read the `metrics` port.
 
 import type { SocketsHearer } from '../../io/sockets/index.js'
 import { expositionType, type Family, formatFamilies } from '../../runtime/std/index.js'
@@ -12,8 +13,8 @@ export const statusPorts = { healthz: 10_256, metrics: 10_249 } as const
 
 export interface ProxyStatus {
   readonly mode: ProxyMode
-  readonly nowMs: number // Since 1970.
-  /** Whether its node should get connections from outside: asked for `/healthz` alone. */
+  readonly nowMs: number // The time in milliseconds since the Unix epoch.
+  /** Whether the node should get external connections. It is evaluated only for `/healthz`. */
   readonly isEligible: boolean
   readonly serviceChanges: number
   readonly endpointChanges: number
@@ -21,11 +22,11 @@ export interface ProxyStatus {
 
 const text = { 'Content-Type': 'text/plain; charset=utf-8' }
 
-/** The cluster autoscaler marks a node before it goes. */
+/** A node is not eligible while it is being deleted, or after the cluster autoscaler has tainted it for removal. */
 export const isEligible = ({ metadata, spec }: Node): boolean =>
   metadata.deletionTimestamp === undefined && !(spec?.taints ?? []).some(({ key }) => key === 'ToBeDeletedByClusterAutoscaler')
 
-/** The path of a request; undefined: that is none. */
+/** Returns the path of an HTTP GET or HEAD request, or undefined if the bytes are not such a request. */
 export const pathOf = (bytes: Uint8Array): string | undefined =>
   /^(?:GET|HEAD) (\/[^ ?]*)\S* HTTP\/1/.exec(new TextDecoder().decode(bytes.subarray(0, 2_048)))?.[1]
 
@@ -55,7 +56,7 @@ const pages: Readonly<Record<keyof typeof statusPorts, Readonly<Record<string, P
 const health = (isHealthy: boolean, body: object): ReturnType<Page> =>
   httpAnswer(isHealthy ? '200 OK' : '503 Service Unavailable', { 'Content-Type': 'application/json' }, JSON.stringify(body))
 
-/** As upstream's while it is healthy: no change waits, so it was updated right now. */
+/** Like a healthy upstream proxy with no pending changes, we report the current time as the last update. */
 const times = ({ nowMs }: ProxyStatus): object => ({ lastUpdated: formatMicroTime(nowMs), currentTime: formatMicroTime(nowMs) })
 
 function familiesOf({ serviceChanges, endpointChanges }: ProxyStatus): Family[] {

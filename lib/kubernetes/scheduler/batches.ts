@@ -1,6 +1,8 @@
-// Batches: numbers for pods that come in a row and are the same to every local plugin, as the copies of a workload are.
+// Assigns the same batch number to consecutive pods that are equivalent for every node-local plugin, such as the
+// replicas of a workload.
 //
-// Guarantee: two pods with one number have the same profile, requests, host ports, tolerations and node affinity. No number is 0.
+// Two pods with the same number have the same profile, requests, host ports, tolerations and node affinity. Numbers
+// start at 1.
 
 import { deepEqual } from '../object/index.js'
 import { sameResources } from './framework/node-info.js'
@@ -10,7 +12,7 @@ export class Batches {
   #last: PodInfo | undefined
   #batch = 0
 
-  /** The batch of the pod that is decided on next. */
+  /** Returns the batch number of the pod that is scheduled next. */
   next(pod: PodInfo): number {
     if (this.#last === undefined || !isAlike(pod, this.#last)) this.#batch++
     this.#last = pod

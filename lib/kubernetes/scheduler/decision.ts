@@ -1,4 +1,4 @@
-// Decision: what becomes of a pod: a node, a reason, or a question to extenders.
+// The result of a scheduling attempt: a node, a reason for failure, or a request to the extenders.
 
 import type { ResourceClaim } from '../kinds/index.js'
 import type { DeviceBinding } from './dra/device-binder.js'
@@ -14,13 +14,13 @@ export interface BindDecision {
   readonly kind: 'bind'
   readonly pod: PodInfo
   readonly nodeName: string
-  readonly visited: number // Nodes looked at: what the decision cost.
-  /** To be written before the pod is bound. */
+  readonly visited: number // The number of nodes that were examined, which measures the cost of the decision.
+  /** The volume and device bindings must be written before the pod is bound. */
   readonly volumes?: VolumeChoice
   readonly devices?: DeviceBinding
 }
 
-/** Nobody can say whether a node fits: the pod is tried again. */
+/** An error prevented the scheduler from deciding whether any node fits. The pod is retried. */
 export interface FailedDecision {
   readonly kind: 'failed'
   readonly pod: PodInfo
@@ -29,11 +29,11 @@ export interface FailedDecision {
 }
 
 interface Question {
-  /** How much had happened when it was asked. */
+  /** The number of cluster events that had occurred when the request was made. */
   readonly news: number
 }
 
-/** These nodes would do: what do the extenders say? To be answered by `nodesAnswered`. */
+/** A request for the extenders to filter and score the feasible nodes. The result must be passed to `nodesAnswered`. */
 export interface NodesQuestion extends Question {
   readonly kind: 'whichNode'
   readonly pod: PodInfo
@@ -42,7 +42,7 @@ export interface NodesQuestion extends Question {
   readonly visited: number
 }
 
-/** Pods of one of these nodes are to go: what do the extenders say? To be answered by `victimsAnswered`. */
+/** A request for the extenders to review the preemption candidates. The result must be passed to `victimsAnswered`. */
 export interface VictimsQuestion extends Question {
   readonly kind: 'whichVictims'
   readonly pod: PodInfo
@@ -55,15 +55,15 @@ export interface UnschedulableDecision {
   readonly kind: 'unschedulable'
   readonly pod: PodInfo
   readonly message: string
-  /** What status.nominatedNodeName is to be; undefined: as it was. */
+  /** The new value of status.nominatedNodeName, or undefined to leave it unchanged. */
   readonly nominatedNodeName: string | undefined
-  /** To be deleted, so that the pod has room on the nominated node. */
+  /** The pods to delete so that this pod fits on the nominated node. */
   readonly victims: readonly PodInfo[]
-  /** Were nominated to that node and are so no more. */
+  /** The pods that lose their nomination to that node. */
   readonly demoted: readonly PodInfo[]
-  /** Has devices where the pod cannot go: it is to give them back. */
+  /** A claim to deallocate, because its devices are on nodes where the pod cannot run. */
   readonly idleClaim?: ResourceClaim | undefined
-  /** That claim was made for its extended resources: it is to be deleted. */
+  /** Set if `idleClaim` was created for the pod's extended resources, in which case it must be deleted instead. */
   readonly isLeftOver?: true
   readonly visited: number
 }

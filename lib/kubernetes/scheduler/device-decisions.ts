@@ -1,4 +1,4 @@
-// Device decisions: what a decision says of a pod's devices, when it has a node (upstream's Reserve) and when it has none (PostFilter).
+// Handles a pod's DRA devices after a node was found (upstream's Reserve) and after none was found (PostFilter).
 
 import type { Cluster } from './cache/cluster.js'
 import type { UnschedulableDecision } from './decision.js'
@@ -9,7 +9,7 @@ import type { Diagnosis } from './framework/diagnosis.js'
 import type { NodeFacts } from './framework/node-info.js'
 import type { PodInfo } from './framework/pod-info.js'
 
-/** Undefined: all devices are the pod's, or it has none. */
+/** Returns undefined if the pod needs no devices, or if all of them are already reserved for it. */
 export function promiseDevices({ devices, gates }: Cluster, pod: PodInfo, node: NodeFacts, timeoutMs: number): DeviceBinding | undefined {
   if (pod.pod.spec.resourceClaims === undefined && devices.classesFor(pod).length === 0) return undefined
   const claims = devices.claimsOf(pod.pod)
@@ -25,7 +25,7 @@ export function promiseDevices({ devices, gates }: Cluster, pod: PodInfo, node: 
 
 type Freeing = Pick<UnschedulableDecision, 'idleClaim' | 'isLeftOver' | 'message'>
 
-/** The claim that keeps the pod from nodes and that nobody else uses, if there is one, and upstream's words for it. */
+/** Finds a claim that blocks the pod from nodes and that no other pod uses. Returns it, if any, with upstream's message. */
 export function claimToFree(cluster: Cluster, pod: PodInfo, { rejections, plugins, refusal }: Diagnosis): Freeing {
   const { devices, gates } = cluster
   const none = (message: string): Freeing => ({ message: gates.has('RevisedPostFilterMessages') ? '' : message })

@@ -1,4 +1,4 @@
-// Event handlers: the kinds of object that a scheduler learns from, and what each tells it. A new one is one entry.
+// Lists the kinds of object that the scheduler watches, and how each updates its cache. To watch another kind, add one entry.
 
 import { type Resource, resources } from '../client/index.js'
 import type { Gates } from '../gates/index.js'
@@ -9,16 +9,16 @@ import type { Scheduler } from './scheduler.js'
 export interface EventHandler<T extends ApiObject = ApiObject> {
   readonly resource: Resource<T>
   readonly metadataOnly?: true
-  /** Few pods need it: it is followed from the first on that does. */
+  /** If set, the kind is watched only after a pod that needs it has appeared, because few pods do. */
   readonly neededBy?: (pod: Pod, gates: Gates) => boolean
-  /** It is there, or has changed. */
+  /** Called when an object is added or updated. */
   readonly set: (core: Scheduler, object: T, nowMs: number) => void
   readonly delete: (core: Scheduler, object: T, nowMs: number) => void
 }
 
 const handler = <T extends ApiObject>(one: EventHandler<T>): EventHandler => one as unknown as EventHandler
 
-/** A change that may help pods that wait for volumes. */
+/** Wraps a cache update so that it also requeues the pods that wait for volumes. */
 const ofStorage = (change: (core: Scheduler, name: string) => unknown) => (core: Scheduler, object: ApiObject, nowMs: number) => {
   change(core, object.metadata.name ?? '')
   core.happened({ type: 'storageUpdated' }, nowMs)
@@ -149,7 +149,7 @@ export const eventHandlers: readonly EventHandler[] = [
     set: ofDevices(({ cluster }, slice) => cluster.devices.setSlice(slice)),
     delete: (core, slice, nowMs) => {
       core.cluster.devices.deleteSlice(slice)
-      // Its pool may have had one too many.
+      // The slice's pool may have had one slice too many, in which case it is now valid.
       if (core.cluster.gates.has('DRACompletePools')) core.happened({ type: 'devicesUpdated' }, nowMs)
     }
   })

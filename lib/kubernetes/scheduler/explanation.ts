@@ -1,7 +1,8 @@
-// Explanation: what every plugin says of every node for one pod: not only who wins, but why.
+// Explains a scheduling decision by collecting the result of every plugin for every node.
 //
-// Deciding stops at the first filter that turns a node away, and in large clusters once enough nodes are found; here all are asked. So it tells
-// at least what the decision was made of. It asks the same plugins by the same code, and changes nothing.
+// Scheduling stops at the first filter that rejects a node, and in large clusters once enough nodes are found. An
+// explanation runs all plugins on all nodes, so it covers everything that the decision was based on. It uses the same
+// plugins and code, and changes no state.
 
 import type { Cluster } from './cache/cluster.js'
 import type { NodeInfo } from './framework/node-info.js'
@@ -12,19 +13,22 @@ import { Search, scoreBy, startFilters } from './schedule.js'
 
 export interface PluginVerdict {
   readonly name: string
-  /** Whether it can turn this pod away; if it has nothing to say, no node is in `rejections`. */
+  /** Whether the plugin filters nodes for this pod. If it does not, `rejections` is empty. */
   readonly filters: boolean
-  /** Upstream's reasons, by node. */
+  /** Upstream's rejection reasons, keyed by node name. */
   readonly rejections: ReadonlyMap<string, readonly string[]>
-  /** What it gives to each node that no filter turns away, with its weight; empty: it has nothing to say, or there is nothing to choose. */
+  /**
+   * The plugin's weighted score for each feasible node. It is empty if the plugin skips this pod or fewer than two
+   * nodes are feasible.
+   */
   readonly points: ReadonlyMap<string, number>
 }
 
 export interface Explanation {
   readonly plugins: readonly PluginVerdict[]
-  /** Those that no filter turns away. */
+  /** The nodes that pass all filters. */
   readonly feasible: readonly string[]
-  /** The sums of all points. */
+  /** The total score of each feasible node. */
   readonly totals: ReadonlyMap<string, number>
 }
 
@@ -35,7 +39,7 @@ export function explain(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin
   const scores: number[] = new Array(feasible.length).fill(0)
   const verdicts = filtered.map(({ plugin, rejections }) => {
     const points = new Map<string, number>()
-    // One node is taken without a word.
+    // A single feasible node is chosen without scoring.
     if (feasible.length > 1 && scoreBy(plugin, pod, cluster, feasible, scores)) {
       feasible.forEach(({ name }, i) => {
         const given = (scores[i] as number) * (plugin.weight ?? 1)
@@ -48,7 +52,7 @@ export function explain(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin
   return { plugins: verdicts, feasible: feasible.map(({ name }) => name), totals }
 }
 
-/** Undefined: it has nothing to say of this pod. */
+/** Returns undefined if the plugin does not filter nodes for this pod. */
 function rejectionsOf(plugin: Plugin, pod: PodInfo, cluster: Cluster): Map<string, readonly string[]> | undefined {
   const started = startFilters(pod, cluster, [plugin])
   const { refused, only, filters } = started

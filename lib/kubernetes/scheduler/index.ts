@@ -1,4 +1,4 @@
-// scheduler: where pods go. The pure thinking of kube-scheduler: its cache, queue, plugins, decisions.
+// The pure logic of kube-scheduler, which assigns pods to nodes: its cache, queue, plugins and decisions.
 
 export { Cluster } from './cache/cluster.js'
 export { type ElectionSettings, type SchedulerSettings, schedulerSettings } from './config/configuration.js'

@@ -1,6 +1,6 @@
-// SchedulerInformers: the informers that fill a scheduler's cache.
+// The informers that fill a scheduler's cache.
 //
-// Guarantee: while it is not `synced`, something that a known pod needs is not known yet: the scheduler waits for it.
+// `synced` is false while data that a known pod needs is still loading, and the scheduler waits until it is true.
 
 import { type ApiClient, type ClientContext, Informer } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
@@ -15,7 +15,7 @@ export class SchedulerInformers {
   readonly #informers: Informer<ApiObject>[] = []
   /** The revision of the latest change that was seen, by kind. */
   readonly seen: Record<string, number> = {}
-  #left: readonly EventHandler[] = [] // Nobody has needed them yet.
+  #left: readonly EventHandler[] = [] // The handlers whose kind no pod has needed yet.
 
   constructor(ctx: ClientContext, client: ApiClient, core: Scheduler) {
     this.#ctx = ctx
@@ -29,7 +29,7 @@ export class SchedulerInformers {
     return this.#informers.find(({ resource }) => resource.kind === 'Pod')?.store.get(key) as Pod | undefined
   }
 
-  /** Whether it knows what the informers of another thread had seen. */
+  /** Returns whether these informers have caught up with the revisions that another thread has seen. */
   hasSeen(seen: Readonly<Record<string, number>>): boolean {
     return this.#informers.every(({ resource, resourceVersion }) => Number(resourceVersion) >= (seen[resource.kind] ?? 0))
   }

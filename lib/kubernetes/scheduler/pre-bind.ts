@@ -1,11 +1,11 @@
-// PreBind: what is written before a pod can be bound: its volumes and its devices.
+// The PreBind step writes a pod's volume and device bindings before the pod itself is bound.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import type { BindDecision } from './decision.js'
 import { type Binder, bindDevices } from './dra/device-binder.js'
 import { bindVolumes } from './volumes/volume-binder.js'
 
-/** Why the pod cannot be bound, in upstream's words; undefined: it can. */
+/** Returns upstream's error message if the pod cannot be bound. */
 export function* preBind(binder: Binder, { pod, nodeName, volumes, devices }: BindDecision): Flow<string | undefined> {
   const { ctx, client, cluster } = binder
   const failed = (plugin: string, fault: string): string => `running PreBind plugin "${plugin}": ${fault}`

@@ -1,7 +1,7 @@
-// Preemption: whom to send away so that a pod of higher priority has room (upstream's DefaultPreemption).
+// Selects the pods to preempt so that a pod with a higher priority fits (upstream's DefaultPreemption).
 //
-// It only finds out: nothing is changed when it returns. PodDisruptionBudgets are kept as far as that is possible, and no further: a pod that
-// cannot go elsewhere gets its room.
+// The functions leave the cluster unchanged when they return. PodDisruptionBudgets are respected if possible, but are
+// violated if the pod would not fit anywhere otherwise.
 
 import { integerBelow, type Random } from '../../runtime/std/index.js'
 import { findCondition, parseTime } from '../object/index.js'
@@ -17,17 +17,17 @@ export type Preemption =
   | { readonly node: string; readonly victims: readonly PodInfo[]; readonly message: ''; readonly clearNomination: false }
   | { readonly node?: undefined; readonly message: string; readonly clearNomination: boolean }
 
-/** Whom a node would lose. */
+/** A node and the pods that would have to be preempted on it. */
 export interface Candidate {
   readonly node: NodeInfo
-  readonly victims: readonly PodInfo[] // The most important first.
-  readonly violations: number // Victims that a budget cannot spare.
+  readonly victims: readonly PodInfo[] // The most important victim comes first.
+  readonly violations: number // The number of victims whose preemption violates a PodDisruptionBudget.
 }
 
 const notHelpful = rejection('Preemption is not helpful for scheduling', false)
 const noVictims = rejection('No preemption victims found for incoming pod', false)
 
-/** What there is to choose from; without candidates, what becomes of it is `otherwise`. */
+/** The candidates to choose from. `otherwise` is the result if there are none. */
 export interface Victims {
   readonly candidates: readonly Candidate[]
   readonly otherwise: Preemption
@@ -52,7 +52,7 @@ export function findVictims(pod: PodInfo, cluster: Cluster, diagnosis: Diagnosis
   const offset = potential.length === 0 ? 0 : integerBelow(random, potential.length)
   const candidates: Candidate[] = []
   const rejections = new Map<string, Rejection>()
-  // A node where all budgets are kept is worth going on for.
+  // The search continues until it has found at least one node where no budget is violated.
   for (let i = 0, kept = 0; i < potential.length && (candidates.length < enough || kept === 0); i++) {
     const node = potential[(offset + i) % potential.length] as NodeInfo
     const found = selectVictims(pod, node, cluster, profile)
@@ -82,7 +82,10 @@ function isBeingPreempted({ terminating, pod }: PodInfo): boolean {
   return terminating && condition?.status === 'True' && condition.reason === 'PreemptionByScheduler'
 }
 
-/** Sends all of lower priority away, then lets as many as possible stay: first those that a budget needs, and the most important first. */
+/**
+ * Removes all pods with a lower priority, and then adds back as many as still fit. Pods that a budget protects are
+ * added back first, and each group is tried in order of importance.
+ */
 function selectVictims(pod: PodInfo, node: NodeInfo, cluster: Cluster, { plugins }: Profile): Candidate | Rejection {
   const lower = [...node.pods.values()].filter(({ priority }) => priority < pod.priority).sort(byImportance)
   if (lower.length === 0) return noVictims
@@ -105,7 +108,7 @@ function selectVictims(pod: PodInfo, node: NodeInfo, cluster: Cluster, { plugins
   return { node, victims: victims.sort(byImportance), violations: victims.filter(one => unspared.has(one)).length }
 }
 
-/** Higher priority first, then those that have run longer. */
+/** Sorts pods with a higher priority first, and then those that have run longer. */
 const byImportance = (a: PodInfo, b: PodInfo): number => b.priority - a.priority || startMs(a) - startMs(b)
 
 function startMs({ pod }: PodInfo): number {
@@ -113,9 +116,12 @@ function startMs({ pod }: PodInfo): number {
   return (startTime === undefined ? undefined : parseTime(startTime)) ?? Number.POSITIVE_INFINITY
 }
 
-/** Upstream's pickOneNodeForPreemption: the fewest budgets broken, the least important victim to lose, the smallest sum, the fewest, the youngest. */
+/**
+ * Implements upstream's pickOneNodeForPreemption. It prefers, in order: the fewest budget violations, the lowest
+ * highest victim priority, the smallest sum of priorities, the fewest victims, and the most recently started victims.
+ */
 function pickCandidate(candidates: readonly Candidate[]): Candidate | undefined {
-  const priorityShift = 2 ** 31 // Makes priorities positive, so that fewer victims are also a smaller sum.
+  const priorityShift = 2 ** 31 // This makes all priorities positive, so that fewer victims also give a smaller sum.
   const costs: ((candidate: Candidate) => number)[] = [
     ({ violations }) => violations,
     ({ victims }) => victims[0]?.priority ?? Number.NEGATIVE_INFINITY,

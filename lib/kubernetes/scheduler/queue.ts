@@ -1,9 +1,14 @@
-// SchedulingQueue: pods that have no node yet (upstream's PriorityQueue). Pure; every call brings the time.
+// The queue of pods that have no node yet (upstream's PriorityQueue). It is pure, so every call passes in the time.
 //
-// Guarantee: a pod is in one place: ready (highest priority first, then longest waiting), backing off, unschedulable until an
-// event that may help, gated until its gates are gone and what it needs is made, or taken by `pop` and not given out again until it is handed back. A pod
-// nothing helps is tried again after five minutes. As upstream 1.34, who backs off because no node fitted is taken early when
-// nobody is ready (SchedulerPopFromBackoffQ); who backs off from an error is not.
+// Each pod is in exactly one state:
+// - ready, ordered by priority and then by waiting time;
+// - backing off;
+// - unschedulable, until an event occurs that may help it, or for five minutes at most;
+// - gated, until its scheduling gates are removed and the objects that it needs exist;
+// - taken by `pop`, and not returned again until the caller hands it back.
+//
+// As in upstream 1.34 (SchedulerPopFromBackoffQ), a pod that backs off because no node fitted is popped early if no pod
+// is ready. A pod that backs off after an error is not.
 
 import { Heap, type HeapMember } from '../../runtime/std/index.js'
 import type { PodInfo } from './framework/pod-info.js'
@@ -14,7 +19,10 @@ export interface QueuedPod {
   readonly pod: PodInfo
   readonly place: QueuePlace
   readonly attempts: number
-  /** That turned it away last time; none: it failed otherwise, and any event is worth a try. */
+  /**
+   * The plugins that rejected the pod in its last attempt. If the set is empty, it failed for another reason and any
+   * event triggers a retry.
+   */
   readonly plugins: ReadonlySet<string>
 }
 
@@ -25,12 +33,12 @@ interface Entry extends HeapMember {
   plugins: ReadonlySet<string>
   unschedulableCount: number
   errorCount: number
-  sinceMs: number // It was put here or last failed.
+  sinceMs: number // When the pod was added to the queue or last failed.
   order: number // Breaks ties within one millisecond.
-  dueMs: number // Its back-off ends.
+  dueMs: number // When the pod's back-off ends.
 }
 
-/** How long a pod waits after its first failure, and at most: it doubles with each. */
+/** The initial and the maximum back-off of a pod. The back-off doubles with each failure. */
 export interface BackOff {
   readonly backOffBaseMs: number
   readonly backOffMaxMs: number
@@ -44,13 +52,13 @@ export class SchedulingQueue {
   readonly #ready = new Heap<Entry>(goesBefore)
   readonly #backOff = new Heap<Entry>(isDueBefore)
   readonly #errorBackOff = new Heap<Entry>(isDueBefore)
-  readonly #unschedulable = new Set<Entry>() // The longest there first.
-  readonly #held = new Set<Entry>() // Gated by a plugin: events may help.
+  readonly #unschedulable = new Set<Entry>() // The pod that has waited longest comes first.
+  readonly #held = new Set<Entry>() // The pods that a plugin gates. Cluster events may release them.
   readonly #limits: BackOff
   readonly #holderOf: (pod: PodInfo) => string | undefined
   #orderLast = 0
 
-  /** `holderOf`: the plugin for which a pod is not to be tried yet. */
+  /** `holderOf` returns the name of the plugin that currently gates a pod, if any. */
   constructor(limits: BackOff = queueLimits, holderOf: (pod: PodInfo) => string | undefined = () => undefined) {
     this.#limits = limits
     this.#holderOf = holderOf
@@ -68,7 +76,7 @@ export class SchedulingQueue {
     return this.#entries.get(uid)
   }
 
-  /** A pod that is new to the queue, or a newer state of one that is not. */
+  /** Adds a pod, or updates one that is already queued. */
   set(pod: PodInfo, nowMs: number): void {
     const entry = this.#entries.get(pod.uid)
     if (entry === undefined) return this.#add(pod, nowMs)
@@ -80,7 +88,7 @@ export class SchedulingQueue {
       case 'gated':
         return this.#retry(entry, nowMs)
       case 'unschedulable':
-        // What was changed of it may be what kept it from a node.
+        // The update may have changed the fields that made the pod unschedulable.
         if (mayFitBetter(pod, before)) this.#retry(entry, nowMs)
         return
       default:
@@ -95,7 +103,7 @@ export class SchedulingQueue {
     this.#entries.delete(uid)
   }
 
-  /** Takes the next pod; it is handed back by `unschedulable`, `failed` or, once it has a node, `delete`. */
+  /** Takes the next pod. The caller must hand it back with `unschedulable` or `failed`, or call `delete` once it has a node. */
   pop(nowMs: number): QueuedPod | undefined {
     this.#wake(nowMs)
     const entry = this.#ready.peek() ?? this.#backOff.peek()
@@ -105,7 +113,7 @@ export class SchedulingQueue {
     return entry
   }
 
-  /** No node fitted: it waits for an event that helps one of these plugins. */
+  /** Hands back a pod that fits no node. It waits for an event that is relevant to one of the rejecting plugins. */
   unschedulable(uid: string, plugins: ReadonlySet<string>, nowMs: number): void {
     const entry = this.#entries.get(uid)
     if (entry?.place !== 'taken') return
@@ -115,7 +123,7 @@ export class SchedulingQueue {
     this.#move(entry, 'unschedulable', nowMs)
   }
 
-  /** Something else went wrong: it is tried again after its back-off. */
+  /** Hands back a pod after an error. It is retried after its back-off. */
   failed(uid: string, nowMs: number): void {
     const entry = this.#entries.get(uid)
     if (entry?.place !== 'taken') return
@@ -125,24 +133,27 @@ export class SchedulingQueue {
     this.#move(entry, 'errorBackOff', nowMs)
   }
 
-  /** What was begun to help it failed, so no event will come of it: it is tried again after its back-off. */
+  /**
+   * Retries an unschedulable pod after its back-off. This is needed when an action such as preemption failed, so the
+   * expected event will never come.
+   */
   retry(uid: string, nowMs: number): void {
     const entry = this.#entries.get(uid)
     if (entry?.place === 'unschedulable') this.#move(entry, 'errorBackOff', nowMs)
   }
 
-  /** Something happened: those that it may help are tried again once their back-off is over. */
+  /** Requeues the pods that a cluster event may help. Each is retried once its back-off has ended. */
   wake(helps: (queued: QueuedPod) => boolean, nowMs: number): void {
     if (this.#unschedulable.size + this.#held.size === 0) return
     for (const entry of [...this.#unschedulable, ...this.#held]) if (entry.plugins.size === 0 || helps(entry)) this.#retry(entry, nowMs)
   }
 
-  /** Whether `pop` has a pod to give now. */
+  /** Returns whether `pop` would return a pod now. */
   hasNext(nowMs: number): boolean {
     return this.#ready.size > 0 || this.#backOff.size > 0 || this.dueMs() <= nowMs
   }
 
-  /** When a pod that cannot be taken now can be, if nothing happens before; Infinity: there is none. */
+  /** Returns the time at which the next waiting pod becomes available without any event, or Infinity if there is none. */
   dueMs(): number {
     let dueMs = this.#errorBackOff.peek()?.dueMs ?? Number.POSITIVE_INFINITY
     for (const entry of this.#unschedulable) {
@@ -224,7 +235,7 @@ export class SchedulingQueue {
     else if (entry.place === 'gated') this.#held.delete(entry)
   }
 
-  /** Doubles with every failure of its kind, by default from 1 s to 10 s. */
+  /** The back-off doubles with each failure of the same kind, by default from 1 s up to 10 s. */
   #backOffEndMs({ sinceMs, errorCount, unschedulableCount }: Entry): number {
     const failures = errorCount > 0 ? errorCount : unschedulableCount
     if (failures === 0) return sinceMs
@@ -242,7 +253,10 @@ const isDueBefore = (a: Entry, b: Entry): boolean => a.dueMs < b.dueMs
 
 export const isGated = ({ pod }: PodInfo): boolean => (pod.spec.schedulingGates?.length ?? 0) > 0
 
-/** Upstream's events of the pod itself: labels, tolerations, claims made for it, requests scaled down. Nominations and conditions are the scheduler's own. */
+/**
+ * Detects the pod updates on which upstream requeues: changes of labels, tolerations, generated claims or requests.
+ * Nominations and conditions are ignored, because the scheduler writes them itself.
+ */
 function mayFitBetter({ pod, labels, requests }: PodInfo, before: PodInfo): boolean {
   return (
     !isSame(labels, before.labels) ||

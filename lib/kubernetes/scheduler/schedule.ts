@@ -1,4 +1,4 @@
-// Schedule: filters and scores the nodes for one pod, in the cluster as it is. Pure but for the draw among equals.
+// Filters and scores the nodes for one pod. The functions are pure, except that ties are broken at random.
 
 import type { Random } from '../../runtime/std/index.js'
 import type { Cluster } from './cache/cluster.js'
@@ -9,19 +9,22 @@ import type { PodInfo } from './framework/pod-info.js'
 import { defaultPlugins } from './plugins/index.js'
 
 export interface ScheduleOptions {
-  /** Where in the order of nodes to begin: go on where the last pod's search ended, so that all nodes have the same chance. */
+  /** The index of the first node to examine. Continuing where the previous search ended gives all nodes an equal chance. */
   readonly start: number
   readonly plugins?: readonly Plugin[]
-  /** How many nodes are enough to choose from; 0: upstream's rule, 50 % less one for each 125 nodes. */
+  /**
+   * The search stops once this percentage of the nodes is feasible. 0 selects upstream's default of 50%, minus one
+   * point per 125 nodes.
+   */
   readonly percentageOfNodesToScore?: number
-  /** The pod's batch, for which nodes remember what local plugins said. Absent: every plugin is asked. */
+  /** The pod's batch, for which nodes cache the results of node-local plugins. If absent, every plugin runs. */
   readonly batch?: number
 }
 
-const feasibleNodesMin = 100 // In smaller clusters all nodes are looked at.
+const feasibleNodesMin = 100 // In smaller clusters, all nodes are examined.
 const percentageMin = 5
 
-/** Nodes that take the pod. `diagnosis`: why others do not. */
+/** The nodes that fit the pod. `diagnosis` explains why the others were rejected. */
 export interface Found {
   readonly visited: number
   readonly nodes: readonly NodeInfo[]
@@ -38,7 +41,7 @@ export function findNodes(pod: PodInfo, cluster: Cluster, options: ScheduleOptio
   }
   const search = new Search(pod, cluster, plugins, started, options.batch)
   const nominee = cluster.node(cluster.nominationOf(pod.uid) ?? '')
-  // Room was made for it there: likely the only node that has any.
+  // The nominated node is tried first, because preemption freed capacity there and it is probably the only node that fits.
   const diagnosis = (): Diagnosis => search.diagnosis(nodesTotal)
   if (nominee !== undefined && search.accepts(nominee)) return { visited: 1, nodes: [nominee], diagnosis }
   search.reset()
@@ -46,7 +49,7 @@ export function findNodes(pod: PodInfo, cluster: Cluster, options: ScheduleOptio
   return { visited, nodes: search.feasible, diagnosis }
 }
 
-/** Whether that node would take the pod now, all filters asked anew. */
+/** Runs all filters again for one node, and returns the rejection if the pod does not fit. */
 export function nodeRejects(
   pod: PodInfo,
   node: NodeInfo,
@@ -74,7 +77,7 @@ export function feasibleNodesToFind(nodes: number, percentage: number): number {
 export interface Started {
   readonly names: readonly string[]
   readonly filters: readonly NonNullable<FilterStart['filter']>[]
-  readonly areLocal: readonly boolean[] // For each of the filters.
+  readonly areLocal: readonly boolean[] // Whether each filter in `filters` is node-local.
   readonly only: ReadonlySet<string> | undefined
   readonly onlyBy: readonly string[]
   readonly refused?: { readonly plugin: string; readonly rejection: Rejection }
@@ -134,7 +137,7 @@ export class Search {
     return (this.#started.only?.has(node.name) ?? true) && this.rejects(node) === undefined
   }
 
-  /** Looks at nodes until enough are found. Returns how many it looked at. */
+  /** Examines nodes until enough feasible ones are found, and returns how many it examined. */
   run(start: number, enough: number): number {
     const { candidates } = this
     const { length } = candidates
@@ -156,7 +159,8 @@ export class Search {
     return this.#ask(this.#started, node)
   }
 
-  // As upstream: with those that room was made for and without, for they may go elsewhere, and the pod may want to be near them.
+  // As in upstream, the pod must fit both with and without the nominated pods. They may end up elsewhere, and the pod
+  // may have an affinity to them.
   #rejectsBesideNominated(node: NodeInfo): Rejection | undefined {
     const pod = this.#pod
     const cluster = this.#cluster
@@ -198,7 +202,7 @@ export class Search {
 
 // Scoring ------------------------------------------------------------------------------------------
 
-/** The node of the highest sum of weighted scores; chance decides among equals. */
+/** Returns the node with the highest total score, breaking ties at random. */
 export function highest(nodes: readonly NodeInfo[], totals: readonly number[], random: Random): NodeInfo {
   let chosen = 0
   let equals = 1
@@ -212,7 +216,7 @@ export function highest(nodes: readonly NodeInfo[], totals: readonly number[], r
   return nodes[chosen] as NodeInfo
 }
 
-/** `batch`: as that of `findNodes`. */
+/** Returns the total weighted score of each node. `batch` has the same meaning as in `findNodes`. */
 export function scoreNodes(
   pod: PodInfo,
   cluster: Cluster,
@@ -251,7 +255,7 @@ function localScore(node: NodeInfo, scorers: readonly WeighedScorer[], batch: nu
   return node.localScore
 }
 
-/** What one plugin gives each node, before its weight. False: it has nothing to say of this pod. */
+/** Writes one plugin's unweighted score for each node to `scores`. Returns false if the plugin skips this pod. */
 export function scoreBy({ score }: Plugin, pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[], scores: number[]): boolean {
   const scorer = score?.(pod, cluster, nodes)
   if (scorer !== undefined) scoreAll(scorer, nodes, scores)

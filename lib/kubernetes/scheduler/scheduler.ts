@@ -1,8 +1,9 @@
-// Scheduler: what kube-scheduler knows and decides, without the API: told of objects, asked for the next decision.
+// The state and decisions of kube-scheduler, without any API access. The caller feeds it objects and requests the next
+// decision.
 //
-// Guarantee: a pod is decided on only if it has no node, no gates, is not being deleted and asks for this scheduler. Once `next`
-// says bind, the pod counts as being on that node until `bindFailed`, or until it is deleted; it is not given out again before.
-// It says nothing about leadership: who asks must lead.
+// A pod is scheduled only if it has no node and no scheduling gates, is not being deleted, and names this scheduler.
+// Once `next` returns a bind decision, the pod counts as being on that node, and is not returned again until
+// `bindFailed` is called or the pod is deleted. This class does no leader election, so the caller must be the leader.
 
 import type { Random } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
@@ -25,15 +26,15 @@ import type { VolumeChoice } from './volumes/storage.js'
 
 export interface SchedulerOptions {
   readonly random: Random
-  /** Whose pods it decides on, and how; default: those of the default scheduler. */
+  /** The scheduling profiles. Defaults to the profile of the default scheduler. */
   readonly profiles?: readonly Profile[]
   readonly backOff?: BackOff
   readonly gates?: Gates
-  /** Whether somebody outside has a say in where a pod goes; default: nobody. */
+  /** Returns whether extenders must be consulted for a pod. By default there are none. */
   readonly hasExtenders?: (pod: PodInfo) => boolean
 }
 
-const newsMax = 1_000 // Beyond it, everything may have happened.
+const newsMax = 1_000 // If more events occur during an extender request, we assume that one of them may have helped the pod.
 
 interface Kept {
   readonly profile: Profile
@@ -47,8 +48,8 @@ export class Scheduler {
   readonly #hasExtenders: (pod: PodInfo) => boolean
   readonly #profiles: ReadonlyMap<string, Kept>
   readonly #batches = new Batches()
-  readonly #asked = new Set<string>() // Uids of pods of which extenders think.
-  #news: ClusterEvent[] = [] // Since the first of them was asked.
+  readonly #asked = new Set<string>() // The UIDs of the pods with a pending extender request.
+  #news: ClusterEvent[] = [] // The events that occurred while any extender request was pending.
   #start = 0
 
   constructor({ random, profiles = [defaultProfile], backOff, gates, hasExtenders = () => false }: SchedulerOptions) {
@@ -69,10 +70,10 @@ export class Scheduler {
     const { pod } = queued
     const { cluster } = this
     const nodesTotal = cluster.nodes.length
-    // Upstream would ask again and again here; only a node can help.
+    // Upstream retries repeatedly when there are no nodes. Here the pod waits for an event, because only a new node can help.
     if (nodesTotal === 0) return this.#unschedulable(pod, noNodes, new Set(), nowMs)
     const { plugins, percentageOfNodesToScore } = (this.#keptFor(pod.pod) as Kept).profile
-    // What a node has of a DeviceClass changes while the node does not.
+    // Pods that use a DeviceClass are not batched, because a node's devices can change without any change to the node.
     const batch = cluster.devices.classesFor(pod).length > 0 ? 0 : this.#batches.next(pod)
     return this.#try(pod, nowMs, () => {
       const { visited, nodes, diagnosis } = findNodes(pod, cluster, { plugins, percentageOfNodesToScore, start: this.#start, batch })
@@ -97,7 +98,7 @@ export class Scheduler {
     }
   }
 
-  /** Undefined: the pod is gone, or somebody else bound it. */
+  /** Continues scheduling with the extenders' result. Returns undefined if the pod was deleted or another client bound it. */
   nodesAnswered(question: NodesQuestion, result: ExtenderResult, nowMs: number): Decision | undefined {
     return this.#answered(question, this.#decided(question, result, nowMs), nowMs)
   }
@@ -121,7 +122,7 @@ export class Scheduler {
           left.map(one => totalOf.get(one) as number),
           this.#random
         )
-      // Others may have taken the room since the question was asked.
+      // Other pods may have used the node's capacity since the extenders were called.
       const rejected = nodeRejects(pod, node, cluster, profile.plugins)
       if (rejected === undefined) return this.#try(pod, nowMs, () => this.#bind(pod, node, visited, nowMs))
       rejections.set(node.name, rejected)
@@ -130,7 +131,7 @@ export class Scheduler {
     return this.#rejected(pod, { ...diagnosis, rejections, plugins }, visited, nowMs)
   }
 
-  /** `victims`: those that the extenders left, or why it cannot be said. */
+  /** Continues a preemption. `victims` holds the candidates that the extenders accepted, or an error message. */
   victimsAnswered(question: VictimsQuestion, victims: readonly Candidate[] | string, nowMs: number): Decision | undefined {
     const { pod, diagnosis, visited } = question
     if (this.queue.get(pod.uid)?.place !== 'taken') return undefined
@@ -139,7 +140,7 @@ export class Scheduler {
     return this.#answered(question, this.#preempted(pod, diagnosis, preemption, visited, nowMs), nowMs)
   }
 
-  /** What happened while extenders thought may have helped the pod: then it is tried again. */
+  /** Ends an extender request. An unschedulable pod is requeued if an event during the request may have helped it. */
   #answered({ pod, news }: NodesQuestion | VictimsQuestion, decision: Decision | undefined, nowMs: number): Decision | undefined {
     if (decision?.kind === 'whichVictims') return { ...decision, news }
     const events = this.#news.slice(news)
@@ -153,7 +154,7 @@ export class Scheduler {
   }
 
   #bind(pod: PodInfo, node: NodeInfo, visited: number, nowMs: number): BindDecision {
-    // What it is promised is chosen before it counts as being there.
+    // Volumes and devices are reserved before the pod is assumed on the node.
     const volumes = pod.claims.length === 0 ? undefined : this.#promiseVolumes(pod, node.facts)
     const devices = promiseDevices(this.cluster, pod, node.facts, this.#bindingTimeoutMs(pod))
     this.cluster.assume(pod, node.name)
@@ -168,7 +169,7 @@ export class Scheduler {
     }
   }
 
-  /** Undefined: all volumes of the pod are bound, or it has none. */
+  /** Returns undefined if the pod has no unbound volumes. */
   #promiseVolumes(pod: PodInfo, node: NodeFacts): VolumeChoice | undefined {
     const { storage } = this.cluster
     const claims = storage.claimsOf(pod.pod)
@@ -182,14 +183,14 @@ export class Scheduler {
     return this.pluginOf(pod, 'DynamicResources')?.bindingTimeoutMs ?? defaultBindingTimeoutMs
   }
 
-  /** The apiserver took the binding. */
+  /** Called when the API server has accepted the binding. */
   bound(uid: string): void {
     this.cluster.storage.release(uid)
     this.cluster.devices.release(uid)
     this.queue.delete(uid)
   }
 
-  /** The pod certainly was not bound by us: it is free again, and so is its place. */
+  /** Called when the binding has definitely failed. It requeues the pod and frees its resources on the node. */
   bindFailed(uid: string, nowMs: number): void {
     this.#giveBack(uid, nowMs)
     const placement = this.cluster.placement(uid)
@@ -201,13 +202,13 @@ export class Scheduler {
     else this.queue.failed(uid, nowMs)
   }
 
-  /** A victim of preemption could not be deleted: whom it was to make room for looks again. */
+  /** Called when a preemption victim could not be deleted. The preempting pod is retried. */
   spared(uid: string, preemptorUid: string, nowMs: number): void {
     this.cluster.condemned.delete(uid)
     this.queue.retry(preemptorUid, nowMs)
   }
 
-  /** What the pod was promised and did not get is there for others. */
+  /** Releases the volumes and devices that were reserved for the pod, so that other pods can use them. */
   #giveBack(uid: string, nowMs: number): void {
     if (this.cluster.storage.release(uid)) this.happened({ type: 'storageUpdated' }, nowMs)
     if (this.cluster.devices.release(uid)) this.happened({ type: 'devicesUpdated' }, nowMs)
@@ -236,7 +237,7 @@ export class Scheduler {
     if (preemption.node === undefined) afterwards = [ofClaims, preemption.message].filter(text => text !== '').join(', ')
     else if (this.cluster.gates.has('RevisedPostFilterMessages'))
       afterwards = `preemption: found a potential placement for pod on node ${preemption.node}, preempting ${preemption.victims.length} victims`
-    // Before it waits: what it gives up is news to others, not to itself.
+    // Nominations are updated before the pod is requeued, so that the resulting events wake other pods but not this one.
     const nominations = this.#renominate(pod, preemption, nowMs)
     return { ...this.#unschedulable(pod, fitError(diagnosis, afterwards), diagnosis.plugins, nowMs), visited, ...freeing, ...nominations }
   }
@@ -258,7 +259,10 @@ export class Scheduler {
     return { nominatedNodeName: node, victims, demoted }
   }
 
-  /** No room is kept for the pod any more. Unless it went there, it is as if it had gone from there: who counted it is tried again, and so is the pod. */
+  /**
+   * Clears the pod's nomination. Unless the pod was assigned to that node, this counts as a pod leaving it, which
+   * requeues the pods that it blocked and the pod itself.
+   */
   #unnominate(pod: PodInfo, nowMs: number, wentTo?: string): void {
     const nominee = this.cluster.nominationOf(pod.uid)
     if (nominee === undefined) return
@@ -271,12 +275,12 @@ export class Scheduler {
     return { kind: 'unschedulable', pod, message, nominatedNodeName: undefined, victims: [], demoted: [], visited: 0 }
   }
 
-  /** The plugin for which the pod is not even tried yet. */
+  /** Returns the name of the plugin that gates the pod, if any. */
   #holderOf(pod: PodInfo): string | undefined {
     return this.#keptFor(pod.pod)?.profile.plugins.find(({ holds }) => holds?.(pod, this.cluster))?.name
   }
 
-  // What informers tell --------------------------------------------------------------------------------
+  // Informer events ------------------------------------------------------------------------------------
 
   podSet(object: Pod, nowMs: number): void {
     const phase = object.status?.phase
@@ -285,7 +289,7 @@ export class Scheduler {
     const nodeName = object.spec.nodeName ?? ''
     if (nodeName !== '') return this.#assigned(pod, nodeName, nowMs)
     if (this.cluster.placement(pod.uid) !== undefined) {
-      // It is being bound, or was a moment ago: only if that fails is it of interest what it was.
+      // The pod is being bound or was just bound. The update matters only if the binding fails.
       if (this.queue.get(pod.uid) !== undefined) this.queue.set(pod, nowMs)
       return
     }
@@ -294,7 +298,10 @@ export class Scheduler {
     this.queue.set(pod, nowMs)
   }
 
-  /** Others nominate too. What was decided here, and is not in the object yet, goes before what the object says. */
+  /**
+   * Adopts the nomination in the pod's status, which other components may also set. A local nomination that has not
+   * been written yet takes precedence.
+   */
   #followNomination(pod: PodInfo, nowMs: number): void {
     const { cluster } = this
     const own = cluster.nominationOf(pod.uid) ?? ''
@@ -341,24 +348,24 @@ export class Scheduler {
     else if (isNews(pod, known)) this.happened({ type: 'podUpdated', pod, before: known }, nowMs)
   }
 
-  /** A plugin as the profile of the pod has it. */
+  /** Returns the named plugin as it is configured in the pod's profile. */
   pluginOf({ pod }: PodInfo, name: string): Plugin | undefined {
     return this.#keptFor(pod)?.plugins.get(name)
   }
 
-  /** Undefined: the pod is another scheduler's. */
+  /** Returns undefined if the pod belongs to another scheduler. */
   #keptFor({ spec }: Pod): Kept | undefined {
     return this.#profiles.get(spec.schedulerName ?? defaultSchedulerName)
   }
 
-  /** Those whom it may help are tried again. */
+  /** Requeues the pods that the event may help. */
   happened(event: ClusterEvent, nowMs: number): void {
     if (this.#asked.size > 0 && this.#news.length < newsMax) this.#news.push(event)
     this.queue.wake(({ pod, plugins }) => this.#helps(event, pod, plugins), nowMs)
   }
 
   #helps(event: ClusterEvent, pod: PodInfo, plugins: ReadonlySet<string>): boolean {
-    // Who is more important never counted it.
+    // A nominated pod never blocked pods with a higher priority.
     if (event.type === 'podGone' && event.wasNominated === true && event.pod.priority < pod.priority) return false
     const own = this.#keptFor(pod.pod)?.plugins
     for (const name of plugins) if (own?.get(name)?.helpedBy?.(event, pod, this.cluster) ?? true) return true
@@ -368,7 +375,7 @@ export class Scheduler {
 
 const nominationIn = ({ pod }: PodInfo): string => pod.status?.nominatedNodeName ?? ''
 
-/** Whether what plugins look at of a pod on a node has changed. */
+/** Returns whether an assigned pod changed in a way that matters to plugins. */
 function isNews(pod: PodInfo, before: PodInfo): boolean {
   const { requests } = pod
   if (pod.terminating !== before.terminating) return true

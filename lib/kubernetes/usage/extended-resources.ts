@@ -1,4 +1,5 @@
-// Extended resources backed by DRA: which DeviceClass a resource's name means, and what ResourceClaims take of a quota on such a name.
+// Supports extended resources that are backed by DRA. It maps a resource name to its DeviceClass, and computes how much
+// ResourceClaims use of a quota on that name.
 
 import { type ApiObject, addQuantities, controllerOf, fromUnits, type Quantity, subtractQuantities } from '../object/index.js'
 import { implicitPrefix, ofDeviceClass, type Usage, usageOf } from './quota-usage.js'
@@ -13,7 +14,7 @@ interface OwnerLike extends ApiObject {
   readonly status?: { readonly extendedResourceClaimStatus?: { readonly resourceClaimName?: string } }
 }
 
-/** The uid of the pod for whose extended resources the claim says that it was made. */
+/** Returns the owning pod's UID if the claim is annotated as an extended resource claim. */
 export const extendedOwnerOf = (claim: ApiObject): string | undefined =>
   claim.metadata.annotations?.[extendedClaimAnnotation] === 'true' ? controllerOf(claim)?.uid : undefined
 
@@ -38,7 +39,10 @@ interface ClaimSurroundings {
   claims(): readonly ApiObject[]
 }
 
-/** Its devices under the resource names of their classes, without those that its pod is counted for. */
+/**
+ * Returns the claim's device counts under the extended resource names of their classes, minus the amounts that are
+ * already charged to its pod.
+ */
 export function extendedUsageOf(claim: ApiObject, around: ClaimSurroundings): Usage {
   const devices = usageOf({ group: 'resource.k8s.io', plural: 'resourceclaims' }, claim)
   const usage = new Map<string, Quantity>()
@@ -57,14 +61,17 @@ export function extendedUsageOf(claim: ApiObject, around: ClaimSurroundings): Us
   return usage
 }
 
-/** Anybody can annotate a claim, so a pod pays for one only: the one that its status names, and until then its oldest. */
+/**
+ * Returns the pod whose quota usage covers this claim. Any user can annotate a claim, so a pod covers only the claim
+ * named in its status, or its oldest claim until the status is set.
+ */
 function countedOwnerOf(claim: ApiObject, around: ClaimSurroundings): ApiObject | undefined {
   const uid = extendedOwnerOf(claim)
   const pod = uid === undefined ? undefined : around.pod(controllerOf(claim)?.name ?? '')
   if (pod === undefined || pod.metadata.uid !== uid) return undefined
   const named = pod.status?.extendedResourceClaimStatus?.resourceClaimName
   if (named !== undefined) return named === claim.metadata.name ? pod : undefined
-  // One that is not stored yet is the youngest.
+  // A claim that is not stored yet sorts as the newest.
   const rank = ({ metadata }: ApiObject): string => (metadata.resourceVersion ? `${metadata.creationTimestamp} ${metadata.name}` : '~')
   return around.claims().some(other => extendedOwnerOf(other) === uid && rank(other) < rank(claim)) ? undefined : pod
 }

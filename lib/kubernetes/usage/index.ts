@@ -1,5 +1,5 @@
-// usage: what objects take: the resources of pods, and what counts for quotas. Pure, and without the rules of kinds: a controller's
-// thread does not have to load those.
+// Computes the resources of pods and the quota usage of objects. The code is pure and does not import the kind
+// definitions, so a controller's thread does not have to load them.
 
 export { classOfResource, extendedClaimAnnotation, extendedOwnerOf, extendedUsageOf, isExtendedLimit } from './extended-resources.js'
 export { podQuality, storedQuality } from './pod-quality.js'

@@ -1,11 +1,15 @@
-// A pod's quality of service: which pods give way first when a node runs short (pkg/apis/core/helper/qos).
+// Computes a pod's quality of service (QoS) class, which decides which pods are evicted first when a node runs low on
+// resources (pkg/apis/core/helper/qos).
 
 import { compareQuantities, parseQuantity, type Quantity } from '../object/index.js'
 import type { Amounts, PodLike, PodShape } from './pod-shape.js'
 
 export type Quality = 'Guaranteed' | 'Burstable' | 'BestEffort'
 
-/** Guaranteed: every container limits CPU and memory and requests as much. BestEffort: none says anything of either. */
+/**
+ * A pod is Guaranteed if every container has CPU and memory limits that equal its requests. It is BestEffort if no
+ * container has a request or limit for either.
+ */
 export function podQuality(spec: PodShape): Quality {
   const wholes =
     spec.resources === undefined ? [...spec.containers, ...(spec.initContainers ?? [])].map(one => one.resources) : [spec.resources]

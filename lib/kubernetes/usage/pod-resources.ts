@@ -1,4 +1,4 @@
-// Pod resources: what a pod's containers ask for together (k8s.io/component-helpers/resource).
+// Computes the total requests and limits of a pod's containers, like k8s.io/component-helpers/resource.
 
 import { addQuantities, compareQuantities, parseQuantity, type Quantity } from '../object/index.js'
 import type { Amounts, PodShape } from './pod-shape.js'
@@ -6,10 +6,10 @@ import type { Amounts, PodShape } from './pod-shape.js'
 type Sums = Map<string, Quantity>
 type Container = PodShape['containers'][number]
 
-/** The requests of all containers: those that run side by side added up, or more, if one that runs before them asks for more. */
+/** Returns the sum of the requests of the containers that run concurrently, or the peak during initialization if that is higher. */
 export const podRequests = (spec: PodShape): ReadonlyMap<string, Quantity> => sumOf(spec, container => container.resources?.requests)
 
-/** The same of their limits. */
+/** Like `podRequests`, but for limits. */
 export const podLimits = (spec: PodShape): ReadonlyMap<string, Quantity> => sumOf(spec, container => container.resources?.limits)
 
 /** Pod-level amounts replace the sums over the containers, and the pod's overhead is added. */

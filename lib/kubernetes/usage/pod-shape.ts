@@ -1,4 +1,4 @@
-// Pod shape: as much of objects as tells what they take. Kinds have it all.
+// Partial types of API objects, with only the fields that determine resource usage. The kind definitions have the complete types.
 
 import type { ApiObject } from '../object/index.js'
 

@@ -1,4 +1,4 @@
-// Quota usage: what an object takes of a ResourceQuota, and whether that quota is one for it (pkg/quota/v1/evaluator/core).
+// Computes how much of a ResourceQuota an object uses, and whether the quota's scopes match the object (pkg/quota/v1/evaluator/core).
 
 import { type ApiObject, addQuantities, compareQuantities, fromUnits, parseQuantity, type Quantity } from '../object/index.js'
 import { storedQuality } from './pod-quality.js'
@@ -7,18 +7,17 @@ import type { Amounts, ClaimLike, DeviceClaimLike, PodLike, PodShape, QuotaLike,
 
 export type Usage = ReadonlyMap<string, Quantity>
 
-/** Which kind of object it is. */
 interface Counted {
   readonly group: string
   readonly plural: string
 }
 
-/** Kinds that quotas have always counted, by their plain name. */
+/** The resources that a quota can also count by their plain name, without the `count/` prefix. */
 const plainNames = new Set(['configmaps', 'persistentvolumeclaims', 'replicationcontrollers', 'resourcequotas', 'secrets', 'services'])
 const one = fromUnits(1)
 const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/')
 const isHugePages = (name: string): boolean => name.startsWith('hugepages-')
-/** Every DeviceClass is a resource of this name. */
+/** Every DeviceClass implicitly defines an extended resource, whose name is this prefix followed by the class name. */
 export const implicitPrefix = 'deviceclass.resource.kubernetes.io/'
 export const ofDeviceClass = '.deviceclass.resource.k8s.io/devices'
 const devicesMax = 32 // Per claim. `All` can allocate up to this many.
@@ -29,7 +28,10 @@ const readKinds = new Set(['pods', 'services', 'persistentvolumeclaims', 'resour
 /** Whether quotas only count the objects of that kind, so that their metadata is enough. */
 export const isCountedOnly = ({ plural }: Counted): boolean => !readKinds.has(plural)
 
-/** Everything it takes, whether a quota limits it or not. `countsClasses`: a pod's requests for DeviceClasses count too. */
+/**
+ * Returns the object's usage of all resources, whether or not a quota limits them. If `countsClasses` is set, a pod's
+ * requests for DeviceClass resources are included.
+ */
 export function usageOf(kind: Counted, object: ApiObject, countsClasses = false): Usage {
   const { group, plural } = kind
   const usage = new Map([[`count/${plural}${group === '' ? '' : `.${group}`}`, one]])
@@ -43,7 +45,7 @@ export function usageOf(kind: Counted, object: ApiObject, countsClasses = false)
 }
 
 function addPod(usage: Map<string, Quantity>, { spec, status }: PodLike, countsClasses: boolean): void {
-  // Who is over takes nothing but its place among the objects.
+  // A terminated pod counts only toward `count/pods`.
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return
   usage.set('pods', one)
   const requests = wholeOf(spec, 'requests')
@@ -62,13 +64,13 @@ function addCompute(usage: Map<string, Quantity>, requests: Usage, limits: Usage
 
 const computeNames = ['cpu', 'ephemeral-storage', 'memory']
 
-/** What the containers come to, or what the pod says of itself; with what its runtime costs. */
+/** Returns the pod-level amounts where they are set, or else the containers' total, plus the pod's overhead. */
 function wholeOf(spec: PodShape, list: 'limits' | 'requests'): Usage {
   const whole = new Map(list === 'requests' ? podRequests(spec) : podLimits(spec))
   for (const [name, amount] of amountsOf(spec.resources?.[list])) whole.set(name, amount)
   for (const [name, amount] of amountsOf(spec.overhead)) {
     const known = whole.get(name)
-    // Without a limit there is none with the runtime, either.
+    // Overhead is added to a limit only if that limit is set.
     if (known !== undefined || list === 'requests') whole.set(name, known === undefined ? amount : addQuantities(known, amount))
   }
   return whole
@@ -117,7 +119,7 @@ function addDevices(usage: Map<string, Quantity>, { spec }: DeviceClaimLike): vo
 
 // Scopes -------------------------------------------------------------------------------------------
 
-/** Whether a quota counts that object: one with scopes is for those within all of them. */
+/** Whether the quota applies to the object. The object must match all of the quota's scopes. */
 export function countsFor({ spec }: QuotaLike, { group, plural }: Counted, object: ApiObject): boolean {
   const requirements: readonly Requirement[] = [
     ...(spec.scopes ?? []).map(scopeName => ({ scopeName, operator: 'Exists' })),
@@ -131,7 +133,7 @@ export function countsFor({ spec }: QuotaLike, { group, plural }: Counted, objec
   return requirements.every(one => one.scopeName === 'VolumeAttributesClass' && names.some(name => isNamed(name, one)))
 }
 
-/** What it has and what it asks for: while a volume changes, both count. */
+/** Returns the claim's current and requested VolumeAttributesClasses. All of them count while the volume is being modified. */
 function attributesClassesOf({ spec, status }: ClaimLike): readonly string[] {
   const { currentVolumeAttributesClassName: current, modifyVolumeStatus } = status ?? {}
   const names = [spec.volumeAttributesClassName, current, modifyVolumeStatus?.targetVolumeAttributesClassName].filter(name => !!name)
@@ -173,11 +175,14 @@ function hasDistantAffinity({ affinity }: PodShape): boolean {
   return terms.some(({ namespaces = [], namespaceSelector }) => namespaces.length > 0 || namespaceSelector !== undefined)
 }
 
-// What has to be said ------------------------------------------------------------------------------
+// Mandatory requests and limits
 
 const demanded = ['cpu', 'memory'].flatMap(name => [name, `limits.${name}`, `requests.${name}`])
 
-/** Who is counted by its CPU or memory has to say how much, in every container. Undefined: it does; else who does not. */
+/**
+ * If a quota limits CPU or memory, every container must specify that resource. Returns a message that lists the
+ * containers that do not, or undefined if all do.
+ */
 export function unstated({ spec }: PodLike, limited: readonly string[]): string | undefined {
   const wanted = demanded.filter(name => limited.includes(name)).sort()
   if (wanted.length === 0 || spec.resources !== undefined) return undefined
@@ -195,7 +200,7 @@ function computeOf({ resources }: PodShape['containers'][number]): Usage {
   return usage
 }
 
-/** The kind whose objects take of that. */
+/** Returns the kind whose objects consume the quota resource with this name. */
 export function countedKind(name: string): Counted {
   if (name.startsWith('count/')) {
     const [plural = '', ...group] = name.slice('count/'.length).split('.')

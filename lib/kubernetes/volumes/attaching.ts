@@ -1,9 +1,9 @@
-// Attaching: what the controller that attaches volumes, kubelets and drivers must call the same (pkg/volume/csi).
+// Computes the volume and attachment names that the attach/detach controller, kubelets and CSI drivers must agree on (pkg/volume/csi).
 
 import { hexOf, sha256 } from '../../runtime/std/index.js'
 import type { CSIDriver, PersistentVolume } from '../kinds/index.js'
 
-/** `csi-…`: what a hash of these texts is called. */
+/** Returns `csi-` followed by the SHA-256 hash of the strings. */
 export function hashName(...texts: readonly string[]): string {
   return `csi-${hexHash(...texts)}`
 }
@@ -13,8 +13,8 @@ export const hexHash = (...texts: readonly string[]): string => hexOf(sha256(tex
 export const attachmentName = ({ spec: { csi } }: PersistentVolume, node: string): string =>
   hashName(csi?.volumeHandle ?? '', csi?.driver ?? '', node)
 
-/** As a Node's status has it. */
+/** Returns the name that identifies the volume in a Node's status. */
 export const uniqueVolumeName = (driver: string, handle: string): string => `kubernetes.io/csi/${driver}^${handle}`
 
-/** Drivers without a CSIDriver attach. */
+/** A driver without a CSIDriver object requires attachment by default. */
 export const isAttached = (driver: CSIDriver | undefined): boolean => driver?.spec.attachRequired !== false

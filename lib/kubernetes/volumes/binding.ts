@@ -1,7 +1,8 @@
-// Binding: what a claim and a volume say of each other (component-helpers/storage/volume).
+// Defines how a PersistentVolumeClaim and a PersistentVolume record their binding (component-helpers/storage/volume).
 //
-// They are bound once the volume's `claimRef` names the claim with its uid, the claim's `volumeName` names the volume, and the claim is
-// annotated as completed. Whoever writes first, the binder completes.
+// They are bound once the volume's `claimRef` names the claim and its UID, the claim's `volumeName` names the volume,
+// and the claim has the bind-completed annotation. Either side may be written first, and the PersistentVolume
+// controller completes the binding.
 
 import { getOwn } from '../../runtime/std/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../kinds/index.js'
@@ -17,7 +18,7 @@ export const annotations = {
   selectedNode: 'volume.kubernetes.io/selected-node'
 } as const
 
-/** Where directories of the local provisioner are on a node, as kind has it. */
+/** The directory on a node that holds the local provisioner's volumes. Clusters made by kind use the same path. */
 export const localVolumesPath = '/var/local-path-provisioner'
 
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
@@ -25,14 +26,14 @@ const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'stor
 
 export const keyOf = ({ metadata }: PersistentVolumeClaim): string => `${metadata.namespace}/${metadata.name}`
 
-/** '': none. The old annotation wins. */
+/** Returns the name of the StorageClass, or '' if there is none. The beta annotation takes precedence over the spec. */
 export const classNameOf = ({ metadata, spec }: PersistentVolumeClaim | PersistentVolume): string =>
   metadata.annotations?.[classAnnotation] ?? spec.storageClassName ?? ''
 
-/** Its volume is not to be chosen before a pod needs it. */
+/** Whether the class delays binding until a pod uses the claim. */
 export const isDelayed = (storage: StorageClass | undefined): boolean => storage?.volumeBindingMode === 'WaitForFirstConsumer'
 
-/** The class of claims that name none: of several the newest, then the first by name. */
+/** Returns the class for claims that specify none. If several are marked as default, the newest wins, and then the first by name. */
 export function markedDefault(classes: Iterable<StorageClass>): StorageClass | undefined {
   const made = ({ metadata }: StorageClass): string => metadata.creationTimestamp ?? ''
   const marked = [...classes].filter(({ metadata }) => defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true'))
@@ -41,7 +42,7 @@ export function markedDefault(classes: Iterable<StorageClass>): StorageClass | u
   )[0]
 }
 
-/** The volume is bound to that claim, or kept for it. */
+/** Whether the volume is bound or pre-bound to the claim. */
 export function isFor({ spec: { claimRef } }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean {
   if (claimRef === undefined || claimRef.name !== metadata.name || claimRef.namespace !== metadata.namespace) return false
   return (claimRef.uid ?? '') === '' || claimRef.uid === metadata.uid

@@ -1,4 +1,5 @@
-// volumes: which volumes claims are bound to, and which claims pods use: what the binder, the scheduler and kubelets must agree on. Pure.
+// Pure functions that relate pods, claims and volumes. They are shared by the PersistentVolume controller, the
+// scheduler and kubelets, which must agree on them.
 
 export { attachmentName, hashName, hexHash, isAttached, uniqueVolumeName } from './attaching.js'
 export { annotations, classNameOf, isDelayed, isFor, isFullyBound, keyOf, localVolumesPath, markedDefault } from './binding.js'

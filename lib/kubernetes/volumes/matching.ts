@@ -1,4 +1,5 @@
-// Matching: which of many volumes a claim gets (upstream's FindMatchingVolume): the one kept for it, or else the smallest that will do.
+// Chooses a volume for a claim, like upstream's `FindMatchingVolume`. A volume that is pre-bound to the claim wins, and
+// otherwise the smallest suitable one.
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../kinds/index.js'
 import { compareQuantities, matchesLabels, type Quantity, quantity, selectorOf } from '../object/index.js'
@@ -7,11 +8,11 @@ import { classNameOf, isFor } from './binding.js'
 export interface Search {
   readonly claim: PersistentVolumeClaim
   readonly volumes: Iterable<PersistentVolume>
-  /** Whether a volume can be used on the node in question. Default: on any. */
+  /** Whether a volume can be used on the candidate node. By default, every volume can. */
   readonly fits?: (volume: PersistentVolume) => boolean
-  /** Names of volumes that others get. */
+  /** The names of volumes that are already reserved for other claims. */
   readonly taken?: ReadonlySet<string>
-  /** Only one that is kept for it. */
+  /** If set, only a volume that is pre-bound to the claim can match. */
   readonly onlyKept?: boolean
 }
 
@@ -22,7 +23,7 @@ const attributesOf = ({ spec }: PersistentVolume | PersistentVolumeClaim): strin
 const hasModes = ({ spec }: PersistentVolume, claim: PersistentVolumeClaim): boolean =>
   (claim.spec.accessModes ?? []).every(mode => spec.accessModes?.includes(mode))
 
-/** Undefined: none will do. */
+/** Returns undefined if no volume is suitable. */
 export function matchingVolume({ claim, volumes, fits = () => true, taken, onlyKept = false }: Search): PersistentVolume | undefined {
   const wanted = sizeOf(claim.spec.resources?.requests)
   const selector = claim.spec.selector === undefined ? undefined : selectorOf(claim.spec.selector)
@@ -43,13 +44,16 @@ export function matchingVolume({ claim, volumes, fits = () => true, taken, onlyK
   return best
 }
 
-/** One that can do less is given away first, then a smaller one. */
+/** Prefers the volume with fewer access modes, and then the smaller one. */
 function isBetter({ spec }: PersistentVolume, { spec: best }: PersistentVolume): boolean {
   const modes = (spec.accessModes?.length ?? 0) - (best.accessModes?.length ?? 0)
   return modes === 0 ? compareQuantities(sizeOf(spec.capacity), sizeOf(best.capacity)) < 0 : modes < 0
 }
 
-/** Why a claim that asks for this volume cannot have it; undefined: it can (upstream's checkVolumeSatisfyClaim). */
+/**
+ * Returns the reason why the claim cannot bind to the volume that it names, or undefined if it can (upstream's
+ * `checkVolumeSatisfyClaim`).
+ */
 export function unfitness(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
   if (volume.metadata.deletionTimestamp !== undefined) return `the volume is marked for deletion ${JSON.stringify(volume.metadata.name)}`
   if (compareQuantities(sizeOf(volume.spec.capacity), sizeOf(claim.spec.resources?.requests)) < 0) return 'requested PV is too small'

@@ -1,4 +1,5 @@
-// PodClaims: which claims a pod's volumes are. A volume of kind `ephemeral` has a claim of its own, named after pod and volume.
+// Finds the PersistentVolumeClaims that a pod uses. An `ephemeral` volume has its own claim, which is named after the
+// pod and the volume.
 
 import type { PersistentVolumeClaim, Pod, Volume } from '../kinds/index.js'
 import { controllerOf } from '../object/index.js'
@@ -13,5 +14,5 @@ export const claimNamesOf = (pod: Pod): readonly string[] =>
     return name === undefined ? [] : [name]
   })
 
-/** The claim was made for the pod, and for no other of its name. */
+/** Whether the claim was created for this pod, and not for another pod with the same name. */
 export const isClaimedBy = (claim: PersistentVolumeClaim, { metadata }: Pod): boolean => controllerOf(claim)?.uid === metadata.uid

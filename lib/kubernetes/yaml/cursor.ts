@@ -1,6 +1,7 @@
-// YAML cursor: a place in a text, and the scalars that begin there: plain, quoted, and blocks (YAML 1.1, chapter 9).
+// A cursor tracks a position in YAML text and reads the plain, quoted or block scalar that starts there (YAML 1.1,
+// chapter 9).
 //
-// Each character is looked at a fixed number of times. The caller has replaced each `\r`.
+// Each character is examined a constant number of times. The caller must already have replaced every `\r`.
 
 import { YamlError } from './error.js'
 
@@ -15,7 +16,7 @@ const unicodeBreaks = /[\x85\u2028\u2029]/g
 /** One line feed becomes a space, and the first of several breaks is dropped. U+2028 and U+2029 are never folded. */
 const foldBreaks = (breaks: string): string => (breaks.startsWith('\n') ? breaks.slice(1) || ' ' : breaks)
 
-/** A blank, the end of a line, or the end of the text. */
+/** Whether the character is a space, a tab, a line break or the end of the text. */
 export const isSeparator = (character: string | undefined): boolean =>
   character === ' ' || character === '\n' || character === '\t' || character === undefined
 
@@ -48,7 +49,7 @@ export class Cursor {
     return this.at - this.#lineStart
   }
 
-  /** How many characters come before this place. A surrogate pair counts as one. */
+  /** The number of characters before the current position. A surrogate pair counts as one. */
   get characters(): number {
     for (; this.#countedTo < this.at; this.#countedTo++) {
       if ((this.text.charCodeAt(this.#countedTo) & 0xfc00) !== 0xdc00) this.#characters++
@@ -73,7 +74,7 @@ export class Cursor {
     this.at = end < 0 ? this.text.length : end
   }
 
-  /** Steps over what a sticky pattern matches within the line. */
+  /** Consumes a match of a sticky pattern. The match must not span lines. */
   take(pattern: RegExp): RegExpExecArray | null {
     pattern.lastIndex = this.at
     const found = pattern.exec(this.text)
@@ -81,13 +82,16 @@ export class Cursor {
     return found
   }
 
-  /** `---` or `...` at the beginning of a line. */
+  /** Whether the cursor is at a `---` or `...` that starts a line. */
   isAtDocumentMark(): boolean {
     const { text, at } = this
     return this.column === 0 && (text.startsWith('---', at) || text.startsWith('...', at)) && isSeparator(text[at + 3])
   }
 
-  /** `indent`: the column before which a further line is no part of it, outside of brackets. Ends after the blanks that follow it. */
+  /**
+   * Reads a plain scalar and the whitespace after it. Outside flow collections, a line that is indented less than
+   * `indent` ends the scalar.
+   */
   plain(indent: number, isInFlow: boolean): { readonly text: string; readonly endsLine: boolean } {
     let text = ''
     let gap = ''
@@ -113,7 +117,7 @@ export class Cursor {
     return text.slice(start, at)
   }
 
-  /** What blanks and line breaks between two words stand for. */
+  /** Consumes the whitespace between two words and returns its folded value. */
   #gap(indent: number): string {
     const { text, at: start, line } = this
     for (let character = text[this.at]; character !== undefined && isSeparator(character); character = text[this.at]) {
@@ -166,14 +170,14 @@ export class Cursor {
     return String.fromCodePoint(point)
   }
 
-  /** After `|` or `>`. `outer`: the column of the map or list that it is in; -1 outside of any. */
+  /** Reads a block scalar, which starts with `|` or `>`. `outer` is the column of the enclosing map or list, or -1 at the top level. */
   block(outer: number): string {
     const isFolded = this.text[this.at++] === '>'
     const header = this.take(blockHeader)
     if (header === null) throw this.fault('did not find expected comment or line break')
     const [chomping, more] = [header[1] ?? header[4], header[2] ?? header[3]]
     if (this.at < this.text.length) this.nextLine()
-    let lastLine = this.line // The first whose line break is not in the value yet.
+    let lastLine = this.line // The first line whose line break has not been added to the value yet.
     const given = more === undefined ? undefined : Math.max(outer, 0) + Number(more)
     const widest = this.#emptyLines(given ?? Number.POSITIVE_INFINITY)
     const indent = given ?? Math.max(widest, outer + 1, 1)
@@ -196,7 +200,7 @@ export class Cursor {
     return chomping === '-' || value === '' ? value : value + breaks.charAt(0)
   }
 
-  /** Steps over them, and over the indentation of the next line. Answers the last column that it reached in any. */
+  /** Skips empty lines and the indentation of the next line. Returns the highest column reached on any of them. */
   #emptyLines(indent: number): number {
     for (let widest = 0; ; this.nextLine()) {
       while (this.column < indent && this.text[this.at] === ' ') this.at++

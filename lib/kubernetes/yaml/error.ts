@@ -1,7 +1,7 @@
-// YAML error: what is wrong in a text, and where.
+// An error in YAML text, with its line number.
 //
-// `message` names the true line, for people who edit a file. The API server responds with `upstreamMessage`: each stage of go-yaml v2
-// numbers lines in its own way (decode.go).
+// `message` has the actual line, for users who edit a file. The API server responds with `upstreamMessage` instead,
+// because each stage of go-yaml v2 numbers lines differently (decode.go).
 
 export class YamlError extends Error {
   readonly upstreamMessage: string

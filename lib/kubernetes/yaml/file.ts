@@ -1,15 +1,18 @@
-// YAML file: the one reader of what users write by hand: manifests, static pods, and the files that options name.
+// Parses all files that users write by hand, such as manifests, static pods and configuration files.
 //
-// It takes YAML or JSON as kubectl does: with a byte order mark before any document, any line ends, and empty documents, such as the one after a
-// closing `---`. Bytes become text before, by `savedText`.
+// Like kubectl, it accepts YAML or JSON with a byte order mark before any document, any line endings, and empty
+// documents, such as the one after a trailing `---`. Callers first decode the bytes with `savedText`.
 
 import { type ScalarNode, treesOf, type YamlNode } from './parser.js'
 import { documentsIn, type ReadYaml } from './reader.js'
 
-/** What all documents hold, but for empty ones. Throws an Error that says what is wrong, and in which line. */
+/** Returns the values of all non-empty documents. For invalid input, it throws an error with the reason and the line. */
 export const readDocuments = (text: string): readonly unknown[] => filled(text).map(({ value }) => value)
 
-/** A file of settings: one document in which no key stands twice. Null: it is empty. Throws as `readDocuments` does. */
+/**
+ * Parses a settings file, which must be a single document without duplicate keys. Returns null if the file is empty.
+ * Throws like `readDocuments`.
+ */
 export function readSettings(text: string): unknown {
   const [first, ...others] = filled(text)
   if (others.length > 0) throw new Error(`it holds ${others.length + 1} documents, with --- between them: keep one`)
@@ -17,7 +20,10 @@ export function readSettings(text: string): unknown {
   return first?.value ?? null
 }
 
-/** The line of each key and item in a text that `readSettings` took, by its path: `steps[0].wait`. What an alias stands for has no lines. */
+/**
+ * Maps the path of each key and list item, such as `steps[0].wait`, to its line number. The text must be valid for
+ * `readSettings`. Aliases are not followed.
+ */
 export function linesOfPaths(text: string): ReadonlyMap<string, number> {
   const lines = new Map<string, number>()
   const visit = (node: YamlNode, path: string): void => {
@@ -38,7 +44,7 @@ export function linesOfPaths(text: string): ReadonlyMap<string, number> {
 /** A path repeats all keys above it, so long ones would take memory out of proportion to the text. */
 const pathLengthMax = 256
 
-/** Files that were joined by `cat` each bring their own mark. */
+/** If files were concatenated with `cat`, each may start with its own byte order mark. */
 const marks = /^\ufeff/gm
 
 function filled(given: string): readonly ReadYaml[] {

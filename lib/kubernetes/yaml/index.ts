@@ -1,4 +1,4 @@
-// What the door of this folder shows: YAML as Kubernetes reads and writes it.
+// Reads and writes YAML the way Kubernetes does.
 
 export { YamlError } from './error.js'
 export { linesOfPaths, readDocuments, readSettings } from './file.js'

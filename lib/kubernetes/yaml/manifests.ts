@@ -1,11 +1,11 @@
-// Manifests: the objects in the documents of a file, as kubectl finds them.
+// Extracts the API objects from the documents of a manifest file, as kubectl does.
 
 import { type ApiObject, isMap } from '../object/index.js'
 
-/** A list stands for its items. */
+/** Replaces each List document with its items. */
 export const objectsIn = (documents: readonly unknown[]): unknown[] =>
   documents.flatMap(one => (isMap(one) && /List$/.test(String(one.kind)) && Array.isArray(one.items) ? one.items : [one]))
 
-/** Whether it says all that it takes to apply it. */
+/** Whether the value has the `apiVersion`, `kind` and name that are needed to apply it. */
 export const isManifest = (value: unknown): value is ApiObject =>
   isMap(value) && isMap(value.metadata) && [value.apiVersion, value.kind, value.metadata.name].every(one => typeof one === 'string' && one)

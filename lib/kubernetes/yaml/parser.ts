@@ -1,7 +1,9 @@
-// YAML parser: the documents of a text as trees. An alias points to its anchor's node; what a scalar means is not decided here.
+// Parses YAML text into one tree per document. An alias points to its anchor's node. The types of scalars are resolved
+// later.
 //
-// Guarantee: time and memory grow with the length of the text, and a tree has the limits of any object. The package `yaml`, which writes YAML
-// for us, promises neither: 3 MB take it 12 s and a gigabyte, and it refuses files that go-yaml takes.
+// Time and memory are proportional to the length of the text, and a tree has the same size limits as any API object.
+// The `yaml` package, which we use for writing, guarantees neither. It needs 12 s and a gigabyte for 3 MB, and it
+// rejects files that go-yaml accepts.
 
 import { nestingMax, valuesMax } from '../object/index.js'
 import type { Dialect } from './cursor.js'
@@ -32,19 +34,22 @@ export interface AliasNode {
 
 export type YamlNode = ScalarNode | CollectionNode | AliasNode
 
-/** Each is read when it is asked for. Throws an Error at the first fault, which says in which line it is. */
+/** Parses the documents lazily. Throws at the first syntax error, with its line number. */
 export function* treesOf(text: string, dialect: Dialect = 'file'): Generator<YamlNode> {
   const scanner = new Scanner(text, dialect)
   for (let isFirst = true; ; isFirst = false) {
     while (!isFirst && scanner.peek().type === '...') scanner.take()
     if (scanner.peek().type === 'end') return
     const tree = new Parser(scanner).document(isFirst)
-    scanner.peek() // A text that seems to end early often goes on with a fault.
+    scanner.peek() // Scan one more token, because a document that seems to end early is often followed by a syntax error.
     yield tree
   }
 }
 
-/** A longer prefix names no tag that we know, and would be copied into each. */
+/**
+ * Tag prefixes are truncated to this length. A longer one cannot match a known tag, and would be copied into every tag
+ * that uses it.
+ */
 const prefixCharactersMax = 64
 
 type Types = readonly Token['type'][]
@@ -57,7 +62,7 @@ const flowEnds: Types = [':', ',', ']', '}']
 
 const empty = (line: number, tag?: string): ScalarNode => ({ type: 'scalar', line, text: '', isPlain: true, tag })
 
-/** `value`: in a block map, where a list need not be indented. */
+/** Where a node appears. `value` means inside a block map, where a list need not be indented. */
 type Place = 'flow' | 'block' | 'value'
 
 class Parser {
@@ -71,7 +76,7 @@ class Parser {
     this.#scanner = scanner
   }
 
-  /** Only the first may begin without `---`. */
+  /** Only the first document may start without `---`. */
   document(isFirst: boolean): YamlNode {
     const { type } = this.#scanner.peek()
     if (isFirst && type !== 'directive' && type !== '---') return this.#node('block')
@@ -116,7 +121,7 @@ class Parser {
     return text === '!' ? text : prefix + text.slice(handle.length)
   }
 
-  /** `opening`: the token that it begins with; `?` for a single pair in a list in brackets. */
+  /** `opening` is the collection's first token. It is `?` for a single key-value pair inside a flow sequence. */
   #collection(opening: Token['type'], line: number, anchor: string | undefined): CollectionNode {
     if (++this.#depth > nestingMax) throw YamlError.ofScanner(line, `exceeded max depth of ${nestingMax}`)
     const items: YamlNode[] = []
@@ -160,7 +165,7 @@ class Parser {
     items.push(value)
   }
 
-  /** A node, which is empty if one of `ends` comes first. */
+  /** Parses a node, or returns an empty scalar if the next token is one of `ends`. */
   #optional(place: Place, ends: Types, emptyLine?: number): YamlNode {
     const { type, line } = this.#scanner.peek()
     return ends.includes(type) ? empty(emptyLine ?? line) : this.#node(place)

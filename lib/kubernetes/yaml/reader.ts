@@ -1,7 +1,7 @@
-// YAML reader: a text in YAML as the plain data that upstream makes of it: sigs.k8s.io/yaml over go-yaml v2.
+// Converts YAML text to the same plain data as upstream, which uses sigs.k8s.io/yaml on top of go-yaml v2.
 //
-// That is YAML 1.1 with exceptions: `9:30` and dates are text, `0o400` and `0400` are octal, `y` and `on` are true, keys become text.
-// What aliases unfold to is bounded.
+// The dialect is YAML 1.1 with some exceptions. `9:30` and dates are strings, `0o400` and `0400` are octal, `y` and
+// `on` are true, and keys become strings. Alias expansion is bounded.
 
 import { Document, type Tags, visit } from 'yaml'
 import { escapeForYaml } from '../../runtime/std/index.js'
@@ -13,19 +13,19 @@ import { type ScalarValue, scalarOf } from './scalar.js'
 
 export interface ReadYaml {
   readonly value: unknown
-  /** Keys that stand twice in a map, as upstream words them; the last one counts. */
+  /** Upstream's error message for duplicate map keys, if there are any. The last value of a duplicate key wins. */
   readonly duplicates: string | undefined
 }
 
-/** The first document. Throws an Error that says what is wrong, and in which line. */
+/** Reads the first document. For invalid input, it throws an error with the reason and the line. */
 export function readYaml(text: string, dialect: Dialect = 'file'): ReadYaml {
   const [first] = documentsIn(text, dialect)
   return first ?? { value: null, duplicates: undefined }
 }
 
-/** Each document of the text, empty ones too. */
+/** Yields every document in the text, including empty ones. */
 export function* documentsIn(given: string, dialect: Dialect = 'file'): Generator<ReadYaml> {
-  const text = given.includes('\r') ? given.replace(/\r\n?/g, '\n') : given // Each ends a line in YAML.
+  const text = given.includes('\r') ? given.replace(/\r\n?/g, '\n') : given // Both CR and CRLF are line breaks in YAML.
   const foreign = text.search(unreadable)
   if (foreign >= 0) throw new YamlError(text.slice(0, foreign).split('\n').length, 'control characters are not allowed')
   for (const tree of treesOf(text, dialect)) {
@@ -41,14 +41,14 @@ export function* documentsIn(given: string, dialect: Dialect = 'file'): Generato
   }
 }
 
-/** Plain data as YAML in which every reader, of 1.1 or 1.2, finds the same text, numbers and booleans. */
+/** Formats plain data as YAML, such that YAML 1.1 and 1.2 parsers read the same strings, numbers and booleans. */
 export function formatYaml(value: unknown): string {
   const document = new Document(value, { version: '1.1', customTags: withoutMerge, sortMapEntries: true })
   visit(document, {
     Scalar(_key, node) {
       if (typeof node.value !== 'string') return
       const isText = scalarOf(node.value, true, undefined).kind === 'string' && node.value !== '<<'
-      // A block takes its indentation from its first line, so that may not begin with a blank or a tab.
+      // A block scalar takes its indentation from its first line, so that line must not start with whitespace.
       const isBadBlock = /^\s/.test(node.value) && node.value.includes('\n')
       if (!isText || isBadBlock || escapeForYaml(node.value) !== node.value) node.type = 'QUOTE_DOUBLE'
     }
@@ -56,13 +56,14 @@ export function formatYaml(value: unknown): string {
   return escapeForYaml(document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY, indentSeq: false }))
 }
 
-/** With its tag of merges, the library writes the text `<<` without quotes, whatever it is told. */
+/** Removes the merge tag, because with it the library never quotes the string `<<`. */
 const withoutMerge = (tags: Tags): Tags => tags.filter(tag => typeof tag === 'string' || tag.tag !== mergeTag)
 const mergeTag = 'tag:yaml.org,2002:merge'
 
 const unreadable = /[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
 
-// Against documents that unfold without end: how many of all values may come from aliases, once there are many (go-yaml's allowedAliasRatio).
+// These constants guard against excessive alias expansion. They limit the fraction of values in a large document that
+// may come from aliases (go-yaml's `allowedAliasRatio`).
 const fewValues = 1000
 const fewAliased = 100
 const ratioFalls = { from: 400_000, to: 4_000_000 }
@@ -72,9 +73,12 @@ const allowedRatio = (values: number): number => {
   return 0.99 - 0.89 * Math.min(1, Math.max(0, (values - from) / (to - from)))
 }
 
-/** What aliases may add, as JSON: as much as a body may be. The ratio does not bound it, since one value can be a megabyte. */
+/**
+ * The maximum JSON size that aliases may add, which equals the limit for a request body. The ratio does not bound this,
+ * since one value can be a megabyte.
+ */
 const aliasedBytesMax = 3 << 20
-const valueBytes = 3 // Its quotes or brackets, and a comma.
+const valueBytes = 3 // Two quotes or brackets, and a comma.
 const doublesMax = 100
 const shownKeyCharactersMax = 256
 
@@ -99,18 +103,18 @@ class YamlReader {
     return value
   }
 
-  /** Aliases can nest a value deeper than its text is. */
+  /** Checks the depth again, because aliases can nest a value more deeply than the source text does. */
   #enter(): void {
     if (++this.#depth > nestingMax) throw new Error(`yaml: exceeded max depth of ${nestingMax}`)
   }
 
-  /** In the order of the text: what is merged also replaces what stands before it. */
+  /** Adds the entries in source order, so a merge (`<<`) also overwrites keys that precede it. */
   #fill(map: JsonMap, { items, line }: CollectionNode): JsonMap {
     for (let at = 0; at < items.length; at += 2) {
       const [key, value] = [items[at] as YamlNode, items[at + 1] as YamlNode]
       if (isMergeKey(key)) {
         this.#count(key)
-        // Earlier ones take precedence.
+        // Merge in reverse order, because earlier maps in the list take precedence.
         for (const item of value.type === 'list' ? [...value.items].reverse() : [value]) this.#merge(map, item, line)
         continue
       }

@@ -1,4 +1,4 @@
-// YAML scalars: what go-yaml v2 takes a scalar for (its resolve.go), and how it reads as a key.
+// Resolves the type and value of a YAML scalar like go-yaml v2 (resolve.go), and converts it to a string for use as a map key.
 
 import { decodeBase64, utf8Text } from '../../runtime/std/index.js'
 import { wholeNumber } from '../object/index.js'
@@ -6,7 +6,7 @@ import { wholeNumber } from '../object/index.js'
 export interface ScalarValue {
   readonly kind: 'string' | 'bool' | 'null' | 'int' | 'float'
   readonly value: string | boolean | null | number | bigint
-  /** As a key of a map, where all is text. */
+  /** The string form of the value, for use as a map key. */
   readonly asKey: string
 }
 
@@ -27,7 +27,7 @@ word('float', Number.NEGATIVE_INFINITY, '-.inf', '-.inf', '-.Inf', '-.INF')
 
 const textual = (value: string): ScalarValue => ({ kind: 'string', value, asKey: value })
 
-/** Throws an Error if the text is not what its tag says. */
+/** Throws if the text is not valid for its tag. */
 export function scalarOf(text: string, plain: boolean, tag: string | undefined): ScalarValue {
   if (tag === undefined || tag === '!') return plain && tag === undefined ? resolved(text) : textual(text)
   if (tag === `${prefix}binary`) return textual(decodedBase64(text))
@@ -42,9 +42,9 @@ export function scalarOf(text: string, plain: boolean, tag: string | undefined):
 const resolvable = new Set(['bool', 'int', 'float', 'null', 'timestamp'].map(name => prefix + name))
 
 const integer = /^([-+]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9]\d*)$/
-const smallInteger = /^[1-9]\d{0,14}$/ // Nearly all of them.
+const smallInteger = /^[1-9]\d{0,14}$/ // A fast path that covers nearly all integers.
 const float = /^[-+]?(\.\d+|\d+(\.\d*)?)([eE][-+]?\d+)?$/
-const integerCharactersMax = 256 // No number of 64 bits needs more, and reading a million digits takes seconds.
+const integerCharactersMax = 256 // No 64-bit number needs more characters, and parsing a million digits would take seconds.
 const unsignedMax = 2n ** 64n
 const signedMin = -(2n ** 63n)
 
@@ -60,7 +60,7 @@ function resolved(text: string): ScalarValue {
   if (whole !== null) {
     const [, sign, amount = ''] = whole
     const value = BigInt(/^0[0-7]+$/.test(amount) ? `0o${amount.slice(1)}` : amount) * (sign === '-' ? -1n : 1n)
-    // Upstream's largest numbers have no sign.
+    // Upstream accepts the uint64 range only for numbers that are written without a sign.
     if (value >= signedMin && value < (sign === '' ? unsignedMax : -signedMin))
       return { kind: 'int', value: wholeNumber(value), asKey: String(value) }
   }
@@ -71,7 +71,7 @@ function resolved(text: string): ScalarValue {
 
 const plainPowersEnd = 6
 
-/** Go's strconv.FormatFloat(value, 'g', -1, 32): the shortest text of the float32 nearest to it. */
+/** Returns the shortest representation of the nearest float32, like Go's `strconv.FormatFloat(value, 'g', -1, 32)`. */
 function floatKey(value: number): string {
   const single = Math.fround(value)
   if (!Number.isFinite(single)) return single > 0 ? '.inf' : '-.inf'
@@ -85,7 +85,7 @@ function floatKey(value: number): string {
   return `${mantissa}e${power < 0 ? '-' : '+'}${size}`
 }
 
-/** A mantissa `-1.25` times a power of ten, without an exponent. */
+/** Formats a mantissa such as `-1.25`, multiplied by a power of ten, without an exponent. */
 function plainNumber(mantissa: string, power: number): string {
   const sign = mantissa.startsWith('-') ? '-' : ''
   const digits = mantissa.replace(/[-.]/g, '')

@@ -1,8 +1,10 @@
-// YAML scanner: a text as tokens, in which indentation has become beginnings and ends, and every key is announced.
+// Splits YAML text into tokens. Indentation becomes explicit start and end tokens, and a `?` token precedes every key.
 //
-// It takes what go-yaml takes, which is more than the specification does: what is in quotes or brackets need not be indented, and a comment
-// needs no blank before it. Faults have go-yaml's words. That something is a key shows only at its colon, so the tokens after a possible key
-// are held back, for one line and 1,024 characters at most.
+// The scanner accepts the same input as go-yaml, which is more lenient than the specification. Text in quotes or
+// brackets need not be indented, and a comment needs no space before it. Errors use go-yaml's messages.
+//
+// A key is recognized only at its colon, so the tokens after a possible key are buffered for at most one line and 1,024
+// characters.
 
 import { Cursor, type Dialect, isSeparator } from './cursor.js'
 import { YamlError } from './error.js'
@@ -10,20 +12,20 @@ import { YamlError } from './error.js'
 type Sign = '[' | ']' | '{' | '}' | ',' | '-' | '?' | ':' | '---' | '...'
 
 export interface Token {
-  /** `map`, `list` and `outdent` are the beginnings and the end of what is indented. `text` is a scalar that is not plain. */
+  /** `map` and `list` start an indented collection, and `outdent` ends one. `text` is a quoted or block scalar. */
   readonly type: Sign | 'map' | 'list' | 'outdent' | 'plain' | 'text' | 'alias' | 'anchor' | 'tag' | 'directive' | 'end'
   readonly text: string
   readonly line: number
 }
 
 interface PossibleKey {
-  /** How many tokens come before it. */
+  /** The number of tokens before the key. */
   readonly index: number
-  /** How many characters come before it. */
+  /** The number of characters before the key. */
   readonly characters: number
   readonly line: number
   readonly column: number
-  /** It stands where a map goes on, so it can be nothing else. */
+  /** Whether the token must be a key, because it is at the indentation of the current block map. */
   readonly isRequired: boolean
   readonly level: number
 }
@@ -40,7 +42,7 @@ export class Scanner {
   #taken = 0
   /** The columns of the maps and lists that are open. */
   readonly #indents = [-1]
-  /** One for the outside, and one for each open bracket. */
+  /** The possible key at the block level, followed by one for each open flow collection. */
   readonly #keys: (PossibleKey | undefined)[] = [undefined]
   readonly #keysByIndex = new Map<number, PossibleKey>()
   #mayBeKey = true
@@ -93,7 +95,7 @@ export class Scanner {
     this.#node(character)
   }
 
-  /** What a node begins with, which may turn out to be a key. */
+  /** Scans the first token of a node, which may turn out to be a key. */
   #node(character: string): void {
     const cursor = this.#cursor
     const { line } = cursor
@@ -130,7 +132,7 @@ export class Scanner {
     }
   }
 
-  /** The end of the text, of a document, or a directive: all that is indented ends. */
+  /** Scans the end of the text, a document marker or a directive. Each of them closes all block collections. */
   #boundary(): void {
     const cursor = this.#cursor
     // go-yaml puts the end of the text on a line of its own.
@@ -146,7 +148,7 @@ export class Scanner {
     }
   }
 
-  /** A sign that begins a list or a map where none is open at its column. */
+  /** Scans an entry indicator, and starts a list or map if none is open at its column. */
   #entry(sign: '-' | '?' | ':', opens: 'list' | 'map', what: string): void {
     const { column, line, fault } = this.#cursor
     if (!this.#isInFlow && !this.#mayBeKey) throw fault(`${what} are not allowed in this context`)
@@ -165,7 +167,7 @@ export class Scanner {
     this.#sign(':', false)
   }
 
-  /** True: that column is deeper than the last, and counts from here on. */
+  /** Starts a new indentation level if the column is deeper than the current one. Returns whether it did. */
   #deepens(column: number): boolean {
     if (this.#isInFlow || column <= this.#indent) return false
     this.#indents.push(column)
@@ -184,7 +186,7 @@ export class Scanner {
     this.#push(type, this.#cursor.line, '', mayBeKey)
   }
 
-  /** `mayBeKey`: said of what follows it. */
+  /** `mayBeKey` specifies whether the next token may be a key. */
   #push(type: Token['type'], line: number, text: string, mayBeKey: boolean): void {
     this.#queue.push({ type, text, line })
     this.#mayBeKey = mayBeKey
@@ -209,7 +211,7 @@ export class Scanner {
     this.#keysByIndex.set(key.index, key)
   }
 
-  /** Whether a colon can still make it a key. */
+  /** Whether a colon could still turn the candidate into a key. If not, the candidate is dropped. */
   #isOpen(key: PossibleKey | undefined): boolean {
     if (key === undefined) return false
     if (key.line === this.#cursor.line && this.#cursor.characters - key.characters <= keyCharactersMax) return true

@@ -1,6 +1,6 @@
-// Activity: what the actors of one thread are still about, for whoever waits until a whole cluster is at rest.
+// Reports whether the actors of one thread still have work to do. It is used to wait until a whole cluster is idle.
 //
-// It is worked out when asked, and costs a turn nothing. Actors that are paused do nothing, so they do not count.
+// The activity is computed on demand, so it adds no cost to a turn. Paused actors do nothing, so they are not counted.
 
 import type { Cell } from './cell.js'
 import type { Delay, Details } from './contract.js'
@@ -13,7 +13,7 @@ export interface BriefWait {
   readonly address: string
   /** The timer's name, or empty for other waits. */
   readonly name: string
-  /** The total length of the wait. 0 for a port. */
+  /** The total length of the wait, or 0 for a request to a port. */
   readonly delayMs: number
 }
 
@@ -21,12 +21,12 @@ export interface Activity {
   /** Whether a message is waiting to be handled, or a save to be synced. */
   readonly isMoving: boolean
   readonly waits: readonly BriefWait[]
-  /** The delay that ends first. */
+  /** The pending delay that will end first, if there is one. */
   readonly delay: { readonly inMs: number; readonly isSkippable: boolean } | undefined
 }
 
 const briefMsMax = 500
-/** A port that has not answered for so long waits for somebody outside. */
+/** A port that has not replied within this time is assumed to be waiting for something outside the cluster. */
 const portMsMax = 1_000
 
 export class Activities {
@@ -40,7 +40,7 @@ export class Activities {
     this.#turn = turn
   }
 
-  /** `others`: what the host itself waits for. */
+  /** Returns the current activity of the thread. `others` are the waits of the host itself, which are included in the result. */
   look(others: readonly BriefWait[]): Activity {
     const members = this.#awake()
     if (members.some(({ mailbox, blocked, unsettled }) => mailbox.size > 0 || blocked !== undefined || unsettled.isTaken)) return moving
@@ -57,7 +57,7 @@ export class Activities {
     return { isMoving: false, waits, delay: first && { inMs: first.inMs, isSkippable: first.skip !== undefined } }
   }
 
-  /** Cuts short all delays that allow it and would end within that time. To be called between turns. */
+  /** Skips all skippable delays that would end within `withinMs`. Call this only between turns. */
   skip(withinMs: number): void {
     for (const member of this.#awake()) {
       if (member.held) continue
@@ -66,7 +66,10 @@ export class Activities {
     }
   }
 
-  /** Tells the details of each actor that has some. `onHostMs` converts a time of that actor's real clock to the host's. */
+  /**
+   * Passes the details of each actor that has any to the callback, with a function that converts the actor's real clock
+   * time to the host's.
+   */
   details(tell: (address: string, details: Details, onHostMs: (ms: number) => number) => void): void {
     for (const { cell } of this.#members.values()) {
       const { details } = cell
@@ -91,7 +94,10 @@ export class Activities {
 
 export const moving: Activity = { isMoving: true, waits: [], delay: undefined }
 
-/** Timers on the cluster's clock keep time, as those of probes do, however soon the next one is due. */
+/**
+ * Returns the length of a wait if it counts as brief, and otherwise undefined. Timers on the cluster clock never count,
+ * however soon they are due, because they drive scheduled work such as probes.
+ */
 function briefMsOf({ kind, clock, delayMs, atMs, to }: Wait, nowMs: number): number | undefined {
   if (kind === 'ask' || kind === 'open') return isPort(to) && nowMs - (atMs - delayMs) < portMsMax ? 0 : undefined
   return delayMs <= briefMsMax && (kind === 'sleep' || (kind === 'timer' && clock === 'real')) ? delayMs : undefined

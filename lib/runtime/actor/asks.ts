@@ -1,4 +1,5 @@
-// Asks: the requests a life made and that are not answered yet: by number, with the flow that waits and its deadline.
+// Tracks the requests that an actor has sent and that have no reply yet. Each is stored by ID, with its deadline and
+// the flow that waits for it.
 
 import type { Failure, Outcome, Step } from './contract.js'
 import type { Effect, Envelope } from './envelope.js'
@@ -6,7 +7,7 @@ import type { Consumer, Inflows } from './inflows.js'
 import type { Run, Wait, Waits } from './waits.js'
 
 export class Asks {
-  /** The number of the last request; those of one life ascend. */
+  /** The ID of the most recent request. IDs increase within one incarnation of the actor. */
   idLast = 0
   readonly #asker: Consumer
   readonly #waits: Waits
@@ -34,7 +35,7 @@ export class Asks {
 
   resume(id: number, outcome: Outcome<unknown>): void {
     const wait = this.#waiting.get(id)
-    if (wait === undefined) return // It came late, or twice.
+    if (wait === undefined) return // The reply is late or a duplicate.
     this.#waiting.delete(id)
     this.#waits.disarm(wait)
     this.#asker.resume(wait.run as Run, outcome)
@@ -44,11 +45,12 @@ export class Asks {
     if (!this.#inflows.failed(id, error)) this.resume(id, { ok: false, error })
   }
 
-  /** The callee accepted a stream. */
+  /** Handles the notification that the callee has accepted a request to open a stream. */
   opened({ id, from }: Envelope): void {
     const wait = this.#waiting.get(id)
     if (wait !== undefined) this.resume(id, { ok: true, value: this.#inflows.opened(id, wait.to, wait.window) })
-    else if (!this.#inflows.has(id)) this.#asker.effects.push(this.#asker.cancelOf(from, id)) // Accepted after we gave up.
+    // The callee accepted the stream after we stopped waiting, so close it.
+    else if (!this.#inflows.has(id)) this.#asker.effects.push(this.#asker.cancelOf(from, id))
   }
 
   timedOut({ id, to }: Wait): void {
@@ -56,14 +58,14 @@ export class Asks {
     this.resume(id, { ok: false, error: { code: 'timeout', definite: false, detail: `no answer from ${to} in time` } })
   }
 
-  /** That address can no longer be reached: what it was asked up to number `idLast` fails. */
+  /** Fails the pending requests to an address that has become unreachable, if their ID is at most `idLast`. */
   lost(address: string, idLast: number, error: Failure): void {
     for (const wait of [...this.#waiting.values()]) {
       if (wait.to === address && wait.id <= idLast) this.resume(wait.id, { ok: false, error })
     }
   }
 
-  /** Its flow no longer waits. */
+  /** Cancels a request because its flow has stopped waiting for the reply. */
   giveUp({ id, to }: Wait): void {
     if (this.#waiting.delete(id)) this.#asker.effects.push(this.#asker.cancelOf(to, id))
   }

@@ -1,8 +1,9 @@
-// Cell: one life of one actor. The only code that calls a handler, shared by every host.
+// A cell holds one incarnation of one actor, from its start to its exit. It is the only code that calls the actor's
+// handlers, and both hosts (worker threads and the simulator) use it.
 //
-// Guarantee: one turn at a time; a turn that throws leaves no effect behind. A cell has no clock, no
-// transport and no scheduler of its own: `clocks` tells the time, a dispatcher brings envelopes and due
-// timers, and what a turn wants done is in `effects`, in order, for the dispatcher to perform and clear.
+// A cell runs one turn (one call into the actor's code) at a time, and drops the effects of a turn that throws. It has
+// no clock, transport or scheduler of its own. It reads the time from `clocks`, and a dispatcher gives it envelopes and
+// fires its timers. A turn records its effects in order in `effects`, which the dispatcher then performs and clears.
 
 import type { Random } from '../std/index.js'
 import { getOwn } from '../std/index.js'
@@ -26,10 +27,10 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   readonly life: number
   readonly effects: Effect[] = []
   readonly waits: Waits
-  clocks: Clocks // What its actor reads.
+  clocks: Clocks // The clocks that the actor reads.
   clocksAgree = true
   facts: Facts = {}
-  request: Envelope | undefined // What the current turn handles.
+  request: Envelope | undefined // The message that the current turn is handling.
   guardedThrows = 0
   #state: unknown
   readonly #ctx: unknown
@@ -39,7 +40,8 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   readonly #outlets: Outlets
   readonly #flows: Flows
   readonly #draft = new Draft()
-  readonly #settled = (): void => this.actor.settled?.(this.#ctx, this.#state) // Once a batch: made once.
+  /** This is called after every batch, so the closure is allocated only once. */
+  readonly #settled = (): void => this.actor.settled?.(this.#ctx, this.#state)
 
   constructor(address: string, actor: AnyActor, life: number, clocks: Clocks, random: Random) {
     this.address = address
@@ -54,18 +56,21 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     this.#ctx = cellContext(this, random)
   }
 
-  /** Its machine has clocks of its own, which run at that rate from now on, and have just leapt so far. */
+  /**
+   * Switches to the machine's own clocks, which a fault controls. They have just jumped by `leapMs`, and run at `rate`
+   * from here on.
+   */
   setClocks(clocks: Clocks, rate: number, leapMs: number): void {
     this.clocks = clocks
     this.waits.retime(rate, leapMs)
   }
 
-  /** When a timer of that clock is next due; Infinity without one. */
+  /** Returns when the next timer on the given clock is due, or Infinity if there is none. */
   dueMs(clock: Clock): number {
     return this.waits.dueMs(clock)
   }
 
-  /** Those of its flows, and those that its actor names. */
+  /** Returns the delays that the actor's flows are waiting in, and those that its `delays` hook reports. */
   delays(): Delay[] {
     return [...this.waits.delays(), ...(this.actor.delays?.(this.#ctx, this.#state) ?? [])]
   }
@@ -74,12 +79,12 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     return this.actor.details?.(this.#state)
   }
 
-  /** Whether it waits for others, or others for it. */
+  /** Whether the actor has any open request or stream, as the caller or as the callee. */
   get engaged(): boolean {
     return this.#served.size > 0 || this.#asks.size > 0 || this.#inflows.size > 0
   }
 
-  /** The number of its last request; those of one life ascend. */
+  /** The ID of the most recent request that the actor sent. IDs increase within one incarnation. */
   get idLast(): number {
     return this.#asks.idLast
   }
@@ -120,7 +125,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     }
   }
 
-  /** Fires the first timer due by then; false if none was. */
+  /** Fires the earliest timer that is due by `byMs`. Returns false if none is due. */
   wake(clock: Clock, byMs: number): boolean {
     const wait = this.waits.pop(clock, byMs)
     if (wait !== undefined) this.#fire(wait)
@@ -131,7 +136,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     this.#turn(undefined, this.#settled)
   }
 
-  /** A turn that the host asks for. */
+  /** Runs `body` as a turn of this actor, on behalf of the host. */
   perform(body: () => void): void {
     this.#turn(undefined, body)
   }
@@ -140,7 +145,8 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     this.#turn(undefined, () => this.actor.stopping?.(this.#ctx, this.#state, reason))
   }
 
-  // That address died, or can no longer be reached: what waited for it by then fails.
+  // A peer has died or become unreachable. Fail the requests and streams that were waiting for it at that time, and
+  // cancel its requests to us.
   #lost({ from: address, type, body: reason, count: idLast }: Envelope): void {
     const error: Failure = { code: 'down', definite: type === 'unhandled', detail: `${address}: ${reason}` }
     this.#asks.lost(address, idLast, error)
@@ -148,10 +154,13 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     for (const { request } of this.#served.all()) if (request.from === address) this.#cancelled(request)
   }
 
-  /** What the others must hear when this life ends: its callers' requests failed, its own are given up. */
+  /**
+   * Returns the envelopes to send when this incarnation exits: failures for the requests it was serving, and
+   * cancellations for those it sent.
+   */
   epitaph(reason: string): Effect[] {
     const error: Failure = { code: 'down', definite: false, detail: `${this.address}: ${reason}` }
-    const out = this.effects.splice(0) // What a turn that threw leaves: requests it gave up.
+    const out = this.effects.splice(0) // A turn that threw may have left cancellations to send.
     for (const { request } of this.#served.all()) out.push(this.#reply('failure', request, error))
     this.#asks.epitaph(out)
     this.#inflows.epitaph(out)
@@ -191,19 +200,20 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   }
 
   #open(envelope: Envelope, handler: (ctx: unknown, state: unknown, body: unknown) => unknown): void {
-    if (this.#served.has(envelope)) return // A duplicate: the stream is open already.
+    if (this.#served.has(envelope)) return // Ignore a duplicate request for a stream that is already open.
     const result = handler(this.#ctx, this.#state, (envelope.body as readonly [number, unknown])[1])
     if (isFlow(result)) this.#serve(envelope, result)
     else if (result instanceof Refusal) this.#close(envelope, result)
   }
 
-  // All or nothing: the effects recorded by a turn that throws are dropped with it, and what it changed here is undone.
-  // What it gave up stays given up: the flow that wanted it has ended.
+  // A turn is atomic. If it throws, its effects are dropped and its changes to the cell are undone. Cancellations and
+  // stream credits are still sent, because the flows that caused them cannot be rewound.
   #threw(error: unknown, mark: number, request: Envelope | undefined): void {
     if (this.#draft.dirty) this.#draft.discard(this.#served, this.waits, run => this.#endQuietly(run))
     for (const effect of this.effects.splice(mark)) if (effect.kind === 'cancel' || effect.kind === 'credit') this.effects.push(effect)
     if (this.actor.guarded === undefined) {
-      if (request !== undefined && request.id !== 0 && !this.#served.has(request)) this.#served.add(request) // The epitaph answers it.
+      // Register the request so that the caller gets a failure when the actor exits.
+      if (request !== undefined && request.id !== 0 && !this.#served.has(request)) this.#served.add(request)
       throw error
     }
     this.guardedThrows++
@@ -213,7 +223,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     this.failRequest(request, String(error))
   }
 
-  /** Closes a request of another, from the guard's side: what became of it is not known. */
+  /** Fails an incoming request after a guarded handler threw. The failure is indefinite, because the handler may have changed state. */
   failRequest(request: RequestName, detail: string): void {
     const served = this.#take(request)
     if (served?.sink !== undefined) served.sink.open = false
@@ -229,7 +239,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     }
   }
 
-  // Requests this life serves -----------------------------------------------------------------------
+  // Incoming requests -------------------------------------------------------------------------------
 
   #serve(request: Envelope, flow: Flow<unknown>): void {
     const run: Run = { flow, request, wait: undefined, done: false }
@@ -289,7 +299,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   #credited(envelope: Envelope): void {
     const sink = this.#outlets.of(envelope)
     if (sink === undefined) {
-      // The consumer believes in a stream that this life does not have.
+      // The consumer sent credit for a stream that this incarnation does not have.
       const error: Failure = { code: 'down', definite: false, detail: `${this.address} has no such stream` }
       this.effects.push(this.#reply('failure', envelope, error))
       return
@@ -347,7 +357,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     }
   }
 
-  // What the context and the sinks of this cell call -----------------------------------------------
+  // Methods called by this cell's context and sinks -------------------------------------------------
 
   record(effect: Effect): void {
     this.effects.push(effect)

@@ -1,6 +1,8 @@
-// Context: what a handler is given. One object for the life of a cell; every method records an effect.
+// Implements the `ctx` object that handlers receive. Each cell has one. Its methods do no I/O, and only record what the
+// host should do.
 //
-// A class, since an object literal with getters has its properties in a dictionary, and every turn looks some of them up.
+// It is a class for speed. V8 stores the properties of an object literal with getters in a dictionary, and every turn
+// reads some of them.
 
 import type { Random } from '../std/index.js'
 import type { Cell } from './cell.js'
@@ -10,7 +12,10 @@ import type { Run } from './waits.js'
 
 type AnyTurn = Turn<any, string, any>
 
-/** The one cast: addresses are plain strings here and typed `Ref`s to the actor. */
+/**
+ * Creates the context of a cell. The cast is needed because addresses are plain strings here, while actors see them as
+ * typed `Ref`s.
+ */
 export const cellContext = (cell: Cell, random: Random): AnyTurn => new CellContext(cell, random) as unknown as AnyTurn
 
 class CellContext {
@@ -18,7 +23,8 @@ class CellContext {
   readonly life: number
   readonly random: Random
   readonly #cell: Cell
-  readonly #ports = new Map<string, string>() // By kind. Whoever looks an address up reads a new text of it to its end.
+  /** Caches port addresses by kind, because a newly built string would have to be hashed again for each lookup. */
+  readonly #ports = new Map<string, string>()
 
   constructor(cell: Cell, random: Random) {
     this.self = cell.address
@@ -105,7 +111,7 @@ class CellContext {
   }
 }
 
-/** A flow that a handler runs. */
+/** The handle that `ctx.run` returns for a flow. */
 class Started implements Running {
   readonly #cell: Cell
   readonly #run: Run

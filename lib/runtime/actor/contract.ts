@@ -1,11 +1,16 @@
-// Contract: what an actor is. Types only; no I/O, no clock, no promise.
+// Defines the types that make up an actor. Nothing here uses I/O, a clock or a promise.
 //
-// An actor is a value: a protocol, a function that makes its first state, and synchronous handlers that
-// record what they want done. The cell (cell.ts) calls them and yields effects as data; a host performs
-// the effects, on worker threads (lib/runtime/threads) or under virtual time (lib/runtime/sim). docs/internals/actor-model.md states
-// what is promised about order, delivery, failure and death, and what is not.
+// An actor is a plain value with a protocol, a function that creates its initial state, and synchronous handlers. One
+// call of a handler is a turn. A handler does no I/O itself, but records effects, such as messages to send. The cell
+// (`cell.ts`) calls the handlers and collects the effects as data. A host then performs them, on worker threads
+// (lib/runtime/threads) or in virtual time (lib/runtime/sim).
+//
+// See docs/internals/actor-model.md for what is and is not guaranteed about ordering, delivery, failures and exits.
 
-/** A protocol names every message an actor accepts, its body (at most one) and its answer. */
+/**
+ * A protocol lists the messages that an actor accepts. Each is a method whose parameter, if any, is the body, and whose
+ * result is the reply.
+ */
 export type Protocol<P> = { readonly [K in keyof P]: (...body: never[]) => unknown }
 
 declare const accepts: unique symbol
@@ -15,7 +20,7 @@ declare const speaks: unique symbol
 /** An actor's address, `machine/actor`, typed by the messages that it accepts. It is a plain string on the wire. */
 export type Ref<P> = string & { readonly [accepts]: P }
 
-/** As a response type in a protocol, it means that the message opens a stream of `I` to the caller. */
+/** When a protocol uses this as a reply type, the message opens a stream of `I` items to the caller. */
 export interface Stream<I> {
   readonly [streams]: I
 }
@@ -24,7 +29,7 @@ export type Body<P, K extends keyof P> = P[K] extends (...body: infer B) => unkn
 export type Answer<P, K extends keyof P> = P[K] extends (...body: never[]) => infer A ? A : never
 export type Item<P, K extends keyof P> = Answer<P, K> extends Stream<infer I> ? I : never
 
-/** The message names that `ask` and `tell` accept. `StreamName` has the ones for `open`. */
+/** The message names that `ask` and `tell` accept. See `StreamName` for those that `open` accepts. */
 export type AskName<P> = { [K in keyof P & string]: Answer<P, K> extends Stream<unknown> ? never : K }[keyof P & string]
 export type StreamName<P> = { [K in keyof P & string]: Answer<P, K> extends Stream<unknown> ? K : never }[keyof P & string]
 
@@ -46,8 +51,8 @@ export interface Failure {
 export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: Failure }
 
 /**
- * A thread that starts with one actor and takes in others has this module more than once: each bundle brings its own. A refusal of any
- * of them is one to all of them; else it would be taken for an answer.
+ * Makes `instanceof` work across copies of this module. A thread that loads several actor bundles has one copy per
+ * bundle. Without a shared symbol, a rejection from another copy would be mistaken for a successful reply.
  */
 const refusalMark = Symbol.for('kabuki refusal')
 
@@ -71,10 +76,16 @@ export class Refusal {
 
 /** `real` is monotonic and never scaled. `cluster` is the cluster's wall clock, which can be scaled and advanced. */
 export type Clock = 'real' | 'cluster'
-/** What there is of it on that clock. By a comparison: V8 looks a computed name up anew each time, and every turn asks. */
+/**
+ * Returns the value for the given clock. It is called in every turn, so it avoids `both[clock]`, which V8 would look up
+ * afresh each time.
+ */
 export const ofClock = <V>(both: Readonly<Record<Clock, V>>, clock: Clock): V => (clock === 'real' ? both.real : both.cluster)
 
-/** Closes what an earlier turn deferred. Good for one answer, by the life that deferred it. */
+/**
+ * A token from `ctx.defer()` for replying to a request in a later turn. It can be used once, and only by the
+ * incarnation that created it.
+ */
 export interface Later<V> {
   readonly to: string
   readonly life: number
@@ -86,17 +97,17 @@ export interface Later<V> {
 export interface Sink<I> {
   readonly id: number
   readonly to: string
-  readonly open: boolean // False once the consumer closed it or died.
-  readonly credit: number // How many items the consumer still takes.
+  readonly open: boolean // False once the stream has ended, or the consumer has closed it or died.
+  readonly credit: number // The number of further items that the consumer can accept.
   /** Returns false and does not take the item if there is no credit or the stream is closed. */
   push(item: I): boolean
-  /** Ends the stream: the consumer sees `end`, or `failed` with the reason given. */
+  /** Ends the stream. The consumer receives `end`, or `failed` if a reason is given. */
   end(reason?: Refusal): void
 }
 
-/** The consumer's end of a stream. Bounded: the producer may be `window` items ahead of what was read. */
+/** The consumer's end of a stream. The producer can be at most `window` items ahead of what the consumer has read. */
 export interface Source<I> {
-  /** Waits for items, the end or a failure; `idle` when `timeoutMs` of real time passed without any. */
+  /** Waits for items, the end of the stream or a failure. Returns `idle` if nothing arrives within `timeoutMs` of real time. */
   next(timeoutMs?: number): Flow<Batch<I>>
   close(): void
 }
@@ -107,113 +118,129 @@ export type Batch<I> =
   | { readonly kind: 'end' }
   | { readonly kind: 'failed'; readonly error: Failure }
 
-/** Names a kind of port and types what it accepts; `ctx.port(kind)` is this actor's own instance of it. */
+/**
+ * Identifies a kind of port (an actor that does I/O for its owner) and its protocol. `ctx.port(kind)` returns the
+ * actor's own instance.
+ */
 export interface PortKind<Q> {
   readonly name: string
   readonly [speaks]?: Q
 }
 
 export interface SpawnOptions {
-  /** The thread, `machine/thread`, to run in; started if it does not run. Default: this actor's own. */
+  /** The thread to run the child in, as `machine/thread`. It is started if necessary. The default is the parent's thread. */
   readonly thread?: string
 }
 
 /**
- * One turn's view of the world. Its methods record intent; the host performs the record, in order,
- * when the handler returns. A handler that throws sends nothing and fails the actor.
+ * The interface through which an actor acts during a turn. Its methods record effects, which the host performs in order
+ * after the handler returns. If the handler throws, nothing is sent and the actor fails.
  */
 export interface Context<P, T extends string = never> {
   readonly self: Ref<P>
-  readonly life: number // This life of the actor; no other life of any actor of the thread has it.
-  readonly nowMs: number // Real clock: monotonic, never scaled.
-  readonly clusterMs: number // Cluster clock: milliseconds since 1970, may be scaled and advanced. Only a fault or a reset sets it back.
-  readonly clocksAgree: boolean // False while a fault has set the clock of any machine off.
-  random(): number // Seeded per life: the same seed replays the same run.
+  readonly life: number // The incarnation number, which changes at each restart. It is unique among all actors of the thread.
+  readonly nowMs: number // The real clock, which is monotonic and never scaled.
+  /** The cluster clock, in milliseconds since 1970. It can be scaled and advanced. Only a fault or a reset moves it backwards. */
+  readonly clusterMs: number
+  readonly clocksAgree: boolean // False while any machine has a clock fault.
+  random(): number // Each incarnation has a seeded generator, so the same seed reproduces the same run.
   tell<Q, K extends AskName<Q>>(to: Ref<Q>, type: K, ...body: Body<Q, K>): void
-  timer(name: T, clock: Clock, delayMs: number): void // Replaces the timer of that name.
+  timer(name: T, clock: Clock, delayMs: number): void // Sets a timer, replacing any timer with the same name.
   cancel(name: T): void
-  /** Starts a child, `machine/name` of this machine unless the name says which. Its death is told to `down`. */
+  /**
+   * Starts a child actor. It runs on this machine unless `name` has the form `machine/name`. The `down` hook is called
+   * when the child exits.
+   */
   spawn<Q extends Protocol<Q>, A>(name: string, actor: Actor<Q, A, any, any>, args: A, options?: SpawnOptions): Ref<Q>
-  /** Asks the actor to stop; a child's death is told to its parent's `down`. */
+  /** Asks an actor to stop. If it has a parent, the parent's `down` hook is called when it has exited. */
   stopActor(actor: string, reason: string): void
-  /** `down` is called once when that actor dies, or at once if it does not live. */
+  /** Monitors another actor. The `down` hook is called once when that actor exits, or immediately if it is not running. */
   monitor(actor: string): void
   demonitor(actor: string): void
   port<Q>(kind: PortKind<Q>): Ref<Q>
   run(flow: Flow<void>): Running
   answer<V>(to: Later<V>, outcome: V | Refusal): void
-  /** Appends to this actor's journal and syncs it, in order with what is told before and after. `segment`: into that segment, begun if it is new. */
+  /**
+   * Appends to this actor's journal and syncs it. Messages sent after this call leave only once the bytes are durable.
+   * `segment` selects the journal segment, which is created if it is new.
+   */
   save(bytes: Uint8Array, segment?: number): void
   stop(reason: string): void
-  /** What `status` shows of this actor: role, term, leader and the like. Replaces what was shown. */
+  /** Publishes the actor's facts, such as its role, term and leader, for `kabuki status`. They replace the facts published before. */
   show(facts: Readonly<Record<string, string | number | boolean>>): void
   log(event: string, fields?: Readonly<Record<string, unknown>>): void
 }
 
-/** A flow that was started: `cancel` ends it through its `finally` blocks. */
+/** A handle to a started flow. `cancel` stops the flow and runs its `finally` blocks. */
 export interface Running {
   readonly done: boolean
   cancel(): void
 }
 
-/** The context of a handler: it may also defer its answer, or produce a stream. */
+/** The context of a message handler, which can also defer its reply or produce a stream. */
 export interface Turn<P, T extends string, V> extends Context<P, T> {
   readonly from: string // The sender's address.
-  /** Milliseconds the caller still waits; Infinity for a tell. */
+  /** The time remaining until the caller's timeout. It is Infinity for a message sent with `tell`. */
   readonly leftMs: number
   defer(): Later<V>
   stream(): Sink<V extends Stream<infer I> ? I : never>
 }
 
-// In brackets: an answer that is a union is not a union of answers.
+// The brackets stop the conditional type from distributing over a reply type that is a union.
 export type Returned<V> = [V] extends [Stream<infer I>]
   ? Sink<I> | Refusal | Flow<void | Refusal>
   : V | Later<V> | Refusal | Flow<V | Refusal>
 
 /** A wait in an actor's work that a test may skip, such as the time before a pod's first probe. */
 export interface Delay {
-  /** On the cluster's clock. */
+  /** The remaining time, on the cluster clock. */
   readonly inMs: number
   /** Continues at once, in a new turn. If absent, the delay can only be shortened by moving the clock. */
   readonly skip?: (() => void) | undefined
 }
 
-/** Actor state beyond its published facts. It changes too often to publish when nobody is watching. */
+/** Extra actor state for observers. It changes too often to be published as facts, so it is read on demand. */
 export interface Details {
   readonly facts: Readonly<Record<string, string | number | boolean>>
   /** The timeout that the actor is waiting for: when it is due on the actor's real clock, and its total length. */
   readonly timeout?: { readonly dueMs: number; readonly lengthMs: number } | undefined
 }
 
-/** The whole of an actor: what it accepts, what starts it, what it remembers, what wakes it. */
+/** The definition of an actor. `P` is its protocol, `A` its start arguments, `S` its state and `T` the names of its timers. */
 export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
   readonly name: string
-  /** Makes the first state; runs again, from nothing, at each restart. */
+  /** Creates the initial state. It runs again at each restart, without access to the previous state. */
   readonly init: (ctx: Context<P, T>, args: A) => S
-  /** A handler answers now, answers later, declines, streams, or is a flow that returns the answer. */
+  /** The message handlers. Each returns a reply, a deferred reply, a rejection, a stream sink, or a flow that returns the reply. */
   readonly on: { readonly [K in keyof P]: (ctx: Turn<P, T, Answer<P, K>>, state: S, ...body: Body<P, K>) => Returned<Answer<P, K>> }
   readonly timers?: { readonly [K in T]: (ctx: Context<P, T>, state: S) => void }
-  /** A child, or an actor monitored, died. */
+  /** Called when a child or a monitored actor has exited. */
   readonly down?: (ctx: Context<P, T>, state: S, actor: string, reason: string) => void
-  /** The consumer of a sink took items (`credit`) or is gone (`closed`). */
+  /** Called when the consumer of a sink has read items (`credit`) or has gone away (`closed`). */
   readonly sink?: (ctx: Context<P, T>, state: S, sink: Sink<any>, event: 'credit' | 'closed') => void
-  /** Called once after the last message of a batch, before anything waits. */
+  /** Called once after the last message of a batch, before the thread waits for more work. */
   readonly settled?: (ctx: Context<P, T>, state: S) => void
-  /** Its delays, beside those of its flows. It is asked between turns, and must change nothing. */
+  /** Returns the actor's pending delays, other than those of its flows. It is called between turns and must have no side effects. */
   readonly delays?: (ctx: Context<P, T>, state: S) => readonly Delay[]
-  /** Asked between turns, in the simulator, for an onlooker who wants them. It must change nothing. */
+  /** Returns extra state for an observer of the simulator. It is called between turns and must have no side effects. */
   readonly details?: (state: S) => Details
-  /** Called when the actor is asked to stop; it may still tell and save. */
+  /** Called when the actor is asked to stop. It can still send messages and save. */
   readonly stopping?: (ctx: Context<P, T>, state: S, reason: string) => void
-  /** A throw is answered `internal`, counted and logged, and the actor lives. It must keep its state consistent before it can throw. */
+  /**
+   * If set, the actor survives a handler that throws. The error is counted and logged, and the request fails with
+   * `internal`. The actor's state must be consistent at every point where a handler can throw.
+   */
   readonly guarded?: true
-  /** Messages that may wait; over it asks are refused (`overloaded`) and tells become dead letters. */
+  /** The capacity of the mailbox. When it is full, an `ask` is rejected with `overloaded` and a `tell` becomes a dead letter. */
   readonly mailboxMax?: number
-  /** The kinds of port it uses: a host has them ready before it starts the actor. */
+  /** The kinds of port that the actor uses. The host loads them before it starts the actor. */
   readonly ports?: readonly PortKind<any>[]
 }
 
-/** Sequential work that spans turns. Every `yield*` ends a turn, so read the state again after it. */
+/**
+ * A flow is a generator for sequential work that spans several turns. Other turns can run at each `yield*`, so read the
+ * state again after it.
+ */
 export type Flow<R> = Generator<Step, R, any>
 
 export type Step =

@@ -1,11 +1,15 @@
-// Dispatcher: the actors of one thread, real or simulated: mailboxes, turns, monitors, children, death.
+// A dispatcher runs the actors of one real or simulated thread. It schedules their turns, and manages their mailboxes,
+// monitors, children and exits.
 //
-// Both hosts run this same code; they differ only in the shell they give it: how envelopes leave the
-// thread, how bytes become durable, how threads start, what the time is. The host calls `deliver` for
-// what arrives, then `drain`, then (when its batch is over) `settle`, and `wake` when `dueMs` has come.
+// Both hosts run this code. They differ only in their implementation of `Shell`, which sends envelopes to other
+// threads, makes bytes durable, starts threads and provides the time. The host calls `deliver` for each incoming
+// envelope, then `drain`, and then `settle` at the end of a batch. It calls `wake` when the time returned by `dueMs` is
+// reached.
 //
-// Guarantee: envelopes from one sender to one receiver are handled in the order they were sent; one turn
-// at a time; a death is told after everything the dead actor sent.
+// Guarantees:
+// - Envelopes from one sender to one receiver are handled in the order in which they were sent.
+// - Only one turn runs at a time.
+// - The notification of an actor's exit arrives after all messages that the actor sent.
 
 import { Activities } from './activity.js'
 import { Cell } from './cell.js'
@@ -17,8 +21,8 @@ import { Alarms, Line, Member, type Place } from './member.js'
 import { Post, type Recipients } from './post.js'
 import { type ActorMetrics, type Counters, type Occasion, portAt, type Shell } from './shell.js'
 
-const turnsPerSlice = 64 // Before the next actor of the thread has its turn.
-const settleRoundsMax = 16 // Before what arrives from elsewhere has its turn.
+const turnsPerSlice = 64 // An actor yields to the next actor of the thread after this many turns.
+const settleRoundsMax = 16 // After this many rounds, `settle` returns so that messages from other threads can be handled.
 const firingsPerWakeMax = 1024
 const isFree = ({ member }: Place): boolean => !member.held
 const settle = (cell: Cell): void => cell.settle()
@@ -48,7 +52,7 @@ export class Dispatcher implements Recipients {
     return this.#members.size
   }
 
-  /** Whether a turn could be taken now: `drain` and `settle` have something to do. */
+  /** Whether `drain` or `settle` has a turn to run. */
   get runnable(): boolean {
     return !this.#queue.isEmpty || this.#unsettled.some(isFree)
   }
@@ -61,12 +65,15 @@ export class Dispatcher implements Recipients {
     return this.#members.has(address)
   }
 
-  /** When the next timer of that clock is due; Infinity without one. */
+  /** Returns when the next timer on the given clock is due, or Infinity if there is none. */
   dueMs(clock: Clock): number {
     return this.#alarms.dueMs(clock)
   }
 
-  /** Starts an actor, and takes its first turn. Answers why it is over already, or undefined: it runs. */
+  /**
+   * Starts an actor and runs its first turn. Returns the exit reason if the actor exited in that turn, or undefined if
+   * it is running.
+   */
   start(address: string, actor: AnyActor, args: unknown, parent: string | undefined): string | undefined {
     if (this.#members.has(address)) throw new Error(`${address} runs already`)
     const shell = this.#shell
@@ -80,22 +87,28 @@ export class Dispatcher implements Recipients {
     return member.over
   }
 
-  /** Puts an envelope into its mailbox; `drain` handles it. False: refused, and the sender was told. */
+  /**
+   * Puts an envelope in the recipient's mailbox for `drain` to handle. Returns false if it was rejected, after
+   * notifying a sender that waits.
+   */
   deliver(envelope: Envelope): boolean {
     return this.#post.deliver(envelope)
   }
 
-  /** The host cannot take that envelope where it belongs: whoever waits is told. */
+  /** Called by the host when it cannot deliver an envelope. The sender is notified if it is waiting for a reply. */
   undeliverable(envelope: Envelope, code: 'unreachable' | 'overloaded', detail: string): void {
     this.#post.undeliverable(envelope, code, detail)
   }
 
-  /** Those addresses died with their thread, or their thread cannot be reached any more. `unhandled`: what was under way to them never began. */
+  /**
+   * Called when actors have died with their thread, or their thread has become unreachable. `unhandled` means that they
+   * never started to handle the requests in flight, so those fail definitely.
+   */
   lost(addresses: readonly string[], reason: string, unhandled = false): void {
     this.#post.lost(addresses, reason, unhandled)
   }
 
-  /** What an actor sent cannot be carried: not a value that can leave the thread. The turn that sent it has failed. */
+  /** Called when an envelope cannot be serialized for another thread. This is treated as a failure of the turn that sent it. */
   unsendable(envelope: Envelope, detail: string): void {
     const { kind, from, to, type } = envelope
     if (kind === 'answer' || kind === 'items' || kind === 'end' || kind === 'failure')
@@ -110,7 +123,7 @@ export class Dispatcher implements Recipients {
     else if (kind === 'items') this.#post.deliver({ ...envelope, kind: 'cancel', from: to, to: from, type: '', body: undefined, count: 0 })
   }
 
-  /** Handles what is in the mailboxes, until they are empty or `budget` turns are spent. True: nothing is left. */
+  /** Handles messages until the mailboxes are empty or `budget` turns have run. Returns true if no work remains. */
   drain(budget: number = Number.POSITIVE_INFINITY): boolean {
     let left = budget
     while (!this.#queue.isEmpty && left > 0) {
@@ -124,8 +137,8 @@ export class Dispatcher implements Recipients {
   }
 
   /**
-   * Ends a batch: actors that handled something have `settled` called, once. What that makes them tell each other is
-   * handled too, within the budget. True: nothing is left that could run.
+   * Ends a batch by calling the `settled` hook once for each actor that has had a turn. Messages that these hooks send
+   * within the thread are handled too, up to the budget. Returns true if no runnable work remains.
    */
   settle(budget: number = Number.POSITIVE_INFINITY): boolean {
     for (let round = 0; !this.#unsettled.isEmpty; round++) {
@@ -142,7 +155,7 @@ export class Dispatcher implements Recipients {
     return this.#queue.isEmpty
   }
 
-  /** Fires what was due by then, in order of time. */
+  /** Fires the timers that are due by `byMs`, earliest first. */
   wake(clock: Clock, byMs: number): void {
     for (let fired = 0; fired < firingsPerWakeMax; fired++) {
       const member = this.#alarms.due(clock, byMs)
@@ -151,7 +164,7 @@ export class Dispatcher implements Recipients {
     }
   }
 
-  /** The save of that life is durable, or failed. */
+  /** Called by the host when an asynchronous save of the given incarnation has become durable or has failed. */
   saved(address: string, life: number, error?: string): void {
     const member = this.#members.get(address)
     if (member === undefined || member.cell.life !== life || member.blocked === undefined) return
@@ -169,14 +182,14 @@ export class Dispatcher implements Recipients {
     this.deliver({ kind: 'stop', from: '', to: address, life: 0, id: 0, type: '', body: reason, count: 0, stamp: 0 })
   }
 
-  /** Ends that life at once: nothing of it runs any more. */
+  /** Terminates an actor immediately, without running any more of its code. Returns false if there is no such actor. */
   kill(address: string, reason: string): boolean {
     const member = this.#members.get(address)
     if (member !== undefined) this.#end(member, reason)
     return member !== undefined
   }
 
-  /** Holds the mailbox and timers of an actor and of its ports, or lets them go on. False: no such actor. */
+  /** Pauses or resumes the message handling and timers of an actor and its ports. Returns false if there is no such actor. */
   setPaused(address: string, isPaused: boolean): boolean {
     const member = this.#members.get(address)
     if (member === undefined) return false
@@ -220,7 +233,7 @@ export class Dispatcher implements Recipients {
     return turns
   }
 
-  // The hot path: one message, one turn, no closure.
+  // This is the hot path, so it runs the turn without allocating the closure that `#turn` needs.
   #receive(member: Member, envelope: Envelope): void {
     member.turns++
     const { cell } = member
@@ -263,7 +276,7 @@ export class Dispatcher implements Recipients {
     }
   }
 
-  /** False: the rest of the turn waits, or the actor is gone. */
+  /** Returns false if the remaining effects must wait for a save, or if the actor has exited. */
   #performOne(member: Member, effect: Effect, effects: Effect[] | undefined, index: number): boolean {
     switch (effect.kind) {
       case 'save':
@@ -272,7 +285,7 @@ export class Dispatcher implements Recipients {
         this.#spawn(member, effect)
         return true
       case 'exit':
-        // The turn that asked for it is performed whole: its answer may come behind.
+        // Move the exit behind the turn's other effects. They must all be performed, and may include a reply.
         if (effects?.slice(index + 1).some(later => later.kind !== 'exit')) {
           effects.push(effect)
           return true
@@ -328,7 +341,7 @@ export class Dispatcher implements Recipients {
     member.children.add(spawn.address)
     if (again) {
       this.deliver(downNotice(spawn.address, address, 'runs already'))
-      member.children.add(spawn.address) // The one that runs is still its child.
+      member.children.add(spawn.address) // Delivering the notification removed the child, but the running actor is still a child.
       return
     }
     if (spawn.thread !== undefined) return this.#shell.spawn(address, spawn, spawn.thread)
@@ -342,7 +355,7 @@ export class Dispatcher implements Recipients {
     this.#post.route(envelope)
   }
 
-  // Death -------------------------------------------------------------------------------------------
+  // Actor exits -------------------------------------------------------------------------------------
 
   #failed(member: Member, error: unknown): void {
     this.counters.failures++
@@ -361,7 +374,7 @@ export class Dispatcher implements Recipients {
     this.#after(member, false)
   }
 
-  // At once, with its `stopping`: what a port holds is closed before the owner's next life.
+  // Stops a port synchronously and runs its `stopping` hook, so that its resources are released before the owner restarts.
   #closePort(address: string, reason: string): void {
     const port = this.#members.get(address)
     if (port === undefined) return
@@ -387,7 +400,7 @@ export class Dispatcher implements Recipients {
   }
 
   #tellParent({ cell, parentLife: life }: Member, parent: string, reason: string): void {
-    // A port ends with its owner: then nobody is there to be told, and the owner's next life must not be.
+    // If a port exits along with its owner, send no notification, because the owner's next incarnation must not receive it.
     if (isPort(cell.address) && !this.#members.has(parent)) return
     this.#post.route({ ...downNotice(cell.address, parent, reason), life })
   }

@@ -1,14 +1,15 @@
-// Draft: what a turn changed in its own cell, until the turn is over. A turn that throws has changed nothing:
-// timers are as they were, closed requests are open again, flows it began are ended, what it pushed was never pushed.
+// Records the changes that a turn makes to its cell, so that they can be undone if the turn throws. A rollback restores
+// timers, reopens closed requests, cancels the flows that the turn started, and drops the items that it pushed to
+// streams.
 //
-// It says nothing about the actor's own state: a guarded actor keeps that consistent itself.
+// The actor's own state is not covered. A guarded actor must keep that consistent itself.
 
 import type { Served, Service } from './served.js'
 import type { SinkState } from './stream.js'
 import type { Run, Wait, Waits } from './waits.js'
 
 export class Draft {
-  /** Whether there is anything to keep or to discard; most turns change nothing of this kind. */
+  /** Whether there are changes to commit or roll back. Most turns make none. */
   dirty = false
   #sinks: SinkState[] = []
   #begun: Run[] = []
@@ -18,7 +19,7 @@ export class Draft {
   touched(sink: SinkState): void {
     this.dirty = true
     if (this.#sinks.length === 0)
-      this.#sinks = [sink] // Mostly the only one, as of the others.
+      this.#sinks = [sink] // These lists usually hold one element, so allocate room for just one.
     else this.#sinks.push(sink)
   }
 
@@ -45,9 +46,9 @@ export class Draft {
     this.#clear()
   }
 
-  /** `end` ends a flow through its `finally` blocks. */
+  /** Undoes the turn's changes. The callback must cancel a flow and run its `finally` blocks. */
   discard(served: Served, waits: Waits, end: (run: Run) => void): void {
-    for (const run of this.#begun) end(run) // Its `finally` blocks may change more: before the rest.
+    for (const run of this.#begun) end(run) // Cancel flows first, because their `finally` blocks may make more changes to undo.
     for (const sink of this.#sinks) sink.discard()
     for (const service of this.#taken) {
       served.put(service)

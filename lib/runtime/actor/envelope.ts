@@ -1,6 +1,6 @@
-// Envelope: one message between two actors, and Effect: one thing a turn wants done.
+// Defines `Envelope`, a message between two actors, and `Effect`, an action that a turn asks the host to perform.
 //
-// Every envelope has the same shape, so packing and dispatching one never meets a new hidden class.
+// All envelopes have the same fields, so the code that encodes and dispatches them sees only one V8 hidden class.
 
 import type { Delay, Details, Failure } from './contract.js'
 
@@ -32,18 +32,26 @@ export interface Envelope {
   readonly kind: Kind
   readonly from: string
   readonly to: string
-  /** The requester's life: the sender's for ask, open, cancel and credit, and the receiver's for responses. 0 means none. */
+  /**
+   * The caller's incarnation number, or 0 for none. The caller is the sender of ask, open, cancel and credit, and the
+   * receiver of replies.
+   */
   readonly life: number
-  /** The request's number within that life. 0 means none. */
+  /** The request ID, which is unique within the caller's incarnation, or 0 for none. */
   readonly id: number
   readonly type: string
-  /** For credit: true if the consumer has timed out waiting for items. */
+  /** The payload. In a `credit` envelope it is true if the consumer has timed out waiting for items. */
   readonly body: unknown
-  /** For ask and open: the remaining timeout in ms (0 is none). For items and end: items sent before. For credit: items taken so far. */
+  /**
+   * The meaning depends on the kind:
+   * - `ask`, `open`: the remaining timeout in ms, or 0 for no timeout.
+   * - `items`, `end`: the number of items sent before this envelope.
+   * - `credit`: the number of items that the consumer has read so far.
+   */
   readonly count: number
   /**
-   * The Lamport time of sending, set on dispatch while tracing is on. 0 or absent means unknown. Before dispatch, a response carries the
-   * stamp of its request, which is its cause whatever was handled in between.
+   * The Lamport timestamp of the send, which is set on dispatch while tracing is on. 0 or absent means unknown. Until
+   * it is dispatched, a reply carries the stamp of its request, so that the tracer records the request as its cause.
    */
   stamp?: number
 }
@@ -59,7 +67,7 @@ export interface SpawnEffect {
 export type Effect =
   | Envelope
   | SpawnEffect
-  | { readonly kind: 'save'; readonly bytes: Uint8Array; readonly segment: number } // Segment 0: the last.
+  | { readonly kind: 'save'; readonly bytes: Uint8Array; readonly segment: number } // Segment 0 means the latest segment.
   | { readonly kind: 'exit'; readonly reason: string }
   | { readonly kind: 'show'; readonly facts: Facts }
   | { readonly kind: 'log'; readonly event: string; readonly fields: Readonly<Record<string, unknown>> }
@@ -96,7 +104,7 @@ export const ownerOf = (address: string): string => {
 
 export const isPort = (address: string): boolean => address.indexOf(':') >= 0
 
-/** The envelope that tells a caller its request failed; `to` is the request's sender. */
+/** Builds the envelope that notifies the sender of a request that the request has failed. */
 export function failureFor(request: Envelope, error: Failure): Envelope {
   return {
     kind: 'failure',

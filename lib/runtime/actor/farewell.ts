@@ -1,4 +1,4 @@
-// Farewell: what the others are told when an actor ends, in the order they are told. Pure.
+// Builds the notifications that other actors receive when an actor exits, in the order in which they are sent. It does no I/O.
 
 import type { Failure } from './contract.js'
 import { downNotice, type Effect, type Envelope, failureFor, isPort } from './envelope.js'

@@ -1,17 +1,17 @@
-// Flow: the steps a flow can wait for. Each `yield*` ends the turn.
+// Provides the operations that a flow can wait for with `yield*`, and functions for failing a request. Waiting ends the current turn.
 
 import type { Answer, AskName, Body, Clock, Failure, Flow, Item, Outcome, Ref, Sink, Source, StreamName } from './contract.js'
 import { Refusal } from './contract.js'
 
-/** How many items a producer may be ahead of a consumer that does not say otherwise. */
+/** The default number of items by which a producer may be ahead of its consumer. */
 export const streamWindow = 256
 
-/** Sends a request and waits for its answer, at most `timeoutMs` of real time. */
+/** Sends a request and waits up to `timeoutMs` of real time for the reply. */
 export function* ask<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: Body<Q, K>): Flow<Outcome<Answer<Q, K>>> {
   return yield { step: 'ask', to, type, body: body[0], timeoutMs }
 }
 
-/** Opens a stream; `timeoutMs` bounds the wait for its acceptance, not its life. */
+/** Opens a stream. `timeoutMs` limits the wait for the producer to accept it, and does not limit how long the stream stays open. */
 export function* open<Q, K extends StreamName<Q>>(
   to: Ref<Q>,
   timeoutMs: number,
@@ -26,29 +26,29 @@ export function* sleep(clock: Clock, delayMs: number): Flow<void> {
   yield { step: 'sleep', clock, delayMs }
 }
 
-/** A sleep on the cluster's clock that stands for work, such as a container's start. It is a `Delay`: a test may skip it. */
+/** Sleeps on the cluster clock to simulate work, such as starting a container. It counts as a `Delay`, so a test can skip it. */
 export function* delay(delayMs: number): Flow<void> {
   yield { step: 'sleep', clock: 'cluster', delayMs, isDelay: true }
 }
 
-/** Waits until the consumer takes more items. False: the stream is closed. */
+/** Waits until the consumer can accept more items. Returns false if the stream is closed. */
 export function* credit(sink: Sink<any>): Flow<boolean> {
   if (!sink.open) return false
   if (sink.credit > 0) return true
   return yield { step: 'credit', sink }
 }
 
-/** Declines a request: the caller sees a definite failure with this code. */
+/** Rejects a request. The caller receives a definite failure with this code, which means that the request had no effect. */
 export const refuse = (code: string, detail: string): Refusal => new Refusal(code, detail)
 
-/** Fails a request that may have taken effect, or may yet. */
+/** Fails a request that may have taken effect or may still do so. */
 export const doubt = (code: string, detail: string): Refusal => new Refusal(code, detail, false)
 
-/** Passes on how another's request failed. */
+/** Fails a request with the failure of a downstream request, preserving whether it is definite. */
 export const passOn = ({ code, detail, definite }: Failure): Refusal => new Refusal(code, detail, definite)
 
-// Every flow is a generator, and every generator inherits from this.
+// A dummy constructor with the prototype that all generators inherit from, so that `instanceof` can detect a flow.
 const Generated = function Generated() {} as unknown as new () => Flow<unknown>
 Object.defineProperty(Generated, 'prototype', { value: Object.getPrototypeOf(Object.getPrototypeOf(function* () {}).prototype) })
-/** Whether a handler returned a flow rather than an answer. */
+/** Returns whether a handler's result is a flow rather than a reply. */
 export const isFlow = (value: unknown): value is Flow<unknown> => value instanceof Generated

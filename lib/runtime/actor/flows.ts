@@ -1,6 +1,6 @@
-// Flows: advances the flows of one cell from step to step, until what a step waits for is not there yet.
+// Runs the flows of one cell. A flow advances step by step until it returns or has to wait.
 //
-// It knows nothing of turns. What a step does is kept or undone by the cell in whose turn the flow advances.
+// This code is unaware of turns. The cell commits or rolls back the changes that a step makes.
 
 import type { Asks } from './asks.js'
 import type { Step } from './contract.js'
@@ -11,9 +11,9 @@ import type { SinkState } from './stream.js'
 import type { Run, Waits } from './waits.js'
 
 export interface FlowOwner {
-  /** What the current turn handles. */
+  /** The message that the current turn is handling. */
   request: Envelope | undefined
-  /** A flow has returned. */
+  /** Called when a flow has returned. */
   finished(run: Run, value: unknown): void
 }
 
@@ -48,7 +48,7 @@ export class Flows {
     }
   }
 
-  /** Ends a flow through its `finally` blocks, giving up what it waits for. */
+  /** Cancels the operation that a flow is waiting for, then stops the flow and runs its `finally` blocks. */
   cancel(run: Run): void {
     if (run.done) return
     run.done = true
@@ -62,7 +62,7 @@ export class Flows {
     run.flow.return(undefined)
   }
 
-  /** Suspends the flow on a step, or returns at once what it waits for. */
+  /** Returns the result of a step if it is already available. Otherwise suspends the flow and returns undefined. */
   #suspend(run: Run, step: Step): unknown {
     switch (step.step) {
       case 'ask':

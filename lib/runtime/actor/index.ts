@@ -1,4 +1,5 @@
-// actor: contract, cell, dispatcher, streams: what an actor is, and the only code that calls a handler.
+// The core of the actor runtime, which both hosts share. It defines what an actor is, and contains the cell, the
+// dispatcher and streams. No other code calls an actor's handlers.
 
 export { type Activity, type BriefWait, moving } from './activity.js'
 export { Cell } from './cell.js'

@@ -1,17 +1,18 @@
-// Inflows: the streams a life consumes: what arrived of each, the flow that reads it, and what its producer is told.
+// Tracks the streams that an actor consumes. It buffers their items, resumes the flows that read them, and sends credit
+// to their producers.
 
 import type { Batch, Failure, Flow, Source } from './contract.js'
 import type { Effect, Envelope } from './envelope.js'
 import { Arrivals } from './stream.js'
 import { never, type Run, type Wait, type Waits } from './waits.js'
 
-/** What it needs of its cell. */
+/** The part of a cell that is needed to send requests and consume streams. */
 export interface Consumer {
   readonly address: string
   readonly life: number
   readonly effects: Effect[]
   resume(run: Run, input: unknown): void
-  /** The envelope by which a request or stream is given up. */
+  /** Builds the envelope that cancels a request or closes a stream. */
   cancelOf(to: string, id: number): Envelope
 }
 
@@ -38,7 +39,7 @@ export class Inflows {
     return this.#inflows.has(id)
   }
 
-  /** A stream was accepted: how its consumer reads it. */
+  /** Registers a stream that the producer has accepted, and returns the source from which to read it. */
   opened(id: number, producer: string, window: number): Source<unknown> {
     const arrivals = new Arrivals(producer, window)
     this.#inflows.set(id, { arrivals, reader: undefined })
@@ -67,7 +68,7 @@ export class Inflows {
     this.#read(inflow)
   }
 
-  /** False: no such stream. */
+  /** Fails a stream. Returns false if there is no stream with this ID. */
   failed(id: number, error: Failure): boolean {
     const inflow = this.#inflows.get(id)
     if (inflow === undefined) return false
@@ -80,7 +81,7 @@ export class Inflows {
     for (const [id, { arrivals }] of [...this.#inflows]) if (arrivals.producer === producer) this.failed(id, error)
   }
 
-  /** What is there for the flow to read, or undefined: it waits. */
+  /** Returns the next batch if one is available. Otherwise suspends the flow and returns undefined. */
   suspend(run: Run, id: number, timeoutMs: number): Batch<unknown> | undefined {
     const inflow = this.#inflows.get(id)
     if (inflow === undefined) return { kind: 'end' }
@@ -90,23 +91,24 @@ export class Inflows {
     return undefined
   }
 
-  /** Nothing came in the time its reader gave it. */
+  /** Resumes a reader whose timeout expired before anything arrived. */
   idle(wait: Wait): void {
     const inflow = this.#inflows.get(wait.id)
     if (inflow !== undefined) {
       inflow.reader = undefined
-      this.#tellCredit(wait.id, inflow.arrivals, true) // This repairs a lost credit, and reveals a lost producer or lost items.
+      // Sending credit again makes up for a lost credit message, and detects a dead producer or lost items.
+      this.#tellCredit(wait.id, inflow.arrivals, true)
     }
     this.#consumer.resume(wait.run as Run, { kind: 'idle' })
   }
 
-  /** The flow that read it is given up. */
+  /** Removes the stream's reader because its flow was cancelled. */
   unread(id: number): void {
     const inflow = this.#inflows.get(id)
     if (inflow !== undefined) inflow.reader = undefined
   }
 
-  /** What producers are told when the consumer's life ends. */
+  /** Appends a cancellation for each open stream. They are sent to the producers when the consumer exits. */
   epitaph(out: Effect[]): void {
     for (const [id, { arrivals }] of this.#inflows) {
       if (arrivals.ended === undefined) out.push(this.#consumer.cancelOf(arrivals.producer, id))
@@ -115,7 +117,7 @@ export class Inflows {
 
   #read(inflow: Inflow): void {
     const wait = inflow.reader
-    // A duplicate or an empty batch brings nothing to read.
+    // After a duplicate or an empty batch there is nothing to read, so the reader keeps waiting.
     if (wait === undefined || (inflow.arrivals.empty && inflow.arrivals.ended === undefined)) return
     inflow.reader = undefined
     this.#waits.disarm(wait)

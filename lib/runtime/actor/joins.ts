@@ -1,6 +1,7 @@
-// Joins: flows that run beside each other; the flow that began them goes on when all are done. If it is given up, so are they.
+// Runs several flows concurrently and resumes the calling flow when all have finished, like `Promise.all`. Cancelling
+// the calling flow cancels them too.
 //
-// Its actor has to pass on the message `join`.
+// The actor must forward its `join` message to the `join` method.
 
 import type { Flow, Later, Ref, Running } from './contract.js'
 import { ask } from './flow.js'
@@ -19,7 +20,7 @@ interface Host {
   run(flow: Flow<void>): Running
 }
 
-const joinTimeoutMs = 600_000 // Above whatever a flow waits for itself.
+const joinTimeoutMs = 600_000 // This is longer than any timeout that the flows use themselves.
 
 export class Joins {
   readonly #host: Host
@@ -32,7 +33,7 @@ export class Joins {
     this.#answer = answer
   }
 
-  /** Answers in the order given. One that throws is not among them: it has to keep what went wrong. */
+  /** Returns the results in the order of `flows`. A flow that throws leaves no result, so each flow must record its own errors. */
   *all<R>(flows: readonly Flow<R>[]): Flow<R[]> {
     if (flows.length <= 1) return flows.length === 0 ? [] : [yield* flows[0] as Flow<R>]
     const id = ++this.#last
@@ -49,7 +50,10 @@ export class Joins {
     return results
   }
 
-  /** The actor's `join`: answered now, or deferred until the flows are over. */
+  /**
+   * Handles the actor's `join` message. It replies immediately if the flows have finished, and otherwise defers the
+   * reply until they have.
+   */
   join(id: number, defer: () => Later<void>): Later<void> | undefined {
     const join = this.#joins.get(id)
     if (join === undefined || join.left === 0) return undefined

@@ -1,7 +1,11 @@
-// MachineClock: the two clocks of a machine that a fault has set off, as its actors in one thread read them.
+// Implements the real clock and the wall clock of a machine that has a clock fault, for that machine's actors in one
+// thread.
 //
-// Timers stay on the host's clocks, so machines that share a thread may differ, and an actor whose machine never had a fault pays nothing.
-// Guarantee: the real clock never runs back. The time of day does, as a real one that is set; timers keep their lengths then.
+// Timers are still scheduled on the host's clocks. Machines that share a thread can therefore have different times, and
+// there is no overhead for a machine that never had a fault.
+//
+// The real clock never goes backwards. The wall clock can, as when a system clock is set, and pending timers then keep
+// their durations.
 
 import { getOwn } from '../std/index.js'
 import type { Cell } from './cell.js'
@@ -14,21 +18,24 @@ export interface ClockCondition {
   readonly skewMs?: number
   /** The speed of both clocks and all timers. 1 is normal. */
   readonly rate?: number
-  /** Jumps by fault ID. Adding one advances both clocks and fires due timers. Removing it sets the wall clock back. */
+  /**
+   * The size of each clock jump, by fault ID. Adding one advances both clocks and fires due timers. Removing it sets
+   * the wall clock back.
+   */
   readonly jumps?: Readonly<Record<string, number>>
 }
 
 export interface ClockSetting extends ClockCondition {
   /** The cluster time at which this rate took effect, so that all threads of a machine show the same wall clock time. */
   readonly sinceMs: number
-  /** What the wall clock had gained by then at earlier rates. It is kept until the last drift ends. */
+  /** The drift that the wall clock accumulated at earlier rates, up to `sinceMs`. It is kept until the last drift fault ends. */
   readonly gainedMs?: number
 }
 
-/** By machine. */
+/** The clock settings, by machine name. */
 export type ClockSettings = Readonly<Record<string, ClockSetting>>
 
-/** What a host hands its threads when the conditions change at `clusterMs`. */
+/** Computes the settings that a host sends to its threads when the clock faults change at `clusterMs`. */
 export function clockSettingsOf(clocks: Readonly<Record<string, ClockCondition>>, before: ClockSettings, clusterMs: number): ClockSettings {
   const settingOf = (clock: ClockCondition, old: ClockSetting | undefined): ClockSetting => {
     if (old?.rate === undefined || clock.rate === undefined) return { ...clock, sinceMs: clusterMs }
@@ -47,8 +54,8 @@ class MachineClock implements Clocks {
   readonly #host: Clocks
   #setting = right
   #aheadMs = 0 // The wall clock's offset, excluding drift since it was last set.
-  #changedMs = 0 // When it was last set, by the host's real clock.
-  #shownMs = 0 // What its real clock showed then.
+  #changedMs = 0 // The host's real time when the setting last changed.
+  #shownMs = 0 // The machine's real time when the setting last changed.
 
   constructor(host: Clocks) {
     this.#host = host
@@ -63,7 +70,7 @@ class MachineClock implements Clocks {
     return clusterMs + this.#aheadMs + (clusterMs - this.#setting.sinceMs) * (this.rate - 1)
   }
 
-  /** Answers how far it leapt. */
+  /** Applies a setting and returns how far the clocks jumped forward. */
   set(setting: ClockSetting): number {
     const { skewMs = 0, rate = 1, jumps = {}, gainedMs = 0 } = setting
     const known = this.#setting.jumps ?? {}
@@ -83,7 +90,7 @@ export class MachineClocks {
   readonly #host: Clocks
   readonly #members: ReadonlyMap<string, Member>
   readonly #alarms: Alarms
-  /** A machine stays here after it is healed: what its real clock has gained, it keeps. */
+  /** A machine stays in this map after its fault is healed, because its real clock must keep the time that it has gained. */
   readonly #clocks = new Map<string, MachineClock>()
   #agree = true
 
@@ -93,12 +100,12 @@ export class MachineClocks {
     this.#alarms = alarms
   }
 
-  /** What the actors of that machine read. */
+  /** Returns the clocks that the actors of a machine read. */
   of(machine: string): Clocks {
     return this.#clocks.get(machine) ?? this.#host
   }
 
-  /** To be called before a cell's first turn. */
+  /** Gives a cell the clocks of its machine. Call this before the cell's first turn. */
   adopt(cell: Cell): Cell {
     if (this.#clocks.size === 0) return cell
     cell.clocksAgree = this.#agree
@@ -107,7 +114,10 @@ export class MachineClocks {
     return cell
   }
 
-  /** The host's cluster clock was set back so far. To be called between turns, before any has read it. */
+  /**
+   * Adjusts timers after the host's cluster clock was set back by `byMs`. Call this between turns, before any actor
+   * reads the new time.
+   */
   setBack(byMs: number): void {
     for (const member of this.#members.values()) {
       member.cell.waits.setBack(byMs)
@@ -115,7 +125,7 @@ export class MachineClocks {
     }
   }
 
-  /** To be called between turns. The host then looks anew at when timers are due. */
+  /** Applies new settings. Call this between turns. The host must then check again when the next timers are due. */
   set(settings: ClockSettings): void {
     this.#agree = Object.keys(settings).length === 0
     for (const machine of Object.keys(settings)) if (!this.#clocks.has(machine)) this.#clocks.set(machine, new MachineClock(this.#host))

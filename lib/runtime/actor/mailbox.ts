@@ -1,13 +1,13 @@
-// Mailbox: what waits for one actor, bounded. A ring of envelopes with the time each arrived.
+// A mailbox is the bounded queue of envelopes that wait for one actor. It also stores when each arrived.
 //
-// Guarantee: first in, first out, except that supervision overtakes user messages. Answers and notices of
-// streams are not counted against the bound: their number is bounded by what the actor itself asked for.
+// The order is first in, first out, except that a stop request overtakes other messages. A full mailbox still accepts
+// replies and stream messages, because the actor's own requests limit their number.
 
 import type { Envelope } from './envelope.js'
 
 export const mailboxMaxDefault = 4096
-const waitedMsMin = 1 // Less is not worth a copy of the envelope.
-const keptMax = 1024 // Places that an empty mailbox keeps.
+const waitedMsMin = 1 // A shorter wait is not subtracted from a request's timeout, because that requires copying the envelope.
+const keptMax = 1024 // The most array slots that an empty mailbox keeps allocated.
 
 export class Mailbox {
   #items: (Envelope | undefined)[] = []
@@ -34,12 +34,12 @@ export class Mailbox {
     this.#arrivedMs[this.#tail++] = nowMs
   }
 
-  /** Ahead of all user messages. */
+  /** Queues an envelope ahead of all user messages. */
   pushUrgent(envelope: Envelope): void {
     this.#urgent.push(envelope)
   }
 
-  /** The next to handle; asks whose caller no longer waits at `nowMs` are handed to `expired` and passed over. */
+  /** Removes and returns the next envelope to handle. Requests that have timed out by `nowMs` are skipped and passed to `expired`. */
   shift(nowMs: number, expired: (envelope: Envelope) => void): Envelope | undefined {
     if (this.#urgent.length > 0) return this.#urgent.shift()
     while (this.#head < this.#tail) {
@@ -54,7 +54,7 @@ export class Mailbox {
     return undefined
   }
 
-  /** Everything that was never handled. */
+  /** Empties the mailbox and returns the unhandled envelopes. */
   drain(): Envelope[] {
     const rest = [...this.#urgent, ...(this.#items.slice(this.#head, this.#tail) as Envelope[])]
     this.#items = []
@@ -66,7 +66,7 @@ export class Mailbox {
 
   #take(): Envelope {
     const envelope = this.#items[this.#head] as Envelope
-    this.#items[this.#head++] = undefined // Its place stays, for the next that comes.
+    this.#items[this.#head++] = undefined // The slot stays allocated for reuse.
     if (this.#head === this.#tail) this.#rewind()
     else if (this.#head >= keptMax && this.#head * 2 > this.#tail) this.#compact()
     return envelope

@@ -1,4 +1,5 @@
-// Member: one actor of a dispatcher: its cell, its mailbox, who depends on it, and when it is to be woken.
+// Defines the dispatcher's entry for one actor, which holds its cell, mailbox, children, monitors and next timer
+// deadlines. It also defines the queues in which the dispatcher schedules these entries.
 
 import { Chain, type ChainMember, Heap, type HeapMember, unlink } from '../std/index.js'
 import type { Cell } from './cell.js'
@@ -12,7 +13,7 @@ export interface Alarm extends HeapMember {
   readonly member: Member
 }
 
-/** Where a member stands in a line. */
+/** The linked-list node that represents an actor in a queue. */
 export class Place implements ChainMember<Place> {
   next: Place | undefined
   isTaken = false
@@ -22,14 +23,14 @@ export class Place implements ChainMember<Place> {
     this.member = member
   }
 
-  /** Answers the place behind it. */
+  /** Unlinks this node and returns the next one. */
   leave(): Place | undefined {
     this.isTaken = false
     return unlink<Place>(this)
   }
 }
 
-/** Members that have something to do, each once. */
+/** A queue of actors that have work to do. Each actor is in it at most once. */
 export class Line extends Chain<Place> {
   enter(place: Place): void {
     if (place.isTaken) return
@@ -42,17 +43,17 @@ export class Member {
   readonly cell: Cell
   readonly mailbox: Mailbox
   readonly parent: string | undefined
-  readonly parentLife: number // 0 if the parent is in another thread, or there is none.
+  readonly parentLife: number // The parent's incarnation number, or 0 if there is no parent in this thread.
   readonly children = new Set<string>()
-  readonly watchers = new Set<string>() // Who is told of the end of this life.
-  readonly monitors = new Set<string>() // Whose end this life asked to be told, and was not yet.
+  readonly watchers = new Set<string>() // The actors to notify when this incarnation exits.
+  readonly monitors = new Set<string>() // The actors that this incarnation monitors and whose exit has not been reported yet.
   readonly alarms: { readonly real: Alarm; readonly cluster: Alarm }
-  /** Among those whose mailbox holds something, and among those who have not settled since they handled something. */
+  /** The actor's nodes in two queues: the actors with messages to handle, and the actors whose `settled` hook is due. */
   readonly queued = new Place(this)
   readonly unsettled = new Place(this)
   paused = false
-  over: string | undefined // Why it ended.
-  blocked: Effect[] | undefined // The rest of a turn that waits for its save.
+  over: string | undefined // This is undefined while the actor is running.
+  blocked: Effect[] | undefined // The remaining effects of a turn that is waiting for a save to become durable.
   turns = 0
   busyMs = 0
 
@@ -75,7 +76,7 @@ export class Member {
     return this.over !== undefined
   }
 
-  /** Whether it cannot take a turn now. */
+  /** Whether the actor cannot run a turn, because it is paused or waiting for a save. */
   get held(): boolean {
     return this.paused || this.blocked !== undefined
   }
@@ -83,7 +84,10 @@ export class Member {
 
 const byTime = (a: Alarm, b: Alarm): boolean => a.atMs < b.atMs
 
-/** The members that wait for a time, on either clock. A member that is held is looked at again when it goes on. */
+/**
+ * Orders actors by their next timer on each clock. A suspended actor may be dropped from the queue, and is added again
+ * when it resumes.
+ */
 export class Alarms {
   readonly #heaps = { real: new Heap<Alarm>(byTime), cluster: new Heap<Alarm>(byTime) }
 
@@ -91,7 +95,7 @@ export class Alarms {
     return ofClock(this.#heaps, clock).peek()?.atMs ?? Number.POSITIVE_INFINITY
   }
 
-  /** The first member due by then that is not held. */
+  /** Returns the actor with the earliest timer that is due by `byMs`, skipping suspended actors. */
   due(clock: Clock, byMs: number): Member | undefined {
     const heap = ofClock(this.#heaps, clock)
     for (let alarm = heap.peek(); alarm !== undefined && alarm.atMs <= byMs; alarm = heap.peek()) {
@@ -101,7 +105,7 @@ export class Alarms {
     return undefined
   }
 
-  /** To be called when what the member waits for may have changed. */
+  /** Call this whenever the actor's timers may have changed. */
   update(member: Member): void {
     this.#updateOf(member, 'real')
     this.#updateOf(member, 'cluster')

@@ -1,4 +1,4 @@
-// Outlets: the streams a life produces, and the flows that wait until a consumer takes more.
+// Tracks the streams that an actor produces, and the flows that wait for a consumer to grant more credit.
 
 import type { Envelope } from './envelope.js'
 import type { RequestName, Served } from './served.js'
@@ -22,7 +22,8 @@ export class Outlets {
     const { from: to, life, id, body, stamp = 0 } = request
     const [window] = body as readonly [number, unknown]
     const sink = new SinkState(this.#owner, to, life, id, window)
-    // A flow that waited before is known already: it ends when the consumer goes.
+    // The request is already registered if its flow waited before opening the stream. Reuse that entry, so that the
+    // flow ends when the consumer leaves.
     const service = this.#served.get(request) ?? this.#served.add(request)
     service.sink = sink
     this.#owner.record({ kind: 'opened', from: this.#owner.address, to, life, id, type: '', body: undefined, count: 0, stamp })
@@ -39,14 +40,14 @@ export class Outlets {
     this.#waited.set(sink, run.wait)
   }
 
-  /** The flow that waited for credit of that sink, which it no longer does. */
+  /** Removes and returns the flow that is waiting for credit on a sink, if there is one. */
   release(sink: SinkState): Run | undefined {
     const wait = this.#waited.get(sink)
     if (wait !== undefined) this.#waited.delete(sink)
     return wait?.run
   }
 
-  /** That flow is given up. */
+  /** Removes the wait of a flow that was cancelled. */
   unwait(wait: Wait): void {
     for (const [sink, waiting] of this.#waited) if (waiting === wait) this.#waited.delete(sink)
   }

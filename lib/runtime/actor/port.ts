@@ -1,14 +1,14 @@
-// Port: what the implementations of ports have in common.
+// Shared functions for implementing ports, the actors through which other actors do I/O.
 
 import type { Actor, Protocol, Refusal } from './contract.js'
 import type { AnyActor } from './envelope.js'
 import { refuse } from './flow.js'
 
-/** A port whose state is what its handlers close over. It is guarded: a throw fails one request, and the port lives on. */
+/** Defines a port whose handlers keep their state in a closure. The port is guarded, so an exception fails only the current request. */
 export const portOf = <P extends Protocol<P>>(port: Omit<Actor<P, undefined, undefined>, 'init' | 'guarded'>): AnyActor =>
   ({ ...port, guarded: true, init: () => undefined }) as unknown as AnyActor
 
-/** What `body` returns; what it throws becomes a refusal with that code. */
+/** Returns the result of `body`, or a rejection with the given code if it throws. */
 export function attempt<V>(code: string, body: () => V): V | Refusal {
   try {
     return body()

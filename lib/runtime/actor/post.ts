@@ -1,15 +1,17 @@
-// Post: where an envelope goes: into a mailbox of this thread, to a port that is to be opened, or out through the host.
+// Routes each envelope to a mailbox in this thread, to a port that must first be opened, or through the host to another
+// thread.
 //
-// Guarantee: what cannot be delivered is answered, so that nobody waits in vain, or counted as a dead letter.
+// An undeliverable request gets a failure reply, so that the caller does not keep waiting. Envelopes that expect no
+// reply are counted as dead letters.
 
 import type { Failure } from './contract.js'
 import { downNotice, type Envelope, failureFor, isPort, ownerOf } from './envelope.js'
 import type { Member } from './member.js'
 import type { Counters, Shell } from './shell.js'
 
-/** What it needs of its dispatcher. */
+/** The methods of the dispatcher that the router calls. */
 export interface Recipients {
-  /** That member has something to do. */
+  /** Schedules an actor that has a message to handle. */
   enqueue(member: Member): void
   openPort(envelope: Envelope, owner: string): void
 }
@@ -25,7 +27,7 @@ export class Post {
     this.#shell = shell
   }
 
-  /** Sends what an actor of this thread has to say. */
+  /** Sends an envelope from an actor of this thread. */
   route(envelope: Envelope): void {
     const { tracer, diverts } = this.#shell
     if (tracer !== undefined) envelope.stamp = tracer.sent(envelope)
@@ -36,7 +38,7 @@ export class Post {
     else if (!this.#shell.send(envelope)) this.undeliverable(envelope, 'overloaded', `the link to ${envelope.to} is full`)
   }
 
-  /** Puts what came to this thread into its mailbox. False: refused, and the sender was told. */
+  /** Puts an incoming envelope in the recipient's mailbox. Returns false if it was rejected, after notifying a sender that waits. */
   deliver(envelope: Envelope): boolean {
     const member = this.members.get(envelope.to)
     if (member !== undefined) return this.#put(member, envelope)
@@ -64,9 +66,10 @@ export class Post {
     return false
   }
 
-  /** Those addresses died with their thread, or their thread cannot be reached any more. */
+  /** Notifies local actors that the given actors have died with their thread, or that their thread has become unreachable. */
   lost(addresses: readonly string[], reason: string, unhandled: boolean): void {
-    // By way of the mailbox: after what the dead sent, and not while the actor is paused or waits for a save.
+    // The notifications go through the mailbox, so they are handled after the dead actors' last messages, and not while
+    // the recipient is paused or waiting for a save.
     for (const { cell, mailbox, children, monitors } of this.members.values()) {
       const engaged = cell.engaged || mailbox.size > 0
       const type = unhandled ? 'unhandled' : ''
@@ -84,7 +87,8 @@ export class Post {
       case 'ask':
       case 'open':
         if (member.mailbox.full) return this.undeliverable(envelope, 'overloaded', `the mailbox of ${envelope.to} is full`)
-        member.mailbox.push(envelope, envelope.count > 0 ? this.#shell.nowMs() : 0) // The clock costs more than the rest of this.
+        // Reading the clock is the most expensive step here, so do it only for requests with a timeout.
+        member.mailbox.push(envelope, envelope.count > 0 ? this.#shell.nowMs() : 0)
         break
       case 'monitor':
         member.watchers.add(envelope.from)
@@ -96,7 +100,8 @@ export class Post {
         member.mailbox.pushUrgent(envelope)
         break
       case 'down': {
-        // Told once, and never to a life that did not ask: a parent that also monitors, a notice for an earlier life.
+        // Deliver an exit notification only once, even to a parent that also monitors the child. Drop it if it was
+        // meant for an earlier incarnation.
         if (envelope.life !== 0 && envelope.life !== member.cell.life) return true
         const monitors = member.monitors.delete(envelope.from)
         if (!member.children.delete(envelope.from) && !monitors) return true

@@ -1,6 +1,7 @@
-// Served: the requests a life has begun to handle and not yet closed: deferred answers, flows, streams.
+// Tracks the requests that an actor has started to handle but not completed: deferred replies, running flows and open
+// streams.
 //
-// Immediate answers never enter it, so that the common case costs nothing.
+// A request that gets an immediate reply is never added, so the common case has no overhead.
 
 import type { Envelope } from './envelope.js'
 import type { SinkState } from './stream.js'
@@ -11,11 +12,11 @@ export interface Service {
   run: Run | undefined
   sink: SinkState | undefined
   deadline: Wait | undefined
-  /** Another whose number is the same, see Served. */
+  /** The next request with the same hash. */
   next: Service | undefined
 }
 
-/** Names a request: who asked, in which life, under which number. */
+/** Identifies a request by the caller's address, the caller's incarnation number and the request ID. */
 export interface RequestName {
   readonly from: string
   readonly life: number
@@ -23,7 +24,10 @@ export interface RequestName {
   readonly stamp?: number
 }
 
-/** By a number, since a text of all three would cost more than the rest of a request; the few that share one are linked. */
+/**
+ * A hash table of open requests, with chaining for collisions. It uses a numeric hash because building a string key
+ * would cost more than the rest of handling a request.
+ */
 export class Served {
   readonly #services = new Map<number, Service>()
   #size = 0
@@ -49,7 +53,7 @@ export class Served {
     return service
   }
 
-  /** Also takes back one that was taken. */
+  /** Adds or replaces an entry. It is also used to restore an entry that `take` removed. */
   put(service: Service): void {
     this.take(service.request)
     const number = numberOf(service.request)
@@ -76,7 +80,7 @@ export class Served {
     return service
   }
 
-  /** In no order. */
+  /** Returns all open requests, in no particular order. */
   all(): Service[] {
     const all: Service[] = []
     for (const first of this.#services.values())
@@ -85,7 +89,7 @@ export class Served {
   }
 }
 
-/** A 32-bit hash. Lives and request IDs both count up, so the life is spread out to avoid collisions. */
+/** Returns a 32-bit hash. Incarnation numbers and request IDs both count up, so the former are scrambled to avoid collisions. */
 const numberOf = ({ life, id }: RequestName): number => Math.imul(life, 0x9e3779b1) ^ id
 
 const isOf = ({ request }: Service, { from, life, id }: RequestName): boolean =>

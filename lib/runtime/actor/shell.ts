@@ -1,64 +1,82 @@
-// Shell: what a host provides to the actors of a thread, and what it can be told of them.
+// Defines the interface between a dispatcher and its host: the services that the host provides, and the events that it is notified of.
 
 import type { Random } from '../std/index.js'
 import type { AnyActor, Envelope, Facts, SpawnEffect } from './envelope.js'
 import type { Clocks } from './waits.js'
 
-/** Why a turn begins that handles no message. */
+/** The reason for a turn that does not handle a message. */
 export type Occasion = 'start' | 'timer' | 'settled'
 
-/** Who listens to all that the actors of a thread tell each other. It is asked at every message: it must be quick, and must not throw. */
+/**
+ * Observes all messages that the actors of a thread send and handle. It is called for every message, so it must be fast
+ * and must not throw.
+ */
 export interface Tracer {
   /**
-   * That message goes its way. Answers its `stamp`, by which whoever handles it knows it again. The one that it has so far, if any, is that of
-   * its cause; else it comes of what its sender handled last.
+   * Called when a message is sent. Returns the `stamp` that identifies the message when it is handled. If the envelope
+   * already has a stamp, that stamp identifies its cause. Otherwise the cause is the last message that the sender
+   * handled.
    */
   sent(envelope: Envelope): number
-  /** The turn begins that handles it. */
+  /** Called at the start of the turn that handles the message. */
   handled(envelope: Envelope): void
-  /** Another turn of that actor begins. `cause`: the stamp of the message that had the timer set, or the actor started; 0: none that is known. */
+  /**
+   * Called at the start of a turn that handles no message. `cause` is the stamp of the message whose handler set the
+   * timer or started the actor, or 0 if unknown.
+   */
   began(address: string, occasion: Occasion, cause: number): void
-  /** It reached nobody. */
+  /** Called when a message could not be delivered. */
   lost(envelope: Envelope): void
 }
 
-/** What a host provides to the actors of a thread. */
+/** The services that a host provides to the actors of a thread. */
 export interface Shell extends Clocks {
-  /** Looked at anew for each message: it may come and go. */
+  /** This is read again for each message, because tracing can be switched on and off. */
   readonly tracer?: Tracer | undefined
-  /** While a link between machines has a fault: whether an envelope must go through `send`, though its receiver is in this thread. */
+  /**
+   * Returns whether an envelope must go through `send` although its receiver is in this thread. It is set while a link
+   * between machines has a fault.
+   */
   readonly diverts?: ((envelope: Envelope) => boolean) | undefined
   newLife(): number
   random(address: string): Random
-  /** Takes an envelope to another thread, or to a port. False: refused (the way there is full). */
+  /** Sends an envelope to another thread or to a port. Returns false if the link is full. */
   send(envelope: Envelope): boolean
-  /** Appends and syncs; a segment number over the last one begins that segment. True: durable now. False: `saved` will be called. Throws if it failed. */
+  /**
+   * Appends to an actor's journal and syncs it. A segment number above the latest one starts a new segment. Returns
+   * true if the bytes are already durable, or false if the host will call `Dispatcher.saved` later. Throws if the save
+   * fails.
+   */
   save(address: string, life: number, bytes: Uint8Array, segment: number): boolean
-  /** Starts an actor in another thread; its parent hears of its death by a `down` envelope. */
+  /** Starts an actor in another thread. The parent receives a `down` envelope when that actor exits. */
   spawn(parent: string, spawn: SpawnEffect, thread: string): void
-  /** An actor of this thread started another here. */
+  /** Called when an actor other than a port is started in this thread. */
   started?(address: string, actor: string, parent: string | undefined): void
-  /** That life is over: its ports close, children elsewhere are stopped. */
+  /** Called when an incarnation has exited. Its ports are closed, and its children in other threads are stopped. */
   ended(address: string, life: number, reason: string): void
-  /** What an actor shows of itself changed. */
+  /** Called when an actor publishes new facts. */
   shown?(address: string, facts: Facts): void
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void
-  /** A port has a message for itself from outside any turn: the host is to drain soon. */
+  /** Asks the host to drain the mailboxes soon, because a port has posted a message to itself from outside a turn. */
   posted(): void
-  /** Called before every turn: where a host counts, and holds the thread still. */
+  /** Called before each message is handled. A host can use it to count turns and to pause the thread. */
   beforeTurn(): void
-  /** The implementation of a kind of port; each actor that uses it gets an instance of its own. */
+  /** Returns the implementation of a kind of port. Each actor that uses the port gets its own instance. */
   port(kind: string): PortFactory | undefined
   trace?(envelope: Envelope): void
 }
 
 /**
- * A port is an actor of the host's own, `machine/actor:kind`, that lives and dies with the life of its owner. A real one
- * may do I/O in its handlers; what happens outside a turn it brings back through `post`, as a message to itself.
+ * Creates a port. A port is an actor that the host provides, at the address `machine/actor:kind`, and it exits when its
+ * owner does. A real port may do I/O in its handlers. It handles asynchronous events by sending itself a message with
+ * `post`.
  */
 export type PortFactory = (owner: string, post: (type: string, body: unknown) => void) => AnyActor
 
-/** The port at that address, or why there is none. What its factory throws must reach the owner, and must not unwind the dispatcher. */
+/**
+ * Creates the port for an address, or returns an error message. An error thrown by the factory must reach the owner
+ * instead of crashing the dispatcher.
+ */
 export function portAt(shell: Shell, address: string, owner: string, post: Parameters<PortFactory>[1]): AnyActor | string {
   try {
     return shell.port(address.slice(owner.length + 1))?.(owner, post) ?? `no port ${address}`

@@ -1,23 +1,23 @@
-// Stream: the two ends of a stream inside their cells. Pure bookkeeping; the cell sends what they record.
+// Holds the state of the two ends of a stream. This is only bookkeeping, and the cells send the resulting envelopes.
 //
-// Guarantee: the consumer sees the producer's items in order, each once, or sees the stream fail; a lost
-// envelope is a gap and fails the stream. The producer is at most `window` items ahead of what was read.
+// The consumer receives the producer's items in order and exactly once, or else the stream fails. A lost envelope
+// leaves a gap, which fails the stream. The producer is at most `window` items ahead of what the consumer has read.
 
 import type { Failure, Refusal, Sink } from './contract.js'
 import type { Effect } from './envelope.js'
 
-/** What a sink needs of its cell. */
+/** The part of a cell that a sink uses. */
 export interface SinkOwner {
   readonly address: string
   record(effect: Effect): void
-  touched(sink: SinkState): void // It is to be kept, or discarded, when the turn ends.
+  touched(sink: SinkState): void // Registers the sink to be committed or rolled back when the turn ends.
   ended(sink: SinkState): void
 }
 
 export class SinkState implements Sink<unknown> {
   readonly id: number
   readonly to: string
-  readonly life: number // The consumer's.
+  readonly life: number // The consumer's incarnation number.
   open = true
   credit: number
   readonly #window: number
@@ -25,7 +25,7 @@ export class SinkState implements Sink<unknown> {
   #sent = 0
   #pending: unknown[] = []
   #touched = false
-  #creditBefore = 0 // What it was before the turn that touches it.
+  #creditBefore = 0 // The credit before the current turn, saved for a rollback.
   #sentBefore = 0
 
   constructor(owner: SinkOwner, to: string, life: number, id: number, window: number) {
@@ -42,7 +42,7 @@ export class SinkState implements Sink<unknown> {
     if (!this.#touched) this.#touch()
     this.credit--
     if (this.#pending.length === 0)
-      this.#pending = [item] // Mostly the only one.
+      this.#pending = [item] // A turn usually pushes one item, so allocate room for just one.
     else this.#pending.push(item)
     return true
   }
@@ -57,13 +57,13 @@ export class SinkState implements Sink<unknown> {
     this.#owner.ended(this)
   }
 
-  /** The turn is over: what it pushed is sent, as one envelope. */
+  /** Sends the items that the turn pushed, in one envelope. It is called when the turn succeeds. */
   keep(): void {
     this.#touched = false
     this.#flush()
   }
 
-  /** The turn failed: it neither pushed nor ended. */
+  /** Undoes the calls of `push` and `end` that a failed turn made. */
   discard(): void {
     this.#touched = false
     this.#pending = []
@@ -72,7 +72,10 @@ export class SinkState implements Sink<unknown> {
     this.open = true
   }
 
-  /** True if the consumer took more than was known. `taken` is cumulative, so a lost or repeated notice does no harm. */
+  /**
+   * Returns true if the credit has increased. `taken` is the total number of items read, so a lost or duplicated credit
+   * message does no harm.
+   */
   took(taken: number): boolean {
     const credit = taken + this.#window - this.#sent - this.#pending.length
     if (credit <= this.credit) return false
@@ -80,7 +83,10 @@ export class SinkState implements Sink<unknown> {
     return true
   }
 
-  /** The consumer has read all that arrived. If more was sent, an empty batch lets it find the gap without waiting for the next item. */
+  /**
+   * Called when the consumer has timed out waiting for items. If items were sent that it has not read, an empty batch
+   * lets it detect the gap without waiting for the next item.
+   */
   consumerIdled(taken: number): void {
     if (taken < this.#sent) this.#send('items', [], this.#sent)
   }
@@ -105,13 +111,13 @@ export class SinkState implements Sink<unknown> {
   }
 }
 
-/** The consumer's end: what arrived and was not yet read. */
+/** The consumer's end of a stream, which buffers the items that have arrived but have not been read. */
 export class Arrivals {
   readonly producer: string
   readonly window: number
   ended: { readonly kind: 'end' } | { readonly kind: 'failed'; readonly error: Failure } | undefined
-  taken = 0 // Items handed to the reader.
-  #told = 0 // What the producer knows of it.
+  taken = 0 // The number of items passed to the reader.
+  #told = 0 // The value of `taken` that was last reported to the producer.
   #received = 0
   #buffer: unknown[] = []
 
@@ -124,17 +130,17 @@ export class Arrivals {
     return this.#buffer.length === 0
   }
 
-  /** False: items before these were lost, and the stream is no longer whole. */
+  /** Buffers a batch of items. Returns false if earlier items were lost, which leaves a gap in the stream. */
   arrived(items: readonly unknown[], before: number): boolean {
     if (before > this.#received) return false
-    const known = this.#received - before // A duplicate delivery repeats items already here.
+    const known = this.#received - before // A duplicate delivery repeats items that were already received.
     if (this.#buffer.length === 0) this.#buffer = items.slice(known)
     else for (let i = known; i < items.length; i++) this.#buffer.push(items[i])
     if (items.length > known) this.#received += items.length - known
     return true
   }
 
-  /** Whether nothing is missing of what the producer sent. */
+  /** Returns whether all items that the producer sent have arrived. */
   whole(sent: number): boolean {
     return this.#received >= sent
   }
@@ -146,7 +152,7 @@ export class Arrivals {
     return items
   }
 
-  /** Whether the producer should hear of the progress: at half a window, so that credit does not cost a message an item. */
+  /** Whether to send credit to the producer. This is done once per half window, to avoid a credit message for every item. */
   get creditDue(): boolean {
     return this.taken - this.#told >= Math.max(1, this.window >> 1)
   }

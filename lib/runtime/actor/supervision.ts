@@ -1,13 +1,13 @@
-// Supervision: what a supervisor decides when a child dies. Pure.
+// Decides whether and when a supervisor restarts a child that has died. The logic is pure, and modelled on Erlang/OTP.
 //
-// After OTP: a restart after a delay that grows with each death and shrinks back once the child stays up; more
-// than `restartsMax` deaths within `withinMs` mean that restarting does not help, and the supervisor gives up.
+// The restart delay grows with each death, and is reset once the child stays up. More than `restartsMax` deaths within
+// `withinMs` mean that restarting does not help, so the supervisor gives up.
 
 export interface RestartPolicy {
   readonly strategy: 'one-for-one' | 'one-for-all'
   readonly firstDelayMs: number
   readonly delayMsMax: number
-  readonly stableAfterMs: number // Up this long, a child's next death is its first again.
+  readonly stableAfterMs: number // The restart delay is reset once a child has been up for this long.
   readonly restartsMax: number
   readonly withinMs: number
 }
@@ -21,17 +21,17 @@ export const restartPolicyDefault: RestartPolicy = {
   withinMs: 60_000
 }
 
-/** The deaths of one child that still count, in milliseconds of the real clock, oldest first. */
+/** The recent deaths of one child. The times are on the real clock, oldest first. */
 export interface Deaths {
   readonly atMs: readonly number[]
-  readonly streak: number // Deaths in a row without a stable life between.
+  readonly streak: number // The number of deaths since the child last stayed up for `stableAfterMs`.
 }
 
 export const noDeaths: Deaths = { atMs: [], streak: 0 }
 
 export type Verdict = { readonly action: 'restart'; readonly delayMs: number } | { readonly action: 'give up' }
 
-/** What to do about a child that died at `nowMs`, having been up since `upSinceMs`; `jitter` is in [0, 1). */
+/** Decides whether to restart a child that ran from `upSinceMs` and died at `nowMs`. `jitter` is a random number in [0, 1). */
 export function afterDeath(
   policy: RestartPolicy,
   deaths: Deaths,

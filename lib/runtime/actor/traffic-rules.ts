@@ -1,5 +1,6 @@
-// Traffic rules are the link faults whose ends are not both machines: a group of addresses on a machine, such as pods, or the outside.
-// They apply to connections and datagrams, in addition to the link between the two machines. Messages between actors do not use them.
+// A traffic rule is a link fault in which at least one end is not a whole machine. That end is either a group of
+// addresses on a machine, such as pods, or the outside world. Rules apply to connections and datagrams, in addition to
+// faults on the link between the two machines. They do not affect messages between actors.
 
 import type { LinkCondition } from './link-condition.js'
 
@@ -7,7 +8,7 @@ import type { LinkCondition } from './link-condition.js'
 export const outside = '(outside)'
 /** In a rule, this stands for every end that is not one of the rule's targets. */
 export const allOthers = '*'
-/** Timers cannot wait longer. */
+/** The longest delay that a JavaScript timer supports, rounded down to whole days. */
 const delayMsMax = 24 * 86_400_000
 
 export interface TrafficRule {
@@ -34,7 +35,7 @@ export function conditionBetween(
   }, link)
 }
 
-/** Combines two faults on one link. Delays add up, and shares act independently. */
+/** Combines two faults on one link. Delays add up, and probabilities are treated as independent. */
 export const addConditions = (one: LinkCondition | undefined, other: LinkCondition): LinkCondition =>
   combine(
     one ?? {},
@@ -43,7 +44,10 @@ export const addConditions = (one: LinkCondition | undefined, other: LinkConditi
     (a, b) => a + b * (1 - a)
   )
 
-/** Combines two links that the same fault may have hit, so that it does not count twice. */
+/**
+ * Combines the conditions of two links by taking the worse value of each field, so that a fault that affects both is
+ * not counted twice.
+ */
 export const worstCondition = (one: LinkCondition, other: LinkCondition): LinkCondition => combine(one, other, Math.max, Math.max)
 
 type Combine = (one: number, other: number) => number

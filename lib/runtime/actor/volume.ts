@@ -1,8 +1,9 @@
-// Volume: what both hosts keep on disk for one actor: a journal of segments, which `ctx.save` appends to, and a few files.
+// A volume is the disk storage of one actor, on either host. It holds a segmented journal, which `ctx.save` appends to,
+// and a few files.
 
 export interface Segment {
-  readonly sequence: number // From 1, ascending.
-  readonly length: number // With zeros of the space set aside.
+  readonly sequence: number // Segments are numbered upwards from 1.
+  readonly length: number // This includes the zero-filled preallocated space.
 }
 
 /** Where the journal ended when it was last known to be durable. */
@@ -11,11 +12,11 @@ export interface Mark {
   readonly length: number
 }
 
-/** Something was saved, and nobody knows how much. */
+/** The mark to use when the journal is known to hold data, but its length is unknown. */
 export const someMark: Mark = { sequence: 1, length: 1 }
 
 export interface FilePart {
-  readonly bytes: Uint8Array // As many as were asked for, fewer only at the end of the file.
+  readonly bytes: Uint8Array // This is shorter than requested only at the end of the file.
   readonly fileBytes: number // The size of the whole file.
 }
 
@@ -25,18 +26,27 @@ export interface DiskCondition {
   readonly delayMs?: number
   /** No more space can be reserved or written. Space that was already reserved can still be used. */
   readonly isFull?: boolean
-  /** The share of syncs that fail, from 0 to 1. */
+  /** The fraction of syncs that fail, from 0 to 1. */
   readonly failShare?: number
 }
 
-/** What a fault makes of a byte. It is not zero, which may pass for the end of a torn save, and a second fault does not undo it. */
+/**
+ * Returns the corrupted value of a byte. It is never zero, which could look like the end of a torn write. Corrupting a
+ * byte twice does not restore it.
+ */
 export const decayed = (byte: number): number => (byte % 255) + 1
 
-/** The most that one message carries: a disk of 100 MB/s takes 40 ms for it, while a whole file would make its owner silent. */
+/**
+ * The most file data that one message carries. A 100 MB/s disk needs 40 ms for this, whereas a whole file could make
+ * its owner unresponsive.
+ */
 export const filePartBytesMax = 4 << 20
 
-export const sectorBytes = 512 // What a disk writes at once: the unit that is lost, or kept, in a power cut.
+export const sectorBytes = 512 // The unit that a disk writes atomically. In a power cut, each sector is either kept or lost as a whole.
 
-/** Plain names: none leaves its directory, or is a segment's or a temporary one. */
+/**
+ * Returns whether a name is allowed for a file in a volume. It must not escape the directory, or clash with a segment
+ * or a temporary file.
+ */
 export const isFileName = (name: string): boolean =>
   /^[a-z0-9][a-z0-9.-]{0,100}$/.test(name) && !name.startsWith('segment-') && !name.endsWith('.tmp')

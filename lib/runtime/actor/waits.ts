@@ -1,6 +1,7 @@
-// Waits: what a cell waits for, by when: named timers, sleeps, the deadlines of asks.
+// Tracks everything that a cell waits for, ordered by deadline: named timers, sleeps and request timeouts.
 //
-// Pure bookkeeping on either clock. The earliest is known at once, and giving one up costs O(log n).
+// This is only bookkeeping, with one heap per clock. Finding the earliest wait takes O(1), and cancelling a wait takes
+// O(log n).
 
 import { Heap, type HeapMember } from '../std/index.js'
 import { type Clock, type Delay, type Flow, ofClock } from './contract.js'
@@ -11,7 +12,7 @@ export interface Clocks {
   clusterMs(): number
 }
 
-/** A flow in progress: the request it serves, if any, and what it waits for. */
+/** The state of a running flow, including the request that it serves, if any, and its current wait. */
 export interface Run {
   readonly flow: Flow<unknown>
   readonly request: Envelope | undefined
@@ -23,34 +24,37 @@ export type WaitKind = 'timer' | 'sleep' | 'delay' | 'ask' | 'open' | 'next' | '
 
 export interface Wait extends HeapMember {
   readonly kind: WaitKind
-  readonly order: number // Between waits due at the same instant: first armed, first fired.
-  atMs: number // By the host's clock.
-  readonly delayMs: number // As it was asked for.
+  readonly order: number // Breaks ties, so that waits with the same deadline fire in the order in which they were armed.
+  atMs: number // The deadline, on the host's clock.
+  readonly delayMs: number // The duration that the actor requested.
   readonly clock: Clock
-  readonly id: number // ask, open, next: the request or stream. Else 0.
-  readonly to: string // ask, open: the callee.
-  readonly name: string // timer: its name.
-  readonly window: number // open: how far the producer may be ahead.
+  readonly id: number // The request or stream ID for `ask`, `open` and `next`, and otherwise 0.
+  readonly to: string // The callee's address, for `ask` and `open`.
+  readonly name: string // The timer's name, for `timer`.
+  readonly window: number // For `open`, the number of items by which the producer may be ahead.
   readonly run: Run | undefined
-  readonly request: Envelope | undefined // serve: what is no longer waited for when this is due.
-  readonly cause: number // The stamp of the message in whose turn it began; 0: none, or none that is known.
-  readonly sinceMs: number // How long after that message it is due.
+  readonly request: Envelope | undefined // For `serve`, the incoming request whose caller times out at this deadline.
+  readonly cause: number // The trace stamp of the message that led to this wait, or 0 if there is no known cause.
+  readonly sinceMs: number // The time from the causing message until this wait is due.
 }
 
-/** What is done so much later is done because of the time, not because of the message that set the timer. */
+/** A timer that fires more than this long after the message that set it is not traced as caused by that message. */
 const causeMsMax = 1_000
 
-/** Added where clocks run at a rate of their own: rounding must not make a timer fire early by them. */
+/**
+ * A margin that is added when a machine's clocks run at a different rate, so that rounding never makes a timer fire
+ * early on those clocks.
+ */
 const roundingMs = 0.01
 
 export const never = Number.POSITIVE_INFINITY
 const earlier = (a: Wait, b: Wait): boolean => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order)
 
 export class Waits {
-  /** The stamp of the message of which comes what is done now; 0: none, or none that is known. */
+  /** The trace stamp of the message that caused the current turn, or 0 if there is no known cause. */
   cause = 0
-  #sinceMs = 0 // How long ago that message was handled.
-  #fired = '' // The timer whose turn it is.
+  #sinceMs = 0 // The time since the causing message was handled.
+  #fired = '' // The name of the timer that started the current turn.
   readonly #clocks: Clocks
   readonly #due = { real: new Heap<Wait>(earlier), cluster: new Heap<Wait>(earlier) }
   readonly #timers = new Map<string, Wait>()
@@ -61,7 +65,7 @@ export class Waits {
     this.#clocks = clocks
   }
 
-  /** A turn begins that handles a message with that stamp. */
+  /** Records that the current turn handles the message with this trace stamp. */
   handles(stamp: number): void {
     this.cause = stamp
     this.#sinceMs = 0
@@ -72,22 +76,22 @@ export class Waits {
     return ofClock(this.#due, clock).peek()
   }
 
-  /** The cause of what the first of that clock will do. */
+  /** Returns the trace stamp of the message that caused the earliest wait on a clock, or 0. */
   dueCause(clock: Clock): number {
     return ofClock(this.#due, clock).peek()?.cause ?? 0
   }
 
-  /** When the first of that clock is due; Infinity without one. */
+  /** Returns when the earliest wait on a clock is due, or Infinity if there is none. */
   dueMs(clock: Clock): number {
     return ofClock(this.#due, clock).peek()?.atMs ?? never
   }
 
-  /** Those that end by themselves, in no order. */
+  /** Returns all waits that have a deadline, in no particular order. */
   all(): Wait[] {
     return [...this.#due.real.members, ...this.#due.cluster.members]
   }
 
-  /** Those of flows. */
+  /** Returns the skippable delays that flows are waiting in. */
   delays(): Delay[] {
     const heap = this.#due.cluster
     const delayOf = (wait: Wait): Delay => ({
@@ -100,12 +104,13 @@ export class Waits {
     return heap.members.filter(({ kind }) => kind === 'delay').map(delayOf)
   }
 
-  /** Waits `delayMs` from now; Infinity: for as long as it takes. */
+  /** Adds a wait that is due in `delayMs`. Pass Infinity to wait without a deadline. */
   arm(kind: WaitKind, clock: Clock, delayMs: number, run: Run | undefined, id = 0, to = '', name = '', window = 0): Wait {
     const nowMs = clock === 'real' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
     const atMs = nowMs + this.onHostMs(Math.max(0, delayMs))
     const order = ++this.#orderLast
-    // A timer that sets itself again keeps time. Who asked somebody goes on even if the answer does not come.
+    // A timer that re-arms itself is periodic, so no message is its cause. A request keeps its cause however long the
+    // timeout is, because the caller continues the same work if no reply arrives.
     const sinceMs = kind === 'ask' || kind === 'open' ? this.#sinceMs : this.#sinceMs + delayMs
     const cause = sinceMs > causeMsMax || (kind === 'timer' && name === this.#fired) ? 0 : this.cause
     const wait: Wait = { kind, order, atMs, delayMs, clock, id, to, name, window, run, request: undefined, cause, sinceMs, heapIndex: -1 }
@@ -140,7 +145,7 @@ export class Waits {
     ofClock(this.#due, wait.clock).remove(wait)
   }
 
-  /** Takes out the first wait due by then. */
+  /** Removes and returns the earliest wait if it is due by `byMs`. */
   pop(clock: Clock, byMs: number): Wait | undefined {
     const wait = ofClock(this.#due, clock).peek()
     if (wait === undefined || wait.atMs > byMs) return undefined
@@ -152,12 +157,12 @@ export class Waits {
     return wait
   }
 
-  /** Takes back one that was disarmed. */
+  /** Restores a wait that was disarmed. */
   rearm(wait: Wait): void {
     if (wait.heapIndex < 0 && wait.atMs !== never) ofClock(this.#due, wait.clock).push(wait)
   }
 
-  /** Answers the timer of that name that it replaces. */
+  /** Sets a timer, and returns the timer with the same name that it replaces, if any. */
   setTimer(name: string, clock: Clock, delayMs: number): Wait | undefined {
     const before = this.cancelTimer(name)
     this.#timers.set(name, this.arm('timer', clock, delayMs, undefined, 0, '', name))
@@ -179,7 +184,7 @@ export class Waits {
     this.rearm(before)
   }
 
-  /** What is left of every wait becomes `leapMs` shorter, and passes at that rate. */
+  /** Reschedules all waits after the machine's clocks have jumped forward by `leapMs` or changed their rate. */
   retime(rate: number, leapMs: number): void {
     if (rate === this.#rate && leapMs === 0) return
     for (const clock of ['real', 'cluster'] as const) {
@@ -193,12 +198,12 @@ export class Waits {
     this.#rate = rate
   }
 
-  /** The host's cluster clock was set back so far. Every wait keeps its length. */
+  /** Shifts the deadlines after the host's cluster clock was set back by `byMs`, so that every wait keeps its duration. */
   setBack(byMs: number): void {
     for (const wait of this.#due.cluster.members) wait.atMs -= byMs
   }
 
-  /** How long that takes on the host's clock. */
+  /** Converts a duration on the machine's clock to a duration on the host's clock. */
   onHostMs(delayMs: number): number {
     return this.#rate === 1 ? delayMs : delayMs / this.#rate + roundingMs
   }

@@ -1,4 +1,4 @@
-// protobuf: messages of proto3 as plain objects, by a descriptor that the build makes.
+// Converts between proto3 messages and plain objects, using a descriptor that is generated at build time.
 
 export { Codec, type Descriptor, descriptorOf, type MethodDescriptor, type WireField, type WireType } from './codec.js'
 export { Reader, WireFault } from './reader.js'

@@ -1,6 +1,6 @@
-// Reader: the wire form of protobuf, read: tags, varints, lengths. What is damaged throws a WireFault.
+// Reads the tags, varints and lengths of the protobuf wire format. Malformed input throws a `WireFault`.
 //
-// https://protobuf.dev/programming-guides/encoding/ is what it follows.
+// See https://protobuf.dev/programming-guides/encoding/.
 
 export class WireFault extends Error {
   override readonly name = 'WireFault'
@@ -17,7 +17,7 @@ export class Reader {
     this.end = bytes.length
   }
 
-  /** Up to 32 bits, as an unsigned number: tags and lengths. */
+  /** Reads a varint as an unsigned 32-bit number. It is used for tags and lengths. */
   uint32(): number {
     const { bytes } = this
     let byte = bytes[this.at++] as number
@@ -33,7 +33,7 @@ export class Reader {
     throw new WireFault('a number is too long')
   }
 
-  /** Signed, 64 bits. Beyond 53 bits it is the nearest number: `Number.isSafeInteger` tells. */
+  /** Reads a signed 64-bit varint. Values beyond 53 bits are rounded, which callers can detect with `Number.isSafeInteger`. */
   int64(): number {
     const { bytes, at, end } = this
     let value = 0
@@ -61,7 +61,7 @@ export class Reader {
     throw new WireFault('a number is too long')
   }
 
-  /** The end of what has its length before it. */
+  /** Reads the length prefix of a length-delimited field, and returns the offset at which the field ends. */
   delimited(): number {
     const length = this.uint32()
     if (length > this.end - this.at) throw new WireFault('it ends early')

@@ -1,6 +1,7 @@
-// Writer: the wire form of protobuf, written from its end to its beginning: a message's length is then known when it is written.
+// Writes the protobuf wire format from back to front, so that a message's length is known by the time its length prefix
+// is written.
 //
-// The buffer is kept for the next message, up to a limit; what `take` gives is a copy of its own.
+// The buffer is reused for the next message, up to a size limit. `take` returns a copy.
 
 const initialBytes = 16 << 10
 const keptBytesMax = 4 << 20
@@ -10,16 +11,16 @@ const encoder = new TextEncoder()
 
 export class Writer {
   #bytes = new Uint8Array(initialBytes)
-  /** Where the first byte written stands. */
+  /** The offset at which the written data starts. It decreases with each write. */
   #at = initialBytes
-  readonly #bigints = new Map<bigint, Uint8Array>() // They are slow, and most are ids that stand in every message.
+  readonly #bigints = new Map<bigint, Uint8Array>() // Encoding a bigint is slow, and most of them are IDs that appear in every message.
 
   /** Bytes written so far. */
   get length(): number {
     return this.#bytes.length - this.#at
   }
 
-  /** All that was written, after `reserve` bytes that are left free; the next message begins anew. */
+  /** Returns a copy of the written data, preceded by `reserve` free bytes, and resets the writer. */
   take(reserve: number): Uint8Array {
     const taken = new Uint8Array(reserve + this.length)
     taken.set(this.#at === 0 ? this.#bytes : this.#bytes.subarray(this.#at), reserve)
@@ -51,7 +52,7 @@ export class Writer {
     this.#bytes[this.#at + size - 1] = rest
   }
 
-  /** Negative numbers are ten bytes of two's complement. */
+  /** Writes a bigint as a varint. A negative number takes ten bytes, in two's complement. */
   bigint(value: bigint): void {
     let bytes = this.#bigints.get(value)
     if (bytes === undefined) {
@@ -78,7 +79,10 @@ export class Writer {
     if (text.length > loopedCharactersMax || !this.#ascii(text)) this.raw(encoder.encode(text))
   }
 
-  /** Most texts are names: a loop writes them faster than a call of the encoder. False: it is not ASCII, and nothing was written. */
+  /**
+   * Writes an ASCII string in a loop, which is faster than `TextEncoder` for typical short names. Returns false and
+   * adds nothing if the string is not ASCII.
+   */
   #ascii(text: string): boolean {
     const { length } = text
     this.#need(length)
@@ -93,7 +97,7 @@ export class Writer {
     return true
   }
 
-  /** One byte for each character: a key. */
+  /** Writes one byte per character. It is used for keys. */
   binary(text: string): void {
     const { length } = text
     this.#need(length)

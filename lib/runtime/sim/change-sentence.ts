@@ -1,4 +1,4 @@
-// Change sentence: what a change of a world does, for somebody who watches.
+// Describes a change to a simulated world in one sentence, for display to users.
 
 import { unreachable } from '../std/index.js'
 import type { WorldChange } from './change.js'
@@ -8,7 +8,7 @@ const named = (machine: string): string => (machine === '*' ? 'all others' : mac
 const percent = (share: number): string => `${share < 0.01 ? Number((share * 100).toPrecision(1)) : Math.round(share * 100)} %`
 const times = (factor: number): string => `${Number(factor.toPrecision(2))} times`
 
-/** Some faults end what another began: they heal. */
+/** Returns true if a change starts a fault, and false if it heals one. */
 export function isHarmful(fault: WorldChange): boolean {
   if ('factor' in fault) return fault.factor !== 1
   if ('share' in fault) return fault.share > 0

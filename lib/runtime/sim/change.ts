@@ -1,8 +1,9 @@
-// World change: one change to the threads, lanes, clocks or disks of a world, as a value. What lasts has a counterpart that ends it; `heal`
-// ends everything.
+// A `WorldChange` is a value that describes one change to the threads, network, clocks or disks of a simulated world.
+// Each change that persists has a counterpart that undoes it, and `heal` undoes them all.
 //
-// It is the world's own mechanism: the nemesis draws changes, and the faults that people ask for (lib/faults) are carried out by them. Its
-// tag is spelled `fault`, as in the JSON of `kabuki sim`, which was released.
+// This is the simulator's low-level mechanism. The nemesis generates random changes, and the faults that users request
+// (lib/faults) are implemented with them. The discriminant is named `fault` because it is part of the released JSON
+// output of `kabuki sim`.
 
 import { machineOf } from '../actor/index.js'
 import { unreachable } from '../std/index.js'
@@ -10,7 +11,7 @@ import type { Loss } from './disk.js'
 import type { Lane } from './link.js'
 import { rootMachine, type World } from './world.js'
 
-/** From one machine to another, one way. `*` stands for every machine but root. */
+/** One direction between two machines. `*` matches every machine except `root`. */
 interface Way {
   readonly from: string
   readonly to: string
@@ -20,38 +21,38 @@ export type WorldChange =
   | { readonly fault: 'crashActor' | 'restartActor' | 'pauseActor' | 'resumeActor'; readonly actor: string }
   | { readonly fault: 'crashThread' | 'restartThread' | 'pauseThread' | 'resumeThread'; readonly thread: string }
   | { readonly fault: 'restartMachine' | 'pauseMachine' | 'resumeMachine'; readonly machine: string }
-  /** With power lost, nobody is told, and what was not synced is lost too, wholly or in part. */
+  /** `power` means a power loss. The other machines are then not notified, and some or all unsynced data is lost. */
   | { readonly fault: 'crashMachine'; readonly machine: string; readonly power: boolean }
   | ({ readonly fault: 'cut' | 'heal' } & Way)
-  /** Times the delay; 1 ends it. */
+  /** Multiplies the network delay. A factor of 1 ends the fault. */
   | ({ readonly fault: 'slow'; readonly factor: number } & Way)
-  /** A share of the envelopes, of 1; 0 ends it. */
+  /** Affects a fraction of the envelopes, from 0 to 1. A share of 0 ends the fault. */
   | ({ readonly fault: 'lose' | 'duplicate' | 'reorder'; readonly share: number } & Way)
-  /** How fast the machine's real clock runs; 1 ends it. */
+  /** Sets the speed of the machine's real clock. A rate of 1 ends the fault. */
   | { readonly fault: 'drift'; readonly machine: string; readonly rate: number }
-  /** The machine's real clock leaps forward. */
+  /** Makes the machine's real clock jump forward. */
   | { readonly fault: 'jump'; readonly machine: string; readonly byMs: number }
-  /** How far the machine is off the cluster clock; 0 ends it. */
+  /** Sets the machine's offset from the cluster clock. An offset of 0 ends the fault. */
   | { readonly fault: 'skew'; readonly machine: string; readonly byMs: number }
   | { readonly fault: 'slowDisk'; readonly machine: string; readonly factor: number }
   | { readonly fault: 'fullDisk'; readonly machine: string; readonly full: boolean }
-  /** A share of syncs that fail. */
+  /** Makes a fraction of the disk's syncs fail. */
   | { readonly fault: 'failDisk'; readonly machine: string; readonly share: number }
-  /** The next power loss tears what is under way. */
+  /** Makes the next power loss tear the write that is in progress. */
   | { readonly fault: 'tearDisk'; readonly machine: string }
-  /** Flips one bit of what a volume has synced: one machine's own, or the actor's. */
+  /** Flips one bit of synced data, in the actor's volume if one is given, and otherwise in a random volume of the machine. */
   | { readonly fault: 'corruptDisk'; readonly machine: string; readonly actor?: string }
-  /** One volume of a machine that is down loses files: the actor's volume if one is given, or else any. */
+  /** Deletes or truncates files on a machine that is down, in the actor's volume if one is given, and otherwise in a random volume. */
   | { readonly fault: 'loseFiles'; readonly machine: string; readonly loss: Loss; readonly actor?: string }
 
-/** Makes that change, and tells the trace and the onlooker that it was made. */
+/** Applies a change and reports it to the trace and the observer. */
 export function inject(world: World, fault: WorldChange): void {
   world.trace.log(world.timeline.nowUs, 'nemesis', fault.fault, { ...fault })
   world.observation?.injected(fault)
   changeWorld(world, fault)
 }
 
-/** Does that to the world, now. Machine `root` and links to it are exempt: asking for it is an error. */
+/** Applies a change immediately. Throws if it targets the `root` machine or its links, which are exempt from faults. */
 export function changeWorld(world: World, change: WorldChange): void {
   apply(world, change)
   world.observation?.survey()
@@ -101,7 +102,10 @@ function apply(world: World, fault: WorldChange): void {
   }
 }
 
-/** Ends every fault: all machines run, all that was started runs again, nothing is held, cut, slow or full; but for machines left behind and their lanes. */
+/**
+ * Ends all faults. It restarts machines and top-level actors, resumes everything that is paused, and restores the
+ * network, clocks and disks. The machines in `behind` and their links are left as they are.
+ */
 export function heal(world: World, behind: readonly string[] = []): void {
   world.trace.log(world.timeline.nowUs, 'nemesis', 'healed', { behind: behind.join(' ') })
   const left = new Set(behind)

@@ -1,6 +1,8 @@
-// Client: how a test speaks to the actors of a world: an actor that runs the flows it is handed.
+// Lets a test send messages to the actors of a simulated world. The client is itself an actor, which runs the flows
+// that it is given.
 //
-// Guarantee: its messages travel as every actor's do, except by `hand`; on machine `root` no fault befalls it or them.
+// Its messages cross the simulated network like any others, except those sent with `hand`. A client on the `root`
+// machine is not affected by faults, and neither are its messages.
 
 import type { Answer } from '../actor/index.js'
 import { type Actor, type AskName, ask, type Body, type Context, type Flow, type Outcome, type Ref } from '../actor/index.js'
@@ -11,7 +13,7 @@ interface ClientProtocol {
   perform(work: (ctx: Context<ClientProtocol>) => void): void
 }
 
-/** What a flow came to. */
+/** Holds the result of a flow once the flow has finished. */
 export interface Pending<R> {
   done: boolean
   value: R | undefined
@@ -49,12 +51,12 @@ export class Client {
     return pending
   }
 
-  /** Has a turn of the client do it. */
+  /** Runs `work` in a turn of the client actor. */
   perform(work: (ctx: ClientContext) => void): void {
     this.hand(this.address, 'perform', work)
   }
 
-  /** Puts a message into that actor's mailbox at this moment, past the network. */
+  /** Delivers a message to an actor immediately, bypassing the network. */
   hand(to: string, type: string, body?: unknown): void {
     const envelope = { kind: 'tell', from: this.address, to, life: 0, id: 0, type, body, count: 0, stamp: 0 } as const
     this.#world.place(to)?.arrived(new Event(undefined, envelope, undefined))
@@ -68,7 +70,7 @@ export class Client {
     return this.run(() => ask(to, timeoutMs, type, ...body))
   }
 
-  /** Asks, and runs the world until the answer is there. */
+  /** Sends a request and runs the simulation until it succeeds or fails. */
   call<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: Body<Q, K>): Outcome<Answer<Q, K>> {
     const pending = this.ask(to, timeoutMs, type, ...body)
     const limitMs = this.#world.nowMs + timeoutMs + callGraceMs
@@ -77,4 +79,4 @@ export class Client {
   }
 }
 
-const callGraceMs = 1000 // For the client's thread to start and its turns to be taken.
+const callGraceMs = 1000 // Extra time for the client's thread to start and run its turns.

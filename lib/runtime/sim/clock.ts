@@ -1,9 +1,9 @@
-// Clocks of a simulated machine. Virtual time is the truth that no actor sees; a machine's real clock starts
-// anywhere and drifts, and the cluster clock is what the machines believe the time of day to be.
+// Implements the clocks of a simulated machine. Both derive from virtual time, which actors cannot read. A machine's
+// real clock has an arbitrary origin and drifts. The cluster clock gives the time of day.
 //
-// Guarantee: neither clock of a machine runs backwards, whatever is done to it.
+// Neither clock ever goes backwards, however it is adjusted.
 
-/** A machine's real clock, or the cluster's: an origin of its own and a rate. A jump only leads forward. */
+/** A machine's real clock or the cluster clock, defined by an origin and a rate. It can only jump forward. */
 export class Clock {
   #originMs: number
   #originUs = 0
@@ -22,11 +22,11 @@ export class Clock {
     return this.#originMs + ((us - this.#originUs) * this.#rate) / 1000
   }
 
-  /** The first microsecond at which this clock shows `ms` or more. */
+  /** Returns the first microsecond of virtual time at which this clock reads at least `ms`. */
   when(ms: number): number {
     if (ms === Number.POSITIVE_INFINITY) return ms
     let us = Math.ceil(this.#originUs + ((ms - this.#originMs) * 1000) / this.#rate)
-    while (this.at(us) < ms) us++ // Division rounds either way.
+    while (this.at(us) < ms) us++ // Correct for rounding in the division.
     return us
   }
 
@@ -41,7 +41,7 @@ export class Clock {
   }
 }
 
-/** A machine's view of the cluster clock. Set back, it stands still until time has caught up. */
+/** A machine's view of the cluster clock. If it is set back, it stops until time has caught up. */
 export class WallClock {
   readonly #cluster: Clock
   #skewMs = 0
@@ -60,7 +60,8 @@ export class WallClock {
   when(ms: number, nowUs: number): number {
     if (ms <= this.at(nowUs)) return nowUs
     const us = this.#cluster.when(ms - this.#skewMs)
-    return this.at(nowUs) < ms && us <= nowUs ? nowUs + 1 : us // Subtracting the skew rounds.
+    // Subtracting the skew can cause a rounding error, so make sure that the result is in the future.
+    return this.at(nowUs) < ms && us <= nowUs ? nowUs + 1 : us
   }
 
   skew(ms: number): void {

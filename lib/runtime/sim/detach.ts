@@ -1,12 +1,13 @@
-// Detach: what leaves a sender is no longer the sender's. Plain values are frozen, so that a sender that keeps
-// writing to what it sent fails here and not in production; bytes and maps, which do not freeze, are copied.
+// Keeps the sender and receiver of a simulated message from sharing mutable state. Plain values are frozen, so a sender
+// that modifies a sent message fails in the simulator instead of in production. Byte arrays and maps cannot be frozen,
+// so they are copied.
 
 const isPlain = (value: object): boolean => {
   const prototype: unknown = Object.getPrototypeOf(value)
   return prototype === Object.prototype || prototype === null
 }
 
-/** The same value, frozen, or a copy where it holds bytes or maps. Functions and objects of classes are left alone. */
+/** Returns the value deeply frozen, copying the parts that contain bytes or maps. Functions and class instances are left unchanged. */
 export function detach<V>(value: V): V {
   if (typeof value !== 'object' || value === null) return value
   return detached(value) as V
@@ -43,12 +44,12 @@ function detachedArray(value: readonly unknown[]): unknown {
   return Object.freeze(copy ?? value)
 }
 
-/** For messages within a thread, which are handed over as they are: freezes what can be frozen. */
+/** Deeply freezes plain objects and arrays. It is used for messages that are passed by reference, such as those within a thread. */
 export function freeze(value: unknown): void {
   if (typeof value === 'object' && value !== null) freezeObject(value)
 }
 
-// For every message: leaves and bytes cost no call.
+// This runs for every message, so it avoids recursing into primitives and the contents of byte arrays.
 function freezeObject(value: object): void {
   if (ArrayBuffer.isView(value) || Object.isFrozen(value)) return
   if (!Array.isArray(value) && !isPlain(value)) return

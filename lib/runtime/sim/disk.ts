@@ -1,25 +1,28 @@
-// Disk: what a simulated machine keeps. A volume for each actor, and the faults that all volumes of a machine share.
+// Simulates the disk of a machine. Each actor has its own volume, and disk faults affect all volumes of the machine.
 //
-// Guarantee: what was synced stays as it was, unless `corrupt` or `lose` is called. A power loss may keep any part of what
-// was not synced, whole sectors lost in between and zeros in their place.
+// Synced data never changes unless `corrupt` or `lose` is called. After a power loss, any part of the unsynced data may
+// survive. Whole sectors in the middle of it may be lost and read as zeros.
 
 import { type DiskCondition, decayed, type Mark, type Segment, sectorBytes } from '../actor/index.js'
 import { concatBytes, integerBelow, type Random } from '../std/index.js'
 
 export interface DiskOptions {
-  /** A sync takes from half to one and a half of this, now and then twenty times. */
+  /** The typical duration of a sync. Each sync takes 0.5 to 1.5 times this long, and occasionally 20 times. */
   readonly syncUs: number
   readonly capacityBytes: number
 }
 
-/** A sync that has begun takes as long as it was to take, whatever heals meanwhile: not longer than peace lasts. */
+/**
+ * Healing a slow disk does not speed up a sync that has already started. This limit keeps such a sync from outlasting
+ * the fault-free phase of a run.
+ */
 const syncUsMax = 2_000_000
 
 export const diskDefaults: DiskOptions = { syncUs: 200, capacityBytes: 1 << 30 }
 
 const tailShare = 0.005
 
-/** What befalls files outside any program: the whole folder is gone, or one file is gone, cut short or emptied. */
+/** The ways in which files can be lost externally: the whole folder is deleted, or one file is deleted, truncated or emptied. */
 export const losses = ['folder', 'missing', 'cut', 'emptied'] as const
 export type Loss = (typeof losses)[number]
 
@@ -28,11 +31,11 @@ export class Disk {
   readonly #random: Random
   readonly #volumes = new Map<string, Volume>()
   #usedBytes = 0
-  slow = 1 // Times the time a sync takes.
-  delayMs = 0 // Added to it.
+  slow = 1 // Multiplies the duration of a sync.
+  delayMs = 0 // This is added to the duration of a sync.
   full = false
-  failing = 0 // Share of syncs that fail.
-  torn = false // The next power loss tears what is under way, rather than losing it whole.
+  failing = 0 // The fraction of syncs that fail.
+  torn = false // If set, the next power loss tears the write in progress instead of losing all of it.
 
   constructor(options: DiskOptions, random: Random) {
     this.#options = options
@@ -50,7 +53,7 @@ export class Disk {
     return volume
   }
 
-  /** The actor died, its machine did not. */
+  /** Interrupts the writes of an actor that has died while its machine keeps running. */
   abandon(owner: string): void {
     this.#volumes.get(owner)?.crash(false, false)
   }
@@ -74,18 +77,18 @@ export class Disk {
     return this.failing > 0 && this.#random() < this.failing
   }
 
-  /** The machine stops: without power loss the page cache survives, and only a write under way may be cut short. */
+  /** Simulates a machine crash. Unless power is lost, the page cache survives and only a write in progress may be truncated. */
   crash(power: boolean): void {
     for (const volume of this.#volumes.values()) volume.crash(power, this.torn)
     if (power) this.torn = false
   }
 
-  /** Flips a bit of what that owner has synced, in its journal or a file of it, or of anyone's; false if there is nothing. */
+  /** Flips a bit in the journal or a file of `owner`, or of a random volume if no owner is given. Returns false if there is no data. */
   corrupt(owner?: string): boolean {
     return this.#drawVolume(owner)?.corrupt() ?? false
   }
 
-  /** Its owner must not run. The volume's mark stays. */
+  /** Deletes or truncates files of a volume, but keeps its journal mark. The volume's owner must not be running. */
   lose(loss: Loss, owner?: string): void {
     this.#drawVolume(owner)?.lose(loss)
   }
@@ -110,7 +113,7 @@ export class Disk {
 
 interface Journal {
   readonly sequence: number
-  bytes: Uint8Array // Its first `length` bytes are the segment; the rest is room to grow.
+  bytes: Uint8Array // The first `length` bytes are the segment, and the rest is spare capacity.
   length: number
 }
 
@@ -121,7 +124,7 @@ interface Undo {
 
 export class Volume {
   usedBytes = 0
-  reservedBytes = 0 // Set aside for what is yet to be appended; in use already.
+  reservedBytes = 0 // The space reserved for future appends. It already counts as used.
   mark: Mark | undefined
   readonly #used: (bytes: number) => void
   readonly #random: Random
@@ -129,14 +132,17 @@ export class Volume {
   readonly #files = new Map<string, Uint8Array>()
   readonly #begun = new Map<string, { parts: Uint8Array[]; length: number }>()
   #writing: { readonly at: Journal; readonly from: number } | undefined
-  #unanswered: Undo[] = [] // File operations under way, oldest first.
+  #unanswered: Undo[] = [] // The file operations that are not durable yet, oldest first.
 
   constructor(random: Random, used: (bytes: number) => void) {
     this.#random = random
     this.#used = used
   }
 
-  /** Writes behind the last byte. It is durable once the function returned is called; that is false if a crash came first. */
+  /**
+   * Appends to the journal. Calling the returned function makes the write durable. That function returns false if a
+   * crash came first.
+   */
   append(bytes: Uint8Array, segment: number): () => boolean {
     const last = this.#segments.at(-1)
     const journal = last === undefined || segment > last.sequence ? this.#add(Math.max(1, segment)) : last
@@ -166,7 +172,7 @@ export class Volume {
     this.reservedBytes = bytes
   }
 
-  /** What is under way ends here: see the guarantee. */
+  /** Interrupts all writes in progress. A random part of the unsynced data survives. */
   crash(power: boolean, torn: boolean): void {
     for (const name of [...this.#begun.keys()]) this.abandon(name)
     this.#crashJournal(power, torn)
@@ -189,7 +195,8 @@ export class Volume {
     this.#use(-(written - kept))
   }
 
-  // Sectors reach the platter in any order. The one that holds synced bytes too is kept: it is written over in place, whole.
+  // Sectors reach the disk in any order, so each may be lost. Synced bytes that share a sector with new bytes survive,
+  // because a sector is overwritten atomically.
   #loseSectors(at: Journal, from: number): void {
     for (let sector = Math.floor(from / sectorBytes) * sectorBytes; sector < at.length; sector += sectorBytes) {
       if (this.#random() < 0.5) at.bytes.fill(0, Math.max(sector, from), Math.min(sector + sectorBytes, at.length))
@@ -207,7 +214,10 @@ export class Volume {
     return true
   }
 
-  /** Changes a byte that its owner is sure to read again, which `corrupt` does not promise: a file may be out of use. False: there is none. */
+  /**
+   * Corrupts a journal byte that the owner is certain to read again, whereas `corrupt` may pick an unused file. Returns
+   * false if there is no such byte.
+   */
   corruptJournal(): boolean {
     const { sequence, length = 0 } = this.mark ?? {}
     const journal = this.#segments.find(segment => segment.sequence === sequence)
@@ -233,7 +243,7 @@ export class Volume {
     journal.length = length
   }
 
-  /** A file is kept as the bytes that were sent, which others may hold: before a bit of it decays, it becomes a copy. */
+  /** Replaces a file's bytes with a copy before they are corrupted, because the sender may still hold the original array. */
   #ownFile(name: string | undefined): Uint8Array | undefined {
     const own = name === undefined ? undefined : this.#files.get(name)?.slice()
     if (name !== undefined && own !== undefined) this.#files.set(name, own)
@@ -244,7 +254,7 @@ export class Volume {
     return this.#segments.map(({ sequence, length }) => ({ sequence, length }))
   }
 
-  /** A copy: what is kept is never shared. Space is set aside in advance, so now and then zeros follow. */
+  /** Returns a copy of a segment. The last segment is sometimes followed by zeros, to simulate preallocated space. */
   segment(sequence: number): Uint8Array | null {
     const journal = this.#segments.find(segment => segment.sequence === sequence)
     if (journal === undefined) return null
@@ -254,7 +264,7 @@ export class Volume {
     return copy
   }
 
-  /** False: that is not the last segment, or not a place in it. */
+  /** Truncates the last segment. Returns false if `sequence` is not the last segment or `length` is out of range. */
   repair(sequence: number, length: number): boolean {
     const journal = this.#segments.at(-1)
     if (journal?.sequence !== sequence || length < 0 || length > journal.length) return false
@@ -286,7 +296,7 @@ export class Volume {
     this.#begun.set(name, { parts: [], length: 0 })
   }
 
-  /** Undefined: it was not begun. */
+  /** Returns the size so far of a file that is being written in chunks, or undefined if there is no such file. */
   begunBytes(name: string): number | undefined {
     return this.#begun.get(name)?.length
   }
@@ -306,20 +316,20 @@ export class Volume {
     this.#begun.delete(name)
   }
 
-  /** Durable once the function returned is called. */
+  /** Completes a file that was written in chunks. Calling the returned function makes it durable. */
   commit(name: string): () => void {
     const { parts = [] } = this.#begun.get(name) ?? {}
     this.abandon(name)
     return this.write(name, concatBytes(parts))
   }
 
-  /** Replaces or (undefined) removes a file. Durable once the function returned is called. */
+  /** Replaces a file, or removes it if `bytes` is undefined. Calling the returned function makes the change durable. */
   write(name: string, bytes: Uint8Array | undefined): () => void {
     const undo = { name, before: this.#files.get(name) }
     this.#unanswered.push(undo)
     this.#put(name, bytes)
     return () => {
-      // Synced in order: what came before is durable too.
+      // Operations are synced in order, so all earlier ones are durable too.
       this.#unanswered.splice(0, this.#unanswered.indexOf(undo) + 1)
     }
   }

@@ -1,4 +1,5 @@
-// sim: a cluster in one thread, under virtual time, from one seed: world, network, clocks, disks, faults.
+// The deterministic simulator runs a whole cluster in one thread, in virtual time, from one seed. It simulates the
+// network, clocks, disks and faults.
 
 export { changeWorld, heal, inject, type WorldChange } from './change.js'
 export { Client, type ClientContext, type Pending } from './client.js'

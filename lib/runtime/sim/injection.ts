@@ -1,8 +1,9 @@
-// Injection: faults that a run injects together: what was broken, when, and for how long. Injections are numbered as they fall due, and a
-// run can be told to make only some of them: that is how a failing run is made smaller. `kabuki sim` and its JSON call them strikes.
+// An injection is a group of faults that a run injects together, with its time and duration. Injections are numbered in
+// order, and a run can be limited to some of them, which is how a failing run is minimized. `kabuki sim` and its JSON
+// output call them strikes.
 //
-// Guarantee: number, time, kind and length of an injection are the seed's alone; leaving one out changes none of the others. Its target
-// is chosen so that it is the same in both runs, if it is there in both.
+// The number, time, kind and duration of an injection depend only on the seed, so omitting one does not change the
+// others. Targets are chosen so that an injection has the same target in both runs, if that target exists in both.
 
 import { forkSeed, type Random } from '../std/index.js'
 import type { WorldChange } from './change.js'
@@ -12,7 +13,7 @@ export interface Injection {
   readonly atMs: number
   readonly kind: string
   readonly faults: readonly WorldChange[]
-  /** After this its end is injected; Infinity: it has none. */
+  /** The time until the faults are healed, or Infinity if they never are. */
   readonly lastsMs: number
 }
 
@@ -21,12 +22,12 @@ export class InjectionLog {
   readonly #only: ReadonlySet<number> | undefined
   #last = 0
 
-  /** `only`: the numbers of those that are injected; default all. */
+  /** `only` lists the numbers of the injections to perform. The default is all of them. */
   constructor(only?: readonly number[]) {
     this.#only = only === undefined ? undefined : new Set(only)
   }
 
-  /** Numbers the injection that falls due. */
+  /** Assigns a number to the next injection. */
   next(): number {
     return ++this.#last
   }
@@ -40,7 +41,7 @@ export class InjectionLog {
   }
 }
 
-/** One of these names, by a chance that each name has for itself: others that come or go change the choice only if they win it. */
+/** Picks a random name by rendezvous hashing. Adding or removing a name changes the result only if that name has the highest score. */
 export function chosen(random: Random, names: readonly string[]): string | undefined {
   const salt = forkSeed(random)
   let best: string | undefined
@@ -54,7 +55,10 @@ export function chosen(random: Random, names: readonly string[]): string | undef
   return best
 }
 
-/** FNV-1a, and MurmurHash3's finish, without which names that differ in their last letter would score alike. */
+/**
+ * Computes FNV-1a followed by MurmurHash3's finalizer. Without the finalizer, names that differ only in their last
+ * letter would get similar scores.
+ */
 function scoreOf(salt: number, name: string): number {
   let hash = salt ^ 0x811c9dc5
   for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)

@@ -1,21 +1,22 @@
-// An interceptor sees the effects of a thread one by one, and can break the thread or a message between any two of them.
+// An interceptor sees the effects of a simulated thread one by one. Between any two of them, it can inject a fault into
+// the thread or a message.
 //
-// Guarantee: an interceptor that only passes messages on leaves the run and its hash unchanged.
+// An interceptor that only forwards messages leaves the run and its hash unchanged.
 
 import type { Envelope, Facts } from '../actor/index.js'
 import type { SimThread } from './thread.js'
 
 export interface Interceptor {
-  /** The turn that handles this message is about to begin. */
+  /** Called before the turn that handles this message. */
   handles(envelope: Envelope, thread: SimThread): void
-  /** Takes the place of `thread.transmit`, which it may call now, later, twice or never. */
+  /** Called instead of `thread.transmit`. The interceptor may call that immediately, later, twice or never. */
   sends(envelope: Envelope, thread: SimThread): boolean
-  /** The bytes are about to be written. */
+  /** Called before the bytes of a save are written. */
   saves(address: string, bytes: Uint8Array, thread: SimThread): void
-  /** The save is durable, and the rest of its turn has not taken effect yet. */
+  /** Called when a save is durable, before the remaining effects of its turn are performed. */
   saved(address: string, thread: SimThread): void
   shows(address: string, facts: Facts, thread: SimThread): void
   ended(address: string): void
-  /** A timer is due. False puts it off until the next batch. */
+  /** Called when a timer is due. Returning false postpones the timer until the next batch. */
   wakes(thread: SimThread): boolean
 }

@@ -1,12 +1,12 @@
-// Link conditions in a simulated world: makes its lanes as the faults in force have them.
+// Applies the active link faults to the network of a simulated world.
 
 import type { LinkCondition } from '../actor/index.js'
 import type { World } from './world.js'
 
-/** `links`: by `from>to`. Every other lane is mended. */
+/** Applies the conditions in `links`, whose keys are `from>to`, and heals all other links. */
 export function setLinks(world: World, links: Readonly<Record<string, LinkCondition>>): void {
   const { network } = world
-  // A lane is made when it is first named.
+  // Links are created on first use, so make sure that the affected ones exist.
   for (const way of Object.keys(links)) network.lane(...(way.split('>') as [string, string]))
   for (const lane of network.lanes()) {
     const { cut, delayMs = 0, jitterMs = 0, loss = 0, duplicate = 0, reorder = 0 } = links[`${lane.from}>${lane.to}`] ?? {}

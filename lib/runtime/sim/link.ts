@@ -1,9 +1,10 @@
-// Link: the way from one thread to another, by name, so that it outlives both. Lane: the way from one machine to
-// another, which the links between their threads share, and where faults of the network are.
+// A `Link` is the one-way connection between two simulated threads, and survives restarts of both. A `Lane` is the
+// one-way connection between two machines. It is shared by all their threads, and holds the network faults.
 //
-// Guarantee of a link: first in, first out, unless its lane reorders. Within a machine nothing is lost. Between
-// machines user messages and what answers them may be lost, doubled and cut off; supervision (`stop`, `monitor`,
-// `demonitor`, `down`, the start and the loss of threads) is sent again until it arrives: it waits for a cut to heal.
+// Delivery is first in, first out unless a fault reorders it. Nothing is lost within a machine. Between machines, user
+// messages and replies can be lost, duplicated or blocked by a cut. Supervision messages (`stop`, `monitor`,
+// `demonitor`, `down`, and the start and loss of threads) are retransmitted until they arrive, so they wait for a cut
+// to heal.
 
 import type { Envelope } from '../actor/index.js'
 import type { SimThread } from './thread.js'
@@ -11,29 +12,29 @@ import type { SimThread } from './thread.js'
 export interface Link {
   readonly from: SimThread
   readonly to: SimThread
-  readonly lane: Lane | undefined // None within a machine.
-  lastUs: number // When the last one sent arrives.
-  inFlight: number // User messages not yet taken by the thread they go to.
+  readonly lane: Lane | undefined // This is undefined if both threads are on the same machine.
+  lastUs: number // The arrival time of the last message that was sent in order.
+  inFlight: number // The number of messages that the receiving thread has not taken yet.
 }
 
-export const linkMax = 16384 // User messages in flight on a link; over it they are refused.
+export const linkMax = 16384 // A link with this many messages in flight rejects further user messages.
 
-/** What waits for a cut to heal; `expire` is called if that takes longer than the detection of a death does. */
+/** A delivery that waits for a cut to heal. `expired` is called if it is still waiting after the failure detection timeout. */
 export interface Held {
   readonly link: Link
-  readonly call: () => void // Makes it arrive.
-  readonly expired: (() => boolean) | undefined // True: it no longer needs to arrive.
+  readonly call: () => void // Performs the delivery.
+  readonly expired: (() => boolean) | undefined // Returns true if the delivery is no longer needed.
   done: boolean
 }
 
 export class Lane {
   readonly from: string
   readonly to: string
-  readonly exempt: boolean // Carries supervisors: nothing happens to it.
+  readonly exempt: boolean // True for links to and from the supervisors' machine, which faults never affect.
   readonly baseUs: number
   readonly held: Held[] = []
   cut = false
-  slow = 1 // Times the delay.
+  slow = 1 // Multiplies the delay.
   jitterUs = 0 // Up to this much is added to each delay.
   loss = 0 // A probability from 0 to 1.
   duplicate = 0
@@ -56,7 +57,10 @@ export class Lane {
   }
 }
 
-/** Kinds that begin something: only these are refused when a link is full, since the rest is bounded by them. */
+/**
+ * Returns whether an envelope starts an exchange. A full link rejects only these, because they limit the number of all
+ * other envelopes.
+ */
 export function isUserMessage(envelope: Envelope): boolean {
   return envelope.kind === 'tell' || envelope.kind === 'ask' || envelope.kind === 'open'
 }

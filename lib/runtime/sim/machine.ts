@@ -1,4 +1,4 @@
-// Machine: a failure domain: threads that start and stop together, their clocks and their disk.
+// A simulated machine is a failure domain. It has threads that start and stop together, its own clocks, and a disk.
 
 import { integerBelow, type Random } from '../std/index.js'
 import { Clock, WallClock } from './clock.js'
@@ -6,8 +6,8 @@ import { Disk, type DiskOptions } from './disk.js'
 import { SimThread } from './thread.js'
 import type { World } from './world.js'
 
-const originMsMax = 1_000_000 // A monotonic clock starts anywhere; actors must not compare those of two machines.
-const driftMax = 50e-6 // What quartz does.
+const originMsMax = 1_000_000 // A monotonic clock has an arbitrary origin, so actors must not compare readings from different machines.
+const driftMax = 50e-6 // The typical drift of a quartz clock.
 
 export class Machine {
   readonly name: string
@@ -15,7 +15,7 @@ export class Machine {
   readonly wall: WallClock
   readonly disk: Disk
   readonly threads = new Map<string, SimThread>()
-  /** Answers for what does not run here. */
+  /** A pseudo-thread that rejects messages to actors that are not running on this machine. */
   readonly kernel: SimThread
   up = true
   readonly #world: World
@@ -30,7 +30,7 @@ export class Machine {
     this.kernel = new SimThread(world, this, `${name}/`)
   }
 
-  /** The thread of that name, running or not. */
+  /** Returns the thread with this name, creating it if necessary. It may not be running. */
   thread(name: string): SimThread {
     let thread = this.threads.get(name)
     if (thread === undefined) {

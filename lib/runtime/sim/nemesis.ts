@@ -1,8 +1,9 @@
-// Nemesis: draws faults from the seed. A run has a safety phase, in which anything may break, and then a liveness phase, in
-// which the system must find its way back: with everything healed, or with some machines left behind.
+// The nemesis injects random faults that are generated from the seed. A run starts with a safety phase, in which
+// anything may break. In the liveness phase that follows, the system must recover, either with everything healed or
+// with some machines left unavailable.
 //
-// Some kinds are off altogether in some runs, and rates differ between runs: a mixture of everything, always the
-// same, would never let one fault go far enough.
+// Each run enables a random subset of the fault kinds and has its own fault rate. If every run mixed all kinds equally,
+// no single kind would be exercised deeply enough.
 
 import { forkSeed, type Random, seededRandom } from '../std/index.js'
 import { heal, inject, type WorldChange } from './change.js'
@@ -10,7 +11,7 @@ import { type Loss, losses } from './disk.js'
 import { chosen, InjectionLog } from './injection.js'
 import { rootMachine, type World } from './world.js'
 
-/** Kinds of trouble. Each but `corrupt` and `loseFiles` ends by itself after a while. */
+/** The kinds of fault that the nemesis can inject. All except `corrupt` and `loseFiles` are temporary. */
 export const troubles = [
   'crashActor',
   'crashThread',
@@ -37,36 +38,44 @@ export const troubles = [
 ] as const
 export type Trouble = (typeof troubles)[number]
 
-/** It takes from a disk what was synced. */
+/** Returns whether a kind of fault destroys data that was already synced to disk. */
 export const isDamage = (trouble: string): boolean => trouble === 'corrupt' || trouble === 'loseFiles'
 
 export interface NemesisOptions {
   readonly seed: number
   /**
-   * What may happen at all. Default: everything but `corrupt` and `loseFiles`, which break the promises of a disk, and `duplicate`, which
-   * no link of ours does and under which no failure is definite: the copy refused may follow one that was handled.
+   * The kinds of fault that may be enabled. The default is all except these:
+   * - `corrupt` and `loseFiles`, which violate a disk's durability guarantee.
+   * - `duplicate`, because kabuki's real links never duplicate. It would also make every failure indefinite, since a
+   *   rejected copy of a request may follow one that was handled.
    */
   readonly troubles?: readonly Trouble[]
-  /** At least this many kinds of trouble are on; default 1. */
+  /** The minimum number of fault kinds to enable. The default is 1. */
   readonly kindsMin?: number
-  /** Machines it may touch; default: all but root. */
+  /** The machines that faults may target. The default is all except `root`. */
   readonly machines?: () => readonly string[]
-  /** Actors it may kill and pause one by one; default: any on those machines. */
+  /** Selects the actors that may be killed or paused individually. The default is all actors on the target machines. */
   readonly actors?: (address: string) => boolean
-  /** Between two troubles, on average; drawn for a run from a fifth to five times of this. */
+  /** The average interval between faults. Each run scales it by a random factor between 1/5 and 5. */
   readonly everyMs?: number
-  /** How long one lasts at most. */
+  /** The maximum duration of a fault. */
   readonly lastsMsMax?: number
-  /** A machine that troubles of one machine are to befall before others, such as the leader's: on that share of them. */
+  /**
+   * Returns a machine to prefer as the target, such as the leader's. It is used for the fraction `aimShare` of
+   * single-machine faults.
+   */
   readonly aim?: () => string | undefined
   readonly aimShare?: number
-  /** Whose disks may decay or lose files. A minority, or acknowledged writes are lost and rightly so. */
+  /**
+   * The machines whose disks may be corrupted or lose files. They must be a minority, or the loss of acknowledged
+   * writes is to be expected.
+   */
   readonly corruptible?: readonly string[]
-  /** Numbers the injections, and says which of them are made. */
+  /** Numbers the injections and decides which of them are performed. */
   readonly log?: InjectionLog
 }
 
-/** What may break, and what ends it. */
+/** The changes that start a fault, and the changes that end it. */
 interface Draw {
   readonly faults: readonly WorldChange[]
   readonly ends: readonly WorldChange[]
@@ -100,14 +109,14 @@ export class Nemesis {
     this.everyMs = (options.everyMs ?? 2000) * 5 ** (2 * random() - 1)
   }
 
-  /** Both phases, from now on. */
+  /** Runs the safety phase, heals all faults, and runs the liveness phase. */
   run(safetyMs: number, livenessMs: number): void {
     this.rage(safetyMs)
     this.heal()
     this.#world.run(this.#world.nowMs + livenessMs)
   }
 
-  /** The safety phase. */
+  /** Runs the safety phase, in which faults are injected. */
   rage(forMs: number): void {
     const world = this.#world
     this.#active = true
@@ -116,7 +125,10 @@ export class Nemesis {
     this.#active = false
   }
 
-  /** Ends all faults, but for those of the machines left behind: these get one more each. Gives those that were. */
+  /**
+   * Heals all faults except on the given machines, each of which is permanently paused, isolated or crashed. Returns
+   * the machines that were actually left unavailable.
+   */
   heal(behind: readonly string[] = []): readonly string[] {
     const left = behind.filter(machine => this.#strand(machine))
     heal(this.#world, left)
@@ -156,7 +168,7 @@ export class Nemesis {
     const world = this.#world
     const number = log.next()
     const kind = chosen(random, this.on) as Trouble
-    const lastsMs = (this.#options.lastsMsMax ?? 10_000) * random() ** 2 // Most are short.
+    const lastsMs = (this.#options.lastsMsMax ?? 10_000) * random() ** 2 // Squaring makes most faults short.
     if (!log.isChosen(number)) return
     const { faults, ends } = this.#draw(kind, random)
     if (faults.length === 0) return
@@ -265,7 +277,7 @@ export class Nemesis {
         }
       case 'pauseMachine':
         return one({ fault: 'pauseMachine', machine }, { fault: 'resumeMachine', machine })
-      case 'drift': // A little off, or slow up to ten times: then leases and timeouts are worth nothing.
+      case 'drift': // The clock is either slightly off or up to ten times slower, which makes leases and timeouts unreliable.
         return one(
           { fault: 'drift', machine, rate: chance < 0.5 ? 0.8 + 0.8 * chance : 0.1 ** (2 * chance - 1) },
           { fault: 'drift', machine, rate: 1 }
@@ -285,7 +297,7 @@ export class Nemesis {
         return { faults: [{ fault: 'crashMachine', machine, power: false }, lose], ends: [{ fault: 'restartMachine', machine }] }
       }
       default: {
-        // Decay shows when the disk is read: mostly at once, sometimes when more has happened.
+        // Corruption is only noticed when the disk is read. Usually crash the machine to force that, but sometimes let it run on first.
         const decay = { fault: 'corruptDisk', machine } as const
         if (chance < 0.3) return one(decay)
         return { faults: [decay, { fault: 'crashMachine', machine, power: chance < 0.6 }], ends: [{ fault: 'restartMachine', machine }] }

@@ -1,4 +1,4 @@
-// Network: how long an envelope takes, and whether it arrives. Draws everything from one generator.
+// The simulated network decides whether each envelope arrives and how long it takes. All its randomness comes from one generator.
 
 import { detectionMs, downNotice, type Envelope, isSupervision, reorderedTimes } from '../actor/index.js'
 import { integerBelow, type Random } from '../std/index.js'
@@ -9,10 +9,10 @@ import { Event, type Timeline } from './timeline.js'
 import type { Trace } from './trace.js'
 
 export interface NetworkOptions {
-  /** The usual delay between two machines is drawn from this range, once for each direction. */
+  /** The base delay between two machines is picked at random from this range, once for each direction. */
   readonly delayUsMin: number
   readonly delayUsMax: number
-  /** Within a machine: from 1 to this. */
+  /** The maximum delay within a machine. The minimum is 1 µs. */
   readonly localUsMax: number
 }
 
@@ -24,7 +24,7 @@ const tailShare = 0.01 // The share of deliveries between machines that take ten
 
 export interface Surroundings {
   lives(address: string): boolean
-  /** Nobody will ever handle that message. */
+  /** Called for a message that will never be handled. */
   readonly lost: ((envelope: Envelope) => void) | undefined
   readonly leaves?: Onlooker['leaves']
 }
@@ -73,7 +73,7 @@ export class Network {
     return link
   }
 
-  /** Puts an envelope on the wire. False: the link is full. */
+  /** Sends an envelope over a link. Returns false if the link is full. */
   send(link: Link, envelope: Envelope, departUs: number): boolean {
     const { lane } = link
     if (link.inFlight >= linkMax && isUserMessage(envelope)) {
@@ -97,7 +97,10 @@ export class Network {
     return true
   }
 
-  /** Makes something happen at the other end, in order with what is sent before and after, however often it must be tried. */
+  /**
+   * Runs a callback at the other end of a link, in order with the link's messages. If the link is cut, the callback
+   * waits until it is healed.
+   */
   convey(link: Link, call: () => void, departUs: number, expired?: () => boolean): void {
     const { lane } = link
     if (lane?.cut !== true) {
@@ -142,7 +145,7 @@ export class Network {
     this.#around.leaves?.(envelope, this.#drop.bind(this, link, envelope, arrival))
   }
 
-  /** It is known to be lost when it would have arrived. */
+  /** Drops a message in flight, and reports the loss at the time it would have arrived. Returns false if it has already arrived. */
   #drop(link: Link, envelope: Envelope, arrival: Event): boolean {
     if (arrival.heapIndex < 0) return false
     this.#timeline.remove(arrival)
@@ -164,7 +167,8 @@ export class Network {
     return 1 + Math.floor(lane.baseUs * times * lane.slow + (lane.jitterUs > 0 ? lane.jitterUs * this.#random() : 0))
   }
 
-  // A death behind a cut is told when it is detected; who watches somebody dead behind a cut is told so then.
+  // Returns the action to take if a supervision message is still blocked by a cut after the failure detection timeout.
+  // A `down` is then delivered anyway, and a `monitor` for a dead actor gets a `down` in reply.
   #expiry(link: Link, envelope: Envelope): (() => boolean) | undefined {
     if (envelope.kind === 'down')
       return () => {

@@ -1,14 +1,15 @@
-// Notices: how the threads of a world learn that another has ended.
+// Notifies the threads of a simulated world when another thread has died.
 //
-// What loses its power tells nobody, and answers nothing: the others learn of it when the power is back, as of a connection that a machine
-// resets after its boot. Only the supervisors know at once, who stand outside of the cluster.
+// A machine that loses power sends no notifications or replies. The other threads find out when its power returns, as
+// when a rebooted machine resets old connections. Only the supervisors, which are outside the cluster, are notified
+// immediately.
 
 import { ownerOf } from '../actor/index.js'
 import type { SimThread } from './thread.js'
 import type { World } from './world.js'
 
 export const powerLost = 'power lost'
-const lostUs = 400 // Until a thread hears that another one died, as measured on worker threads.
+const lostUs = 400 // The time until a thread is notified that another has died, as measured on real worker threads.
 const supervisorsThread = 'root/main'
 
 export class Notices {
@@ -19,14 +20,14 @@ export class Notices {
     this.#world = world
   }
 
-  /** Those actors ended with that thread. */
+  /** Reports that a thread has died, together with the given actors. */
   ended(thread: SimThread, addresses: readonly string[], reason: string): void {
     if (addresses.length === 0) return
     if (reason === powerLost) this.#untold.set(thread, addresses)
     this.#tell(thread, addresses, reason, ({ name }) => reason !== powerLost || name === supervisorsThread)
   }
 
-  /** The power of that thread, or of that machine, is back. */
+  /** Sends the delayed notifications for the named thread or machine, whose power has returned. */
   powered(name: string): void {
     for (const [thread, addresses] of this.#untold) {
       if (thread.name !== name && thread.machine.name !== name) continue

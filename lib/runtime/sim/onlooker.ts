@@ -1,4 +1,4 @@
-// Onlooker: somebody who sees all that happens in a world and changes nothing: a run and its hash are the same with and without one.
+// An observer receives a record of everything that happens in a simulated world. Observing does not change the run or its hash.
 
 import type { Envelope, Facts, Occasion, Tracer } from '../actor/index.js'
 import {
@@ -17,11 +17,14 @@ import type { World } from './world.js'
 
 export interface Onlooker {
   record(record: TraceRecord): void
-  /** Beside its record: what a message holds, which is not to be changed. */
+  /** Called in addition to `record` with the full envelope of a delivered message. The envelope must not be modified. */
   message?(record: MessageRecord, envelope: Envelope): void
-  /** It is told the `details` of actors after each turn that changes them. */
+  /** If set, the observer receives an actor's `details` after each turn that changes them. */
   readonly wantsDetails?: boolean
-  /** A message leaves for another thread. Calling `drop` loses it, and so does change the run; false: it has arrived. */
+  /**
+   * Called when a message is sent to another thread. Calling `drop` loses the message, which does change the run.
+   * `drop` returns false if the message has already arrived.
+   */
   readonly leaves?: ((envelope: Envelope, drop: () => boolean) => void) | undefined
 }
 
@@ -30,18 +33,18 @@ interface Flight {
   readonly cause: number
 }
 
-/** Needs a limit because messages that die in the mailbox of a dead actor are never reported. */
+/** Limits the number of tracked messages, because those left in the mailbox of a dead actor are never reported and would accumulate. */
 const flightsMax = 100_000
 
-/** The world as its onlooker is told of it. */
+/** Converts the events of a world into records for its observer. */
 export class Observation {
   readonly #onlooker: Onlooker
-  #flights = new Map<number, Flight>() // By stamp.
+  #flights = new Map<number, Flight>() // The messages in flight, by stamp.
   #former = new Map<number, Flight>() // Older messages, dropped all at once because deleting them one by one makes a Map slow.
   readonly #causes = new Map<string, number>() // The message that each actor handled last.
-  readonly #spawned = new Map<string, number>() // The same, of the parents of those that are about to start.
+  readonly #spawned = new Map<string, number>() // For each actor that is about to start, the message that its parent handled last.
   readonly #actors = new Map<string, ActorRecord>()
-  readonly #details = new Map<string, string>() // As they were told last.
+  readonly #details = new Map<string, string>() // The last reported details of each actor, as JSON.
   readonly #world: World
   #network = ''
   #idLast = 0
@@ -79,7 +82,7 @@ export class Observation {
 
   readonly lost = (envelope: Envelope): void => void this.#arrived(envelope, this.#nowUs, true)
 
-  // What an actor does at the end of a batch comes of what it handled in it.
+  // A `settled` turn keeps the current cause, because it results from the messages that the actor handled in the batch.
   #began(address: string, occasion: Occasion, cause: number): void {
     if (occasion === 'settled') return
     const known = cause > 0 ? cause : occasion === 'start' ? (this.#spawned.get(address) ?? 0) : 0
@@ -88,20 +91,20 @@ export class Observation {
     else this.#causes.delete(address)
   }
 
-  /** That actor is to start in another thread: what it does first comes of what its parent did. */
+  /** Records that an actor will start in another thread, so that its first turn inherits the cause of its parent's turn. */
   spawned(parent: string, address: string): void {
     const cause = this.#causes.get(parent)
     if (cause !== undefined) this.#spawned.set(address, cause)
   }
 
-  /** A message that came twice is told twice, the second time as one of its own. */
+  /** Reports a delivered or lost message and returns its ID. A duplicate is reported separately, with a new ID. */
   #arrived(envelope: Envelope, atUs: number, isLost: boolean): number {
     const { from, to, kind, type, body, id: request, stamp = 0 } = envelope
     const flight = this.#flights.get(stamp) ?? this.#former.get(stamp)
     const id = flight === undefined ? ++this.#idLast : stamp
     if (!this.#flights.delete(stamp)) this.#former.delete(stamp)
     const { sentUs, cause } = flight ?? { sentUs: atUs, cause: 0 }
-    // What is lost at once is known to be before it would have left.
+    // An immediate loss can be reported before the message's departure time, so clamp the time.
     const times = { atUs: Math.max(atUs, sentUs), sentUs }
     const isOwn = kind !== 'failure' && [from, to].every(address => this.#actors.get(address)?.actor.startsWith('own:'))
     const text = isOwn ? literalDigest(body) : digest(body)
@@ -112,7 +115,7 @@ export class Observation {
     return id
   }
 
-  // What has a state ------------------------------------------------------------------------------------
+  // State changes ---------------------------------------------------------------------------------------
 
   started(address: string, actor: string, thread: string): void {
     this.#tell({ what: 'actor', atUs: this.#nowUs, address, actor, thread, state: 'running', reason: '', facts: {} })
@@ -128,7 +131,7 @@ export class Observation {
     this.#details.delete(address)
   }
 
-  /** Between two turns of that thread. */
+  /** Reports the actor details that have changed. Call this between the thread's turns. */
   look(thread: SimThread): void {
     if (this.#onlooker.wantsDetails !== true) return
     thread.dispatcher?.activities.details((address, details, onHostMs) => {
@@ -157,7 +160,7 @@ export class Observation {
     this.#onlooker.record({ what: 'deed', atUs, deed, text, targets, isHarm })
   }
 
-  /** After a fault, or the end of one: who is paused, which ways are cut or slow. */
+  /** Reports which actors are paused and which links are cut or slow. Call this after a fault starts or ends. */
   survey(): void {
     for (const { address, state } of [...this.#actors.values()]) {
       if (state === 'down') continue

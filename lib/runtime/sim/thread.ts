@@ -1,8 +1,9 @@
-// Thread: a simulated worker thread: the shell of a dispatcher. It exists, by name, before its dispatcher is started
-// and after it ended; each start is a new generation.
+// Simulates a worker thread and acts as the host of its dispatcher. The object exists before the thread starts and
+// after it ends. Each start is a new generation.
 //
-// Guarantee: a batch is what arrived up to one instant; its turns take virtual time, and what arrives meanwhile waits.
-// Nothing of a generation that was killed happens after it: its saves, its ports' events and its timers are void.
+// A batch consists of the events that have arrived up to one instant. Its turns take virtual time, and events that
+// arrive meanwhile wait for the next batch. Once a generation is killed, its pending saves, port events and timers
+// never fire.
 
 import {
   type AnyActor,
@@ -26,27 +27,29 @@ import type { Machine } from './machine.js'
 import { Event } from './timeline.js'
 import type { World } from './world.js'
 
-const turnsPerBatch = 256 // Before other threads have their say.
+const turnsPerBatch = 256 // A thread yields to other threads after this many turns.
 
 export class SimThread implements Shell, ChainMember<SimThread> {
   readonly name: string
   readonly machine: Machine
   readonly links = new Map<SimThread, Link>()
-  /** Actors that are to start here and have not: address -> what stands for this one start. */
+  /** Maps the address of each actor that is about to start here to a token that identifies that start. */
   readonly expected = new Map<string, object>()
   dispatcher: Dispatcher | undefined
   generation = 0
   starting = false
-  held = false // Paused.
+  held = false // Whether a fault has paused the thread.
   /** Set by an interceptor that is about to kill the thread. From then on, nothing that the thread does has an effect. */
   isHalted = false
   touched = false
-  next: SimThread | undefined // The link in the chain of touched threads.
-  /** When the last of those that can be reached has heard of the end of a generation: a notice that came
-   * after the next one began would be taken for its end. */
+  next: SimThread | undefined // The next thread in the world's queue of scheduled threads.
+  /**
+   * The time by which all reachable threads have been notified that the last generation ended. The next generation
+   * starts later, because otherwise the notification would be taken to refer to it.
+   */
   toldUs = 0
   readonly #inbox = new Chain<Event>()
-  #spentUs = 0 // By the turns of this batch.
+  #spentUs = 0 // The virtual time that the turns of the current batch have used.
   #busyUntilUs = 0
   #armedReal = 0
   #armedCluster = 0
@@ -68,9 +71,9 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     })
   }
 
-  // What comes in --------------------------------------------------------------------------------------
+  // Incoming events ------------------------------------------------------------------------------------
 
-  /** An envelope, or a call to be made in order with envelopes. */
+  /** Accepts an event, which is either an envelope or a callback to run in order with the envelopes. */
   arrived(event: Event): void {
     if (this.dispatcher !== undefined || this.starting) {
       this.#inbox.push(event)
@@ -83,12 +86,12 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     else this.#world.observation?.lost(event.envelope)
   }
 
-  /** Makes a call in the next batch. */
+  /** Runs a callback in the next batch. */
   job(call: () => void): void {
     this.arrived(new Event(undefined, undefined, call))
   }
 
-  /** Starts the thread if it does not run, and the actor in it. */
+  /** Starts an actor in this thread, first starting the thread if necessary. */
   host(token: object, address: string, actor: AnyActor, args: unknown, parent: string | undefined): void {
     const start = (): void => {
       if (this.expected.get(address) !== token) return // The thread was killed meanwhile.
@@ -113,7 +116,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     })
   }
 
-  /** Ends this generation at once. Answers the addresses that lived in it. */
+  /** Ends the current generation immediately. Returns the addresses of the actors that were running or about to start. */
   kill(): string[] {
     const addresses = [...this.expected.keys()]
     for (const address of this.dispatcher?.addresses() ?? []) if (!isPort(address)) addresses.push(address)
@@ -151,7 +154,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     this.#touch()
   }
 
-  /** A clock of the machine was changed. */
+  /** Reschedules the thread's wakeup after one of the machine's clocks has changed. */
   clocksChanged(): void {
     this.#nowUs = -1
     this.#armedReal = -1
@@ -166,7 +169,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     this.#world.touched.push(this)
   }
 
-  /** Called at the end of each instant in which something came in. */
+  /** Runs one batch. It is called at the end of each instant in which the thread received an event. */
   step(): void {
     const { dispatcher } = this
     if (dispatcher === undefined || this.held) return
@@ -214,9 +217,9 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     else timeline.plan(this.#alarm, Math.max(atUs, this.#busyUntilUs))
   }
 
-  // What goes out --------------------------------------------------------------------------------------
+  // Undeliverable messages -----------------------------------------------------------------------------
 
-  /** Answers for an actor that does not run here, as the dispatcher of a running thread does. */
+  /** Rejects a message to an actor that is not running here, in the same way as a dispatcher would. */
   #refuse(envelope: Envelope): void {
     const detail = `no actor ${envelope.to}`
     switch (envelope.kind) {
@@ -239,7 +242,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     this.send(failure)
   }
 
-  // Shell ----------------------------------------------------------------------------------------------
+  // Host interface for the dispatcher ------------------------------------------------------------------
 
   nowMs(): number {
     if (this.#nowUs !== this.#world.timeline.nowUs) this.#read()
@@ -291,7 +294,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     return world.network.send(link, world.onWire(envelope), this.departUs())
   }
 
-  /** When what is sent now leaves: after the turns so far. */
+  /** Returns the departure time for a message sent now, which is after the turns that the batch has run so far. */
   departUs(): number {
     return this.#world.timeline.nowUs + this.#spentUs
   }
@@ -339,7 +342,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     this.#touch()
   }
 
-  beforeTurn(): void {} // Pauses are faults, and faults happen between batches.
+  beforeTurn(): void {} // Nothing is needed here, because the simulator pauses threads only between batches.
 
   port(kind: string): PortFactory | undefined {
     const make = this.#world.options.ports?.[kind]

@@ -1,14 +1,17 @@
-// Timeline: virtual time and what is to happen in it. Integer microseconds; what falls due at one instant
-// happens in the order it was planned.
+// The timeline holds the current virtual time, in whole microseconds, and the queue of future events. Events that are
+// due at the same instant run in the order in which they were scheduled.
 
 import type { Envelope } from '../actor/index.js'
 import { type ChainMember, Heap, type HeapMember } from '../std/index.js'
 import type { Link } from './link.js'
 
-/** An envelope that arrives over a link, or a call. One shape, since there is one for every message. */
+/**
+ * An event is either the arrival of an envelope over a link, or a callback. Both use one object shape for speed, since
+ * every message creates an event.
+ */
 export class Event implements HeapMember, ChainMember<Event> {
   heapIndex = -1
-  next: Event | undefined // In the inbox where it has arrived.
+  next: Event | undefined // The next event in the receiving thread's inbox.
   atUs = 0
   order = 0
   readonly link: Link | undefined
@@ -26,11 +29,11 @@ const earlier = (a: Event, b: Event): boolean => a.atUs < b.atUs || (a.atUs === 
 
 export class Timeline {
   nowUs = 0
-  happened = 0 // Events so far.
+  happened = 0 // The number of events that have run so far.
   #order = 0
   readonly #heap = new Heap<Event>(earlier)
 
-  /** When something happens next; Infinity when nothing ever does. */
+  /** The time of the next event, or Infinity if there is none. */
   get nextUs(): number {
     return this.#heap.peek()?.atUs ?? Number.POSITIVE_INFINITY
   }
@@ -55,7 +58,7 @@ export class Timeline {
     this.#heap.remove(event)
   }
 
-  /** The next event, and moves time to it. */
+  /** Removes the next event, advances the time to it, and returns it. */
   next(): Event {
     const event = this.#heap.pop() as Event
     this.nowUs = event.atUs

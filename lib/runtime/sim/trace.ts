@@ -1,7 +1,7 @@
-// Trace: what happened, as a running hash (equal seeds must give equal hashes) and as counters.
+// Summarizes a simulated run as event counters and a running hash. Runs with the same seed must have the same hash.
 //
-// The hash takes in the time and the outside of every envelope handled, the scalars in its body, and every log.
-// It does not take in values nested deeper: a difference there shows in some later envelope, or matters to nobody.
+// The hash covers every log record and, for each handled envelope, its time, its header and the top-level scalars of
+// its body. Deeper values are left out, because any difference that matters shows up in a later envelope.
 
 import type { Envelope, Facts } from '../actor/index.js'
 
@@ -14,13 +14,13 @@ export interface LogRecord {
 
 export type LogListener = (record: LogRecord) => void
 
-/** Is told what actors show and when they die. Unlike an onlooker it costs nothing for each message. */
+/** Is notified when actors publish facts or exit. Unlike a world observer, it adds no cost per message. */
 export interface Witness {
   shown(address: string, facts: Facts): void
   ended(address: string, reason: string): void
 }
 
-const namesMax = 65536 // Cached hashes of addresses and message names.
+const namesMax = 65536 // The most hashes of addresses and message names to cache.
 
 export class Trace {
   witness: Witness | undefined
@@ -30,7 +30,7 @@ export class Trace {
   #low = 0x811c9dc5
   #high = 0x9e3779b9
 
-  /** 64 bits, in hexadecimal. */
+  /** The 64-bit hash of the run so far, in hexadecimal. */
   get hash(): string {
     return (this.#high >>> 0).toString(16).padStart(8, '0') + (this.#low >>> 0).toString(16).padStart(8, '0')
   }
@@ -67,7 +67,7 @@ export class Trace {
     this.#time(nowUs)
     this.#mix(this.#name(address))
     this.#mix(this.#name(event))
-    // Stacks name files and lines: they differ between builds, not between runs.
+    // A `failed` record contains a stack trace, whose files and lines differ between builds, so its fields are not hashed.
     if (event !== 'failed') this.#value(fields, 2)
     if (this.#listeners.length === 0) return
     const record: LogRecord = { atUs: nowUs, address, event, fields }
@@ -103,7 +103,7 @@ export class Trace {
     }
   }
 
-  // Two lanes of 32 bits with unlike steps: FNV-1a in one, a rotate and multiply in the other.
+  // The two 32-bit halves use different steps: FNV-1a for the low half, and multiply and rotate for the high half.
   #mix(x: number): void {
     const bits = x | 0
     this.#low = Math.imul(this.#low ^ bits, 0x01000193)

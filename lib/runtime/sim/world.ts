@@ -1,7 +1,8 @@
-// World: a whole cluster in one thread, under virtual time, from one seed.
+// A world simulates a whole cluster in one thread, in virtual time, from one seed.
 //
-// Guarantee: the same seed, options and calls give the same run, and so the same `trace.hash`, on every machine.
-// It runs the same dispatcher as the real host does. What it does not do: run two turns at once, hang, or run out of memory.
+// The same seed, options and calls produce the same run, and therefore the same `trace.hash`, on every computer. A
+// world uses the same dispatcher as the real host. It does not simulate turns that run in parallel, hang or run out of
+// memory.
 
 import {
   type AnyActor,
@@ -29,7 +30,7 @@ import type { SimThread } from './thread.js'
 import { Timeline } from './timeline.js'
 import { type LogListener, Trace } from './trace.js'
 
-/** What a simulated port may use. All of it ends with the generation of the thread. */
+/** The services available to a simulated port. They are valid until the port's thread exits. */
 export interface PortServices {
   readonly random: Random
   readonly world: World
@@ -38,14 +39,20 @@ export interface PortServices {
   after(delayUs: number, call: () => void): void
 }
 
-/** Makes the port of an actor. `post` brings a message to the port from outside any turn. */
+/** Creates a simulated port for an actor. `post` sends a message to the port from outside a turn. */
 export type PortMaker = (owner: string, post: (type: string, body: unknown) => void, services: PortServices) => AnyActor
 
-/** How bodies go from actor to actor; drawn for a run, which is the same in each way unless somebody changes what was sent. */
+/**
+ * Controls how message bodies are passed between actors. Each run picks one mode at random. The mode makes no
+ * difference unless an actor modifies a message after it was sent.
+ */
 export interface Handover {
-  /** Packs and unpacks a body as the wire does. Absent: bodies are frozen, and what does not freeze is copied. */
+  /**
+   * Encodes and decodes a body as the real transport does. If absent, bodies are frozen, and values that cannot be
+   * frozen are copied.
+   */
   readonly wireCopy?: (body: unknown) => unknown
-  /** The share of seeds in which all bodies between threads are copied this way and frozen. Default: 0.1. */
+  /** The fraction of seeds in which all bodies between threads are copied with `wireCopy` and frozen. The default is 0.1. */
   readonly wireCopyShare?: number
   /** The share of seeds in which bodies are frozen. The other seeds pass them unchanged, which is fastest. Default: 0.2. */
   readonly freezeShare?: number
@@ -54,24 +61,24 @@ export interface Handover {
 export interface WorldOptions {
   readonly seed: number
   readonly handover?: Handover
-  /** By kind. A world has no port that it is not handed. */
+  /** The port implementations, by kind. A world has no built-in ports. */
   readonly ports?: Readonly<Record<string, PortMaker>>
   readonly network?: Partial<NetworkOptions>
   readonly disk?: Partial<DiskOptions>
-  /** How long a thread takes to start. */
+  /** The range of time that a thread takes to start. */
   readonly startUsMin?: number
   readonly startUsMax?: number
   readonly clusterStartMs?: number
-  /** Who is told of all that happens. */
+  /** Receives a record of everything that happens in the world. */
   readonly onlooker?: Onlooker | undefined
 }
 
-/** The machine of supervisors and clients: no fault befalls it, and nothing is lost on the way to it. */
+/** The machine that runs supervisors and clients. It is exempt from faults, and messages to it are never lost. */
 export const rootMachine = 'root'
 
 const clusterStartMsDefault = 1_767_225_600_000 // 2026-01-01T00:00:00Z
 const advanceStepMs = 1000
-// What a turn costs is drawn from this range.
+// Each turn takes a random amount of virtual time in this range.
 const turnUsMin = 2
 const turnUsMax = 20
 
@@ -90,7 +97,7 @@ export class World {
   readonly cluster: Clock
   readonly machines = new Map<string, Machine>()
   readonly random: Random
-  /** Whoever changes what was sent fails. */
+  /** Whether message bodies are frozen in this run, so that modifying a sent message throws. */
   readonly freezes: boolean
   readonly observation: Observation | undefined
   readonly touched = new Chain<SimThread>()
@@ -126,7 +133,7 @@ export class World {
     return this.timeline.nowUs / 1000
   }
 
-  /** Runs everything that happens until then. */
+  /** Runs the simulation until virtual time reaches `untilMs`. */
   run(untilMs: number): void {
     const untilUs = Math.round(untilMs * 1000)
     this.#step()
@@ -134,7 +141,7 @@ export class World {
     if (this.timeline.nowUs < untilUs) this.timeline.nowUs = untilUs
   }
 
-  /** Runs until the predicate holds; false if it did not by then. It is asked after every instant. */
+  /** Runs until the predicate is true, checking it after every instant. Returns false if virtual time reaches `limitMs` first. */
   runUntil(predicate: () => boolean, limitMs: number): boolean {
     const limitUs = Math.round(limitMs * 1000)
     this.#step()
@@ -148,7 +155,7 @@ export class World {
     return true
   }
 
-  /** Has the call made at that time, or now if it has passed. */
+  /** Schedules a callback at a virtual time, or at the current time if that has passed. */
   at(ms: number, call: () => void): void {
     this.timeline.call(Math.round(ms * 1000), call)
   }
@@ -179,7 +186,7 @@ export class World {
     this.observation?.clock()
   }
 
-  /** Advances the cluster clock in steps, so that what falls due on the way runs in its order. */
+  /** Advances the cluster clock in steps, so that the timers that become due fire in the right order. */
   advanceCluster(byMs: number): void {
     if (byMs <= 0) return
     this.cluster.jump(Math.min(byMs, advanceStepMs))
@@ -188,7 +195,10 @@ export class World {
     if (byMs > advanceStepMs) this.timeline.call(this.timeline.nowUs + 1000, () => this.advanceCluster(byMs - advanceStepMs))
   }
 
-  /** By machine; all others are set right. It comes on top of what a nemesis does to `Machine.real` and `Machine.wall`. */
+  /**
+   * Sets the clock faults of the given machines and clears all others. They add to the changes that a nemesis makes to
+   * `Machine.real` and `Machine.wall`.
+   */
   setClocks(conditions: Readonly<Record<string, ClockCondition>>): void {
     this.clockSettings = clockSettingsOf(conditions, this.clockSettings, this.cluster.at(this.timeline.nowUs))
     for (const { threads } of this.machines.values())
@@ -224,7 +234,7 @@ export class World {
     this.#startRoot(root)
   }
 
-  /** Starts again what `start` started there and what does not run. */
+  /** Restarts the matching top-level actors (those started with `start`) that are not running. */
   restart(where: (root: { readonly address: string; readonly thread: string }) => boolean): void {
     for (const root of this.#roots.values()) {
       if (where(root) && !this.#places.has(root.address) && this.machine(machineOf(root.thread)).up) this.#startRoot(root)
@@ -243,7 +253,7 @@ export class World {
     return this.#places.has(address)
   }
 
-  /** Where that actor, or the owner of that port, runs or is about to. */
+  /** Returns the thread in which an actor is running or about to start. For a port, this is the owner's thread. */
   place(address: string): SimThread | undefined {
     const thread = this.#places.get(address)
     return thread === undefined && isPort(address) ? this.#places.get(ownerOf(address)) : thread
@@ -258,7 +268,7 @@ export class World {
     thread?.job(() => thread.dispatcher?.stop(address, reason))
   }
 
-  /** Sends from outside, as an actor that no fault befalls. */
+  /** The default client for sending messages from outside the cluster. Faults do not affect it. */
   get client(): Client {
     this.#client ??= this.newClient(`${rootMachine}/client`)
     return this.#client
@@ -276,7 +286,7 @@ export class World {
     this.trace.listen(listener)
   }
 
-  // Death ----------------------------------------------------------------------------------------------
+  // Crashes and restarts -------------------------------------------------------------------------------
 
   killActor(address: string, reason = 'killed'): void {
     const thread = this.#places.get(address)
@@ -317,7 +327,7 @@ export class World {
     this.notices.ended(thread, addresses, reason)
   }
 
-  // What threads call ----------------------------------------------------------------------------------
+  // Methods called by threads --------------------------------------------------------------------------
 
   newLife(): number {
     return ++this.#lives
@@ -339,7 +349,7 @@ export class World {
     return own === body ? envelope : { ...envelope, body: own }
   }
 
-  /** What arrives of it elsewhere. */
+  /** Returns a value as another thread receives it: copied, frozen or unchanged, depending on the run's mode. */
   #leaving(value: unknown): unknown {
     if (this.#wireCopy !== undefined) return detach(this.#wireCopy(value))
     if (this.options.handover?.wireCopy === undefined) return detach(value)

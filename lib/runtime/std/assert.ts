@@ -1,16 +1,16 @@
-// Assertions: an invariant that does not hold is a bug of ours, never of the caller's.
+// Assertions for internal invariants. A failed assertion always indicates a bug in kabuki, never invalid input.
 
 export class AssertionError extends Error {
   override readonly name = 'AssertionError'
 }
 
-/** Throws unless `condition` holds. `facts` are what a reader of the failure needs to see. */
+/** Throws unless `condition` is truthy. `facts` are added to the error message to help with debugging. */
 export function assert(condition: unknown, invariant: string, facts?: Readonly<Record<string, unknown>>): asserts condition {
   if (condition) return
   throw new AssertionError(facts === undefined ? invariant : `${invariant}: ${describe(facts)}`)
 }
 
-/** The `default` of a complete switch: adding a case that is not handled does not compile. */
+/** Call this in the `default` of an exhaustive switch, so that an unhandled case is a compile error. */
 export function unreachable(value: never): never {
   throw new AssertionError(`unreachable: ${describe(value)}`)
 }

@@ -1,6 +1,6 @@
-// Bytes: what a Uint8Array lacks in pure code, which has no Buffer.
+// Operations on `Uint8Array` for platform-independent code, which cannot use Node's `Buffer`.
 
-/** A single part is returned as it is, not copied. */
+/** Concatenates byte arrays. A single array is returned without being copied. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   if (parts.length === 1) return parts[0] as Uint8Array
   let length = 0
@@ -14,7 +14,7 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return bytes
 }
 
-/** -1, 0 or 1, as Go's bytes.Compare. */
+/** Returns -1, 0 or 1, like Go's `bytes.Compare`. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const shared = Math.min(a.length, b.length)
   for (let at = 0; at < shared; at++) if (a[at] !== b[at]) return Math.sign((a[at] as number) - (b[at] as number))
@@ -25,9 +25,9 @@ export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => a === b || 
 
 export const hexOf = (bytes: Uint8Array): string => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('')
 
-const chunkBytes = 8192 // The engine's stack limits the arguments of one call.
+const chunkBytes = 8192 // The stack size limits the number of arguments in one call.
 
-/** One character for each byte, as `atob` gives and `btoa` takes. */
+/** Returns a string with one character per byte, which is the format that `atob` and `btoa` use. */
 export function binaryText(bytes: Uint8Array): string {
   let text = ''
   for (let at = 0; at < bytes.length; at += chunkBytes) text += String.fromCharCode(...bytes.subarray(at, at + chunkBytes))

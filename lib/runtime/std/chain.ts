@@ -1,4 +1,5 @@
-// Chain: what waits in line, first in, first out, linked through its members: to wait costs no memory. A member is in one chain at a time.
+// An intrusive FIFO queue. The elements hold the links themselves, so enqueueing allocates nothing. An element can be
+// in only one queue at a time.
 
 export interface ChainMember<M> {
   next: M | undefined
@@ -23,7 +24,7 @@ export class Chain<M extends ChainMember<M>> {
     this.#last = member
   }
 
-  /** The first of all there are, to be followed by `unlink` while others come in here. */
+  /** Empties the queue and returns the first of the removed nodes. Walk them with `unlink`. New nodes can be pushed meanwhile. */
   take(): M | undefined {
     const first = this.#first
     this.#first = undefined
@@ -32,7 +33,7 @@ export class Chain<M extends ChainMember<M>> {
   }
 }
 
-/** Takes a member out of what was taken. Answers the one behind it. */
+/** Unlinks a node from the list that `take` returned, and returns the next node. */
 export function unlink<M extends ChainMember<M>>(member: M): M | undefined {
   const { next } = member
   member.next = undefined

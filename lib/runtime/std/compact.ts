@@ -1,15 +1,20 @@
-// Compact: bytes in fewer bytes, for what is large, kept for long and seldom read. Text that repeats itself, as schemas do, takes a tenth.
+// Compresses data that is large, long-lived and rarely read. Repetitive text, such as schemas, shrinks to about a
+// tenth.
 //
-// After LZ77: literal bytes as they are, and copies of what came before, however far back: the versions of one schema are a megabyte apart.
-// length                            of the whole
-// then, until it is reached         count of literals, the literals, length of a copy, how far back it begins
-// Numbers have seven bits a byte. `expanded` throws a RangeError at bytes that `compacted` never gave.
+// The format is based on LZ77. A match can refer back any distance, because the versions of one schema can be a
+// megabyte apart. The data starts with the uncompressed length. These fields then repeat until that length is reached:
+// the literal count, the literal bytes, the match length and the match distance.
+//
+// Numbers are varints with seven bits per byte. `expanded` throws a `RangeError` on malformed input.
 
-const matchMin = 8 // A shorter copy takes as much as it saves.
+const matchMin = 8 // A shorter match takes as many bytes to encode as it saves.
 const slots = 1 << 16
-const skipShift = 6 // What does not repeat itself is passed over ever faster.
+const skipShift = 6 // Controls how quickly the search step grows in data that has no matches.
 
-/** By hash, where those bytes stood last. The same for every call, since it is large and each call is done before the next. */
+/**
+ * Maps the hash of eight bytes to the offset where they last occurred. All calls share this table, because it is large
+ * and calls never overlap.
+ */
 const last = new Int32Array(slots)
 
 export function compacted(bytes: Uint8Array): Uint8Array {
@@ -40,10 +45,10 @@ export function compacted(bytes: Uint8Array): Uint8Array {
   return out.taken()
 }
 
-/** The length of the result of `expanded`. */
+/** Returns the uncompressed length without decompressing the data. */
 export const expandedLength = (compact: Uint8Array, from = 0): number => new Input(compact, from).number()
 
-/** `from`: where the compact bytes begin. `bytesMax`: only the beginning. */
+/** Decompresses the data that starts at offset `from`. The output stops after `bytesMax` bytes. */
 export function expanded(compact: Uint8Array, from = 0, bytesMax: number = Number.POSITIVE_INFINITY): Uint8Array {
   const input = new Input(compact, from)
   const whole = input.number()
@@ -59,7 +64,8 @@ export function expanded(compact: Uint8Array, from = 0, bytesMax: number = Numbe
     const back = input.number()
     if (back < 1 || back > at || length < 1) throw new RangeError('compact bytes copy what is not there')
     if (back >= length && length > copiedByHandMax) bytes.copyWithin(at, at - back, at - back + length)
-    else for (let to = at; to < at + length; to++) bytes[to] = bytes[to - back] as number // It may copy what it writes.
+    // Copy byte by byte, because the match may overlap its own output.
+    else for (let to = at; to < at + length; to++) bytes[to] = bytes[to - back] as number
     at += length
   }
   return bytes
@@ -93,7 +99,7 @@ class Input {
     throw new RangeError('compact bytes end too early')
   }
 
-  /** Gives where it was. */
+  /** Skips `count` bytes and returns the offset at which they start. */
   skip(count: number): number {
     const at = this.#at
     this.#at += count

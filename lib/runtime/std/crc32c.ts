@@ -1,10 +1,10 @@
-// CRC-32C (Castagnoli): the checksum of the log and of snapshots. Slicing by eight, since it is on the path of every write:
-// about 1.5 GB/s, where a byte at a time gives 350 MB/s.
+// Computes CRC-32C (Castagnoli), the checksum of the log and of snapshots. Every write needs it, so it uses the
+// slicing-by-8 algorithm, which reaches about 1.5 GB/s compared with 350 MB/s for one byte at a time.
 
 const polynomialReflected = 0x82f63b78
-let tables: Int32Array | undefined // Made when first needed: most threads never do.
+let tables: Int32Array | undefined // The tables are built on first use, because most threads never need them.
 
-/** The checksum of `bytes[start, end)`. To checksum in pieces, hand the checksum so far as `sum`. */
+/** Returns the checksum of `bytes[start, end)`. To checksum data in chunks, pass the previous result as `sum`. */
 export function crc32c(bytes: Uint8Array, start = 0, end: number = bytes.length, sum = 0): number {
   tables ??= buildTables()
   const t = tables
@@ -28,7 +28,7 @@ export function crc32c(bytes: Uint8Array, start = 0, end: number = bytes.length,
   return ~crc >>> 0
 }
 
-/** Table k, at 256 k, moves a byte k places further through the register. */
+/** Builds the eight lookup tables. Table k starts at index 256 * k and holds the CRC of each byte followed by k zero bytes. */
 function buildTables(): Int32Array {
   const built = new Int32Array(8 * 256)
   for (let byte = 0; byte < 256; byte++) {

@@ -1,9 +1,9 @@
-// DER: reads the bytes that certificates and their requests are written in (ITU-T X.690): a tag, a length, a content.
+// Parses DER (ITU-T X.690), the encoding of certificates and certificate requests. Each value has a tag, a length and content.
 
 export interface Der<Bytes extends Uint8Array = Uint8Array> {
   readonly tag: number
   readonly content: Bytes
-  /** With its tag and length. */
+  /** The whole encoded value, including its tag and length. */
   readonly bytes: Bytes
 }
 
@@ -20,10 +20,10 @@ export const derTags = {
   set: 0x31
 } as const
 
-const longForm = 0x80 // From here on, the byte says how many bytes the length takes.
+const longForm = 0x80 // If this bit of the first length byte is set, the other bits give the number of length bytes that follow.
 const lengthBytesMax = 4
 
-/** The values that stand one after the other; undefined if they do not fill the bytes exactly. */
+/** Parses consecutive values. Returns undefined unless they fill the input exactly. */
 export function readDer<Bytes extends Uint8Array>(bytes: Bytes): Der<Bytes>[] | undefined {
   const values: Der<Bytes>[] = []
   for (let at = 0; at < bytes.length; ) {

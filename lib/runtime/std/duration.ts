@@ -1,12 +1,12 @@
-// Duration: lengths of time as people write them: `30s`, `5m`, `1h30m`, `250ms`.
+// Parses and formats human-readable durations, such as `30s`, `5m`, `1h30m` and `250ms`.
 
 import { goDurationMs, goUnits } from './go-duration.js'
 
-/** Milliseconds of a duration as Go reads it, or of days; undefined if it is none, or negative. */
+/** Parses a Go duration into milliseconds, and also accepts `d` for days. Returns undefined if the text is invalid or negative. */
 export const parseDuration = (text: string): number | undefined =>
   text.startsWith('-') ? undefined : goDurationMs(text, { ...goUnits, d: 86_400e9 })
 
-/** Short and rounded down: `1.2s`, `3m20s`, `2h5m`, `4d3h`. */
+/** Formats a duration briefly, rounding down: `1.2s`, `3m20s`, `2h5m`, `4d3h`. */
 export function formatDuration(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)}ms`
   if (ms < 10_000) return `${(Math.floor(ms / 100) / 10).toFixed(1)}s`

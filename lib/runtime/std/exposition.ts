@@ -1,4 +1,4 @@
-// Exposition: measurements in the text format that Prometheus reads (version 0.0.4).
+// Formats metrics in the Prometheus text exposition format, version 0.0.4.
 
 export interface Family {
   readonly name: string
@@ -18,7 +18,7 @@ export type Labels = Readonly<Record<string, string>>
 
 export const expositionType = 'text/plain; version=0.0.4; charset=utf-8'
 
-/** In order of their names; those without samples are left out. */
+/** Formats metric families sorted by name. Families without samples are omitted. */
 export function formatFamilies(families: readonly Family[]): string {
   const sorted = families.filter(({ samples }) => samples.length > 0).sort((a, b) => (a.name < b.name ? -1 : 1))
   return sorted.map(formatFamily).join('')
@@ -36,7 +36,7 @@ function formatLabels(labels: Labels): string {
 
 const escaped = (value: string): string => value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
 
-/** How long things took, counted by upstream's limits of its latencies. */
+/** A histogram of durations, with the same buckets as upstream's latency metrics. */
 export class Durations {
   readonly #counts = new Uint32Array(limitsSeconds.length + 1)
   #sumMs = 0

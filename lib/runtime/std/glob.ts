@@ -1,4 +1,4 @@
-// Glob: a pattern of names, in which `*` stands for any characters and `?` for one.
+// Matches names against glob patterns, in which `*` matches any number of characters and `?` matches one.
 
 /** `*` and `?` do not match a slash. */
 export function matchesGlob(glob: string, name: string): boolean {
@@ -6,7 +6,7 @@ export function matchesGlob(glob: string, name: string): boolean {
   return patterns.length === segments.length && patterns.every((pattern, at) => matchesSegment(pattern, segments[at] as string))
 }
 
-/** It goes back only to the last star: a regular expression would take ages over many stars. */
+/** Backtracks only to the last `*`. A regular expression would be extremely slow for a pattern with many of them. */
 function matchesSegment(pattern: string, text: string): boolean {
   let [inPattern, inText, star, afterStar] = [0, 0, -1, 0]
   while (inText < text.length) {

@@ -1,5 +1,5 @@
-// The few deterministic host functions pure code may name. Everything else of the host is absent on
-// purpose (`types: []`): no clock, no chance, no I/O, no promise-returning API.
+// Declares the few deterministic platform APIs that pure code may use. All others are deliberately left out
+// (`types: []`), including clocks, randomness, I/O and APIs that return promises.
 
 declare class TextEncoder {
   encode(text?: string): Uint8Array

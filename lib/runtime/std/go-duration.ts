@@ -1,15 +1,15 @@
-// Go duration: reads `1h2m3.5s` as Go's time.ParseDuration does, to the nanosecond and with its limits.
+// Parses durations such as `1h2m3.5s` like Go's `time.ParseDuration`, with the same nanosecond precision and limits.
 
-/** Nanoseconds, by the name of the unit. */
+/** Maps each unit name to its length in nanoseconds. */
 type Units = Readonly<Record<string, number>>
 
-/** Go takes both the micro sign and the Greek letter. */
+/** Go accepts both the micro sign and the Greek letter mu for microseconds. */
 export const goUnits: Units = { ns: 1, us: 1e3, µs: 1e3, μs: 1e3, ms: 1e6, s: 1e9, m: 60e9, h: 3600e9 }
 
 const limit = 2n ** 63n
-const digitsMax = 19 // As many as the limit has.
+const digitsMax = 19 // The number of decimal digits in 2^63.
 
-/** Nanoseconds; undefined if the text is no duration, or one beyond 64 bits: 292 years. */
+/** Returns nanoseconds, or undefined if the text is invalid or the duration overflows 64 bits (about 292 years). */
 export function parseGoDuration(text: string, units = goUnits): bigint | undefined {
   const rest = text.replace(/^[+-]/, '')
   if (rest === '0') return 0n

@@ -1,7 +1,7 @@
-// Heap: a binary min-heap whose members know their place, so that removing one costs O(log n), not a search.
+// A binary min-heap whose elements store their own index, so that any element can be removed in O(log n) without a search.
 
 export interface HeapMember {
-  heapIndex: number // -1 while outside the heap.
+  heapIndex: number // This is -1 while the element is not in a heap.
 }
 
 export class Heap<M extends HeapMember> {
@@ -16,7 +16,7 @@ export class Heap<M extends HeapMember> {
     return this.#members.length
   }
 
-  /** In no order. */
+  /** All elements, in no particular order. */
   get members(): readonly M[] {
     return this.#members
   }
@@ -45,13 +45,13 @@ export class Heap<M extends HeapMember> {
     this.#place(last, index)
   }
 
-  /** To be called after a member's key changed. */
+  /** Restores the heap order after an element's key has changed. */
   moved(member: M): void {
     if (member.heapIndex >= 0) this.#place(member, member.heapIndex)
   }
 
   #place(member: M, index: number): void {
-    // Never at -1: V8 takes that for a name, and is slow to find that there is none.
+    // Avoid reading index -1, which V8 treats as a property name and looks up slowly.
     if (index > 0 && this.#before(member, this.#members[(index - 1) >> 1] as M)) this.#up(member, index)
     else this.#down(member, index)
   }

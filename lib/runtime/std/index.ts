@@ -1,4 +1,4 @@
-// std: what the language lacks. Imports nothing of ours.
+// General-purpose functions and data structures that JavaScript's standard library lacks. This module imports no other kabuki code.
 
 export { assert, unreachable } from './assert.js'
 export { binaryOfBase64, decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url } from './base64.js'

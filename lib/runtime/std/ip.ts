@@ -1,5 +1,5 @@
-// Ip: addresses and ranges of IPv4 and IPv6 as numbers: four words of 32 bits. An IPv4 address is the last of them, after ::ffff:0:0, as
-// IPv6 maps it (RFC 4291, 2.5.5.2). Texts are written as RFC 5952 has them.
+// Parses and formats IPv4 and IPv6 addresses and ranges. An address is stored as four 32-bit words. An IPv4 address is
+// stored in its IPv4-mapped IPv6 form, `::ffff:a.b.c.d` (RFC 4291, section 2.5.5.2). Formatting follows RFC 5952.
 
 export type Ip = readonly [number, number, number, number]
 
@@ -10,7 +10,7 @@ export interface IpRange {
 }
 
 const mapped = 0xffff
-// No leading zeros: some read them as octal.
+// Leading zeros are rejected, because some parsers treat them as octal.
 const fourBytes = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/
 const hexGroup = /^[\da-f]{1,4}$/i
 
@@ -18,16 +18,16 @@ export type IpFamily = 'IPv4' | 'IPv6'
 
 export const familyOf = (text: string): IpFamily => (text.includes(':') ? 'IPv6' : 'IPv4')
 
-/** `10.0.0.1:80`, `[fd00::1]:80` */
+/** Returns an address such as `10.0.0.1:80` or `[fd00::1]:80`. */
 export const joinHostPort = (host: string, port: number | string): string => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`)
 
-/** The other way; a port that is not there is ''. */
+/** The inverse of `joinHostPort`. A missing port is returned as an empty string. */
 export function splitHostPort(text: string): readonly [host: string, port: string] {
   const [, six, host = text, port = ''] = /^(?:\[(.*)\]|([^:]*))(?::(\d*))?$/.exec(text) ?? []
   return [six ?? host, port]
 }
 
-/** Undefined: it is no address. */
+/** Returns undefined if the text is not a valid IP address. */
 export function parseIp(text: string): Ip | undefined {
   if (text.includes(':')) return parseSix(text)
   const word = parseFour(text)
@@ -36,7 +36,7 @@ export function parseIp(text: string): Ip | undefined {
 
 export const isFour = ([first, second, third]: Ip): boolean => first === 0 && second === 0 && third === mapped
 
-/** With `family`, an IPv4 address that was written as one of IPv6 stays so. */
+/** Formats an address. If `family` is IPv6, an IPv4-mapped address stays in IPv6 notation. */
 export function formatIp(ip: Ip, family?: IpFamily): string {
   if (family !== 'IPv6' && isFour(ip)) return [24, 16, 8, 0].map(shift => (ip[3] >>> shift) & 255).join('.')
   const groups = ip.flatMap(word => [word >>> 16, word & 0xffff])
@@ -45,7 +45,7 @@ export function formatIp(ip: Ip, family?: IpFamily): string {
   return count < 2 ? text(groups) : `${text(groups.slice(0, from))}::${text(groups.slice(from + count))}`
 }
 
-/** `10.0.0.0/16`, `fd00::/108`; an address alone is a range of one. Undefined: it is none. */
+/** Parses a range such as `10.0.0.0/16` or `fd00::/108`, or a single address. Returns undefined if the text is invalid. */
 export function parseIpRange(text: string): IpRange | undefined {
   const [address = '', size, ...more] = text.split('/')
   const ip = parseIp(address)
@@ -57,15 +57,18 @@ export function parseIpRange(text: string): IpRange | undefined {
 
 export const isInRange = ({ first, bits }: IpRange, ip: Ip): boolean => isSame(masked(ip, bits), first)
 
-/** An address with the size of its network, as a field of Kubernetes has it. */
+/** An address with a prefix length, as written in a Kubernetes CIDR field. */
 export interface Cidr extends IpRange {
   readonly address: Ip
   readonly family: IpFamily
-  /** The number behind the slash. */
+  /** The prefix length as written after the slash. */
   readonly size: number
 }
 
-/** Unlike all else here, it reads leading zeros, as decimal: older fields take them (k8s.io/utils, ParseCIDRSloppy). */
+/**
+ * Parses a CIDR. Unlike the other parsers here, it accepts leading zeros as decimal, because older Kubernetes fields
+ * allow them (`ParseCIDRSloppy` in k8s.io/utils).
+ */
 export function parseCidr(text: string): Cidr | undefined {
   const plain = text.replace(/(?<=^|[./])0+(?=\d+(?:[./]|$))|(?<=:)0+(?=\d+\.)/g, '')
   const [host = '', size] = plain.split('/')
@@ -73,12 +76,12 @@ export function parseCidr(text: string): Cidr | undefined {
   return address && range && size !== undefined ? { ...range, address, family: familyOf(text), size: Number(size) } : undefined
 }
 
-/** `index`: below 2^32, and below the size of the range. */
+/** Returns the address at `index` in a range. The index must be less than both 2^32 and the size of the range. */
 export const ipAt = ({ first }: IpRange, index: number): Ip => [first[0], first[1], first[2], (first[3] + index) >>> 0]
 
 export const isSame = (one: Ip, other: Ip): boolean => one.every((word, index) => word === other[index])
 
-/** What an address is set aside for, if anything: RFC 6890. */
+/** Returns the special purpose that an address is reserved for, if any (RFC 6890). */
 export function scopeOf(ip: Ip): 'unspecified' | 'loopback' | 'linkLocal' | 'linkLocalMulticast' | 'multicast' | undefined {
   const [first, , , last] = ip
   if (isFour(ip)) {
@@ -129,7 +132,7 @@ function parseSix(text: string): Ip | undefined {
   return [word(0), word(1), word(2), word(3)]
 }
 
-/** Where the first of the longest runs of zeros begins, and how long it is. */
+/** Returns the start and length of the longest run of zeros. In a tie, the first run wins. */
 function longestZeros(groups: readonly number[]): readonly [from: number, count: number] {
   let best: [number, number] = [0, 0]
   for (let from = 0; from < groups.length; from++) {

@@ -1,9 +1,9 @@
-// Lines: text that keeps to the width of a terminal.
+// Truncates and wraps text to fit a terminal.
 
-/** As much of a line as fits; `…` stands for the rest. */
+/** Truncates a line to `width` characters, ending it with `…` if anything was removed. */
 export const fitted = (text: string, width: number): string => (text.length <= width ? text : `${text.slice(0, Math.max(0, width - 1))}…`)
 
-/** Broken between words where it is longer; commands in `backticks` stay whole, to be pasted. */
+/** Wraps text between words. Commands in backticks are never split, so that they can be pasted. */
 export function folded(text: string, width: number): string {
   const lines = ['']
   for (const word of text.match(/\n|(?:`[^`\n]*`|\S)+/g) ?? []) {
@@ -15,7 +15,7 @@ export function folded(text: string, width: number): string {
   return lines.join('\n')
 }
 
-/** Words with commas between, after a heading, in as many lines as they need; those after the first begin below the words. */
+/** Formats a heading followed by a comma-separated list. Wrapped lines are indented to align with the first item. */
 export function listed(heading: string, words: readonly string[], width: number): string {
   const lines: string[] = []
   let line = heading
@@ -30,13 +30,13 @@ export function listed(heading: string, words: readonly string[], width: number)
   return [...lines, line].join('\n').trimEnd()
 }
 
-/** `1 fault`, `2 faults` */
+/** Formats a count with its noun, such as `1 fault` or `2 faults`. */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 /** The first `max` lines, and then a line such as `and 3 more`, followed by `hint`. */
 export const firstLines = (lines: readonly string[], max: number, hint = ''): readonly string[] =>
   lines.length <= max ? lines : [...lines.slice(0, max), `and ${lines.length - max} more${hint}`]
 
-/** `a, b, c and 3 more` */
+/** Joins the first `max` names and counts the rest, as in `a, b, c and 3 more`. */
 export const firstNames = (names: readonly string[], max: number): string =>
   `${names.slice(0, max).join(', ')}${names.length > max ? ` and ${names.length - max} more` : ''}`

@@ -1,13 +1,16 @@
-// Lists: those that a map keeps, and those that are sorted.
+// Functions for maps of lists and for searching sorted lists.
 
-/** Appends to the list under that key, which is begun if there is none. */
+/** Appends a value to the list stored under `key`, creating the list if necessary. */
 export function addTo<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
   const list = lists.get(key)
   if (list === undefined) lists.set(key, [value])
   else list.push(value)
 }
 
-/** The first place below `length` from which on it holds, or else `length`: a binary search, as Go's sort.Search. */
+/**
+ * Returns the smallest index for which the predicate is true, or `length` if there is none, like Go's `sort.Search`.
+ * The predicate must also be true for all later indexes.
+ */
 export function firstPlace(length: number, holds: (place: number) => boolean): number {
   let low = 0
   let high = length

@@ -1,8 +1,8 @@
-// Own keys: reads and writes a plain object as a map whose keys a user chose.
+// Safely reads and writes a plain object that is used as a map with user-supplied keys.
 //
-// Every object inherits `constructor`, `toString` and other properties, so `labels[key]` finds a label that nobody set. An assignment to
-// `__proto__` replaces the prototype and stores nothing. Spreads, `Object.fromEntries` and `{ [key]: value }` are safe; `in` and
-// `Object.assign` are not.
+// Every object inherits `constructor`, `toString` and other properties, so `labels[key]` can find a label that was
+// never set. An assignment to `__proto__` replaces the prototype and stores nothing. Spreads, `Object.fromEntries` and
+// `{ [key]: value }` are safe; `in` and `Object.assign` are not.
 
 /** Returns `map[key]`, or undefined if the map only inherits that property. */
 export function getOwn<T>(map: Readonly<Record<string, T>> | null | undefined, key: string): T | undefined {

@@ -1,17 +1,20 @@
-// Packed: a value as it is, or a large one that repeats itself in compact form (compact.ts). It says of itself which.
+// Packs a value by compressing it (`compact.ts`) if it is large and repetitive, and leaves other values unchanged. A
+// magic prefix identifies compressed values.
 //
-// Guarantee: whatever was packed, `unpacked` gives it back. A value is compact if it begins with the mark. One that began with the mark before
-// it was packed is made compact, too, whatever that takes.
-// Text of definitions of custom kinds takes a tenth to a thirtieth, and each megabyte some 5 ms to pack and 2 ms to unpack.
+// `unpacked` always returns the original value. To ensure that, a value that happens to start with the prefix is always
+// compressed.
+//
+// CustomResourceDefinitions shrink to between a tenth and a thirtieth of their size. A megabyte takes about 5 ms to
+// pack and 2 ms to unpack.
 
 import { concatBytes } from './bytes.js'
 import { compacted, expanded, expandedLength } from './compact.js'
 
-/** Shorter ones are not worth their time. */
+/** Smaller values are not worth the time to compress. */
 export const packedFromBytes = 64 << 10
 const shareMax = 0.5
 
-/** `\0kabuki` and a version. No text begins so, and nothing that Kubernetes writes. */
+/** The bytes of `\0kabuki` followed by a version. Neither text nor any Kubernetes encoding starts this way. */
 const mark = [0, 107, 97, 98, 117, 107, 105, 1] as const
 
 export function packed(value: Uint8Array): Uint8Array {
@@ -28,12 +31,12 @@ export function isPacked(value: Uint8Array): boolean {
   return true
 }
 
-/** The same bytes if they were not made compact. */
+/** Decompresses a packed value. A value that is not compressed is returned unchanged. */
 export const unpacked = (value: Uint8Array): Uint8Array => (isPacked(value) ? expanded(value, mark.length) : value)
 
-/** At most so many bytes of its beginning. */
+/** Returns at most the first `bytes` bytes of the unpacked value. */
 export const unpackedHead = (value: Uint8Array, bytes: number): Uint8Array =>
   isPacked(value) ? expanded(value, mark.length, bytes) : value.subarray(0, bytes)
 
-/** Its length when it is unpacked. */
+/** Returns the length of the unpacked value without decompressing it. */
 export const unpackedBytes = (value: Uint8Array): number => (isPacked(value) ? expandedLength(value, mark.length) : value.length)

@@ -1,11 +1,11 @@
-// PEM: blocks of base64 in a text (RFC 7468), read as Go reads them. Text between blocks, and a block that is damaged, are passed over.
+// Parses and formats PEM blocks (RFC 7468). Like Go's parser, it skips malformed blocks and any text between blocks.
 
 import { binaryOfBase64 } from './base64.js'
 
 export interface Pem {
   readonly type: string
   readonly hasHeaders: boolean
-  /** Without white space. Equal bytes give equal text. */
+  /** The content as canonical Base64 without whitespace, so equal bytes give equal strings. */
   readonly base64: string
 }
 

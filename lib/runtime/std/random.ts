@@ -1,8 +1,8 @@
-// Random: a small seeded generator. The same seed gives the same numbers on every machine and version of Node.
+// A small seeded random number generator. The same seed gives the same numbers on every machine and Node version.
 
 export type Random = () => number
 
-/** xoshiro128** seeded by splitmix32; uniform in [0, 1) with 32 bits of resolution. */
+/** Returns a xoshiro128** generator seeded by splitmix32. Its values are uniform in [0, 1), with 32 bits of resolution. */
 export function seededRandom(seed: number): Random {
   let s = seed >>> 0
   const split = (): number => {
@@ -31,10 +31,10 @@ export function seededRandom(seed: number): Random {
   }
 }
 
-/** An integer in [0, limit). */
+/** Returns a random integer in [0, limit). */
 export const integerBelow = (random: Random, limit: number): number => Math.floor(random() * limit)
 
-/** A 32-bit seed for a generator of its own, so that two consumers never share a sequence. */
+/** Returns a 32-bit seed for a separate generator, so that two consumers never share a sequence. */
 export const forkSeed = (random: Random): number => Math.floor(random() * 4294967296)
 
 export const pick = <V>(random: Random, choices: readonly V[]): V => choices[integerBelow(random, choices.length)] as V

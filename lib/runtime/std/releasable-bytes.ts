@@ -4,7 +4,7 @@
 // A larger block does not have this effect, and its unused pages take no memory. The `kabuki` command turns the behavior off, but
 // `node kabuki.js` cannot.
 
-/** Loading a thread's code frees blocks of about this size anyway. */
+/** Buffers up to this size are allocated normally, because loading a thread's code frees blocks of about this size anyway. */
 const smallBytesMax = 3 << 20
 const mappedBytesMin = 33 << 20
 

@@ -1,8 +1,9 @@
-// SavedText: what an editor saved: UTF-8, or UTF-16 if it begins with a byte-order mark, as on Windows.
+// Decodes text files saved by an editor. They are UTF-8, or UTF-16 with a byte order mark, as is common on Windows.
 
-const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }) // To make one takes longer than to decode a short text.
+/** The decoder is shared, because creating one takes longer than decoding a short text. */
+const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** With its byte-order mark. Throws an Error that names the first line that is not in this encoding. */
+/** Decodes text and keeps any byte order mark. Throws an error that names the first line that is invalid in this encoding. */
 export function textIn(encoding: string, bytes: Uint8Array): string {
   try {
     return (encoding === 'utf-8' ? strictUtf8 : new TextDecoder(encoding, { fatal: true, ignoreBOM: true })).decode(bytes)
@@ -12,11 +13,11 @@ export function textIn(encoding: string, bytes: Uint8Array): string {
   }
 }
 
-/** By the first two bytes of a text. */
+/** Detects the encoding from the byte order mark in the first two bytes. The default is UTF-8. */
 export const encodingOf = ([first, second]: Uint8Array): string =>
   first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 
-/** Without its byte-order mark. Throws an Error that names the first line that cannot be read. */
+/** Decodes a text file and removes any byte order mark. Throws an error that names the first line that cannot be decoded. */
 export function savedText(bytes: Uint8Array): string {
   const text = textIn(encodingOf(bytes), bytes)
   return text.startsWith('\ufeff') ? text.slice(1) : text

@@ -1,10 +1,10 @@
-// Texts: escapes of URLs and of JSON.
+// Handles escape sequences in URLs, JSON and YAML.
 
-/** Each byte of its UTF-8 as `%XX`. */
+/** Encodes every UTF-8 byte of the text as `%XX`. */
 export const percentEncoded = (text: string): string =>
   Array.from(new TextEncoder().encode(text), byte => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join('')
 
-/** As `decodeURIComponent`, but undefined if the text is not well escaped. */
+/** Works like `decodeURIComponent`, but returns undefined if an escape is malformed. */
 export function percentDecoded(text: string): string | undefined {
   try {
     return decodeURIComponent(text)
@@ -15,7 +15,10 @@ export function percentDecoded(text: string): string | undefined {
 
 const backslash = 0x5c
 
-/** The place of the quotation mark that ends the string which begins at `start`; the length of the text if there is none. */
+/**
+ * Returns the index of the closing quote of the JSON string that starts at `start`, or the text's length if the string
+ * is unterminated.
+ */
 export function endOfJsonString(text: string, start: number): number {
   for (let at = text.indexOf('"', start + 1); at >= 0; at = text.indexOf('"', at + 1)) {
     let before = at - 1
@@ -25,6 +28,9 @@ export function endOfJsonString(text: string, start: number): number {
   return text.length
 }
 
-/** Escapes the characters that YAML rejects or changes even within double quotes. JSON needs this before it is sent as an apply. */
+/**
+ * Escapes the characters that YAML rejects or changes even within double quotes. JSON needs this before it is sent as a
+ * server-side apply patch, which is parsed as YAML.
+ */
 export const escapeForYaml = (text: string): string =>
   text.replace(/[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -1,4 +1,4 @@
-// UTF-8: bytes of users as text, with nothing left out. A plain TextDecoder drops a byte order mark at the start.
+// Decodes user data as UTF-8 and keeps a leading byte order mark, which a default `TextDecoder` would drop.
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 

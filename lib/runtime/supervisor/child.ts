@@ -119,7 +119,7 @@ export class Child {
     this.#ctx.run(this.#retryWhileUp(() => ask(actor, childTimeoutMs, 'setFaults', { faults: activeFaults() })))
   }
 
-  /** Holds some of this child's own children. */
+  /** Prevents some of this child's own children from being started until they are released. */
   holdNested(addresses: readonly string[], mayKeepRunning: boolean): void {
     this.#sparedNested = [...this.#sparedNested.filter(address => !addresses.includes(address)), ...(mayKeepRunning ? addresses : [])]
     this.#setHeldNested([...new Set([...this.#heldNested, ...addresses])])

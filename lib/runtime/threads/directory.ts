@@ -1,7 +1,8 @@
-// Directory: what threads and the main thread ask of each other. The main thread alone creates workers, knows
-// which actor runs in which thread, and introduces threads to each other; envelopes never pass through it.
+// Defines the calls between the main thread and the threads that host actors. Only the main thread creates workers,
+// knows which actor runs in which thread, and links threads to each other. It never relays envelopes.
 //
-// Both sides are plain asynchronous calls: by comlink between a worker and the main thread, directly within it.
+// All calls are asynchronous. They go through comlink between a worker and the main thread, and are direct within the
+// main thread.
 
 import type { Activity, ActorMetrics, ClockSettings, Counters, Facts } from '../actor/index.js'
 import type { LinkSide } from './links/link.js'
@@ -25,7 +26,7 @@ export interface Directory {
   epitaph(thread: number): Promise<Epitaph>
   /** Passes the value to the ports of all threads, including threads that start later. */
   publish(name: string, value: unknown): Promise<void>
-  /** Pauses or resumes the thread of a child that has one to itself. The pause ends if its parent does. */
+  /** Pauses or resumes a child actor that has its own thread. The pause ends if the parent exits. */
   setChildPaused(address: string, isPaused: boolean): Promise<void>
   /** Returns the trace data that the caller has not read yet. Rejects if tracing is off. */
   recollect(progress: Progress): Promise<Recollection>
@@ -38,7 +39,7 @@ export interface Epitaph {
 
 export interface SpawnRequest {
   readonly address: string
-  readonly actor: string // Its name in the roster.
+  readonly actor: string // The actor's name in the actor catalog.
   readonly args: unknown
   readonly thread: string
   readonly parent: string
@@ -75,13 +76,13 @@ export interface ThreadReport {
   readonly externalBytes: number
 }
 
-/** Shared with the main thread: 32-bit words. */
+/** The size of the control block, an array of 32-bit words that each thread shares with the main thread. The indexes follow. */
 export const controlBytes = 32
-export const pauseAt = 0 // 1: hold still before the next turn. 2: end before it.
-export const parkedAt = 1 // 1: it does.
-export const turnsAt = 2 // Turns begun, modulo 2^32.
-export const busyAt = 3 // 1: between the start of a batch of turns and its end.
-export const endingAt = 4 // Why the thread ended itself: a place in `endings`.
+export const pauseAt = 0 // The main thread writes 1 here to pause the thread before its next turn, or 2 to make it exit.
+export const parkedAt = 1 // This word is 1 while the thread is paused.
+export const turnsAt = 2 // The number of turns started, modulo 2^32.
+export const busyAt = 3 // This word is 1 while the thread is running a batch of turns.
+export const endingAt = 4 // The reason why the thread exited, as an index into `endings`.
 
 export const endings = ['', 'empty', 'memory', 'killed'] as const
 export type Ending = Exclude<(typeof endings)[number], ''>

@@ -1,8 +1,8 @@
-// Early: envelopes to actors whose code is being loaded. They wait for them.
+// Buffers the envelopes for actors whose code is still loading, until those actors have started.
 
 import type { Envelope } from '../actor/index.js'
 
-const envelopesMax = 4096 // To each.
+const envelopesMax = 4096 // The limit applies per actor.
 
 export class Early {
   readonly #waiting = new Map<string, Envelope[]>()
@@ -15,7 +15,7 @@ export class Early {
     this.#waiting.set(address, [])
   }
 
-  /** False: nobody of that address is expected, or too many wait. */
+  /** Buffers an envelope. Returns false if the recipient is not starting or its buffer is full. */
   keep(envelope: Envelope): boolean {
     const waiting = this.#waiting.get(envelope.to)
     if (waiting === undefined || waiting.length >= envelopesMax) return false
@@ -23,7 +23,7 @@ export class Early {
     return true
   }
 
-  /** What came for it until now; it is no longer expected. */
+  /** Returns the buffered envelopes for an actor and stops buffering for it. */
   take(address: string): readonly Envelope[] {
     const waiting = this.#waiting.get(address) ?? []
     this.#waiting.delete(address)

@@ -11,8 +11,8 @@ let threadExits = 0
 export function collectGarbage(): void {
   if (collect === undefined) {
     setFlagsFromString('--expose-gc')
-    collect = runInNewContext('globalThis.gc') as typeof collect // Another thread may just have reset the flag.
-    setFlagsFromString('--no-expose-gc') // While a flag differs, threads that start cannot use their code cache.
+    collect = runInNewContext('globalThis.gc') as typeof collect // This can be undefined if another thread has just reset the flag.
+    setFlagsFromString('--no-expose-gc') // Reset the flag, because new threads cannot use their code cache while V8's flags differ.
   }
   collect?.()
 }

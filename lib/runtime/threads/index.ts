@@ -1,4 +1,5 @@
-// threads: the host that plays actors on worker threads: links, clocks, journals, trace memory. It is handed its actors and ports.
+// The host that runs actors on worker threads. It provides links between threads, clocks, journals and trace buffers.
+// The caller supplies the actors and ports.
 
 export { ClusterClock, machineMs, scaleMax } from './clocks/clock.js'
 export type { ThreadReport } from './directory.js'

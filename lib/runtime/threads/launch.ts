@@ -1,17 +1,20 @@
-// Launch: how a process with many threads is started. It can be told these things at the start only.
+// Tunes a Node process that runs many threads. These settings can only be applied at launch.
 //
-// - Memory. The C library (glibc) gives memory back when 128 KiB at the end of a thread's heap are free. Once a block of a megabyte was freed it keeps
-//   twice as much, in each heap, for ever: 50 MB of a busy cluster. It does not where it was told how much.
-// - V8's helpers, which compile and collect garbage. Node starts four on any machine. Where there are fewer processors than that they get in each other's
-//   way: a get takes a quarter more of the processor. One less than there are processors is right.
+// The first is glibc's trim threshold. glibc returns memory to the system when 128 KiB are free at the end of a
+// thread's heap. Once a block of a megabyte has been freed, it permanently keeps twice that much in each heap, which
+// adds up to 50 MB in a busy cluster. Setting the threshold explicitly prevents this.
+//
+// The second is the number of V8's background threads, which compile code and collect garbage. Node always starts four.
+// With fewer processors they compete, and a get request uses 25% more CPU. The best number is one less than the number
+// of processors.
 
 import { availableParallelism } from 'node:os'
 
 const trim = 'MALLOC_TRIM_THRESHOLD_'
 const keptBytes = 128 << 10
-/** On so many processors and more Node's own number of helpers is right. */
+/** With at least this many processors, Node's default number of V8 background threads is fine. */
 const processorsMany = 5
-/** Node then counts the processors. */
+/** A size of 0 makes Node choose the pool size from the number of processors. */
 const fewHelpers = '--v8-pool-size=0'
 
 /** The environment for launching Node. The user's own variables take precedence. */
@@ -20,7 +23,7 @@ export const launchEnv = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({ [trim
 /** The options to pass to Node before the script name. */
 export const launchOptions = (processors = availableParallelism()): string[] => (processors < processorsMany ? [fewHelpers] : [])
 
-/** The same settings as a shell script, which then replaces itself with `node`, given as one shell word. */
+/** Returns a shell script that applies the same settings and then execs `node`, which must be quoted as one shell word. */
 export const launchText = (node: string): string => `export ${trim}="\${${trim}:-${keptBytes}}"
 [ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo ${processorsMany})" -ge ${processorsMany} ] || set -- ${fewHelpers} "$@"
 exec ${node} "$@"`

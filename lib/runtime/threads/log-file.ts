@@ -1,6 +1,7 @@
-// LogFile: lines of JSON, appended. Written in one piece a turn of the event loop; a full disk loses lines, never the process.
+// Appends JSON lines to a log file, batching the lines of each event loop iteration into one write. If the disk is
+// full, lines are dropped and the process keeps running.
 //
-// A file that has reached `fileBytesMax` is renamed from `NAME.log` to `NAME.log.1`, and replaces the one before it.
+// When the file reaches `fileBytesMax`, it is renamed from `NAME.log` to `NAME.log.1`, replacing the previous one.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -57,7 +58,7 @@ export class LogFile {
     const full = this.#descriptor
     this.#descriptor = -1
     fs.closeSync(full)
-    if (fs.existsSync(file)) fs.renameSync(file, `${file}.1`) // A user may have deleted it.
+    if (fs.existsSync(file)) fs.renameSync(file, `${file}.1`) // A user may have deleted the file.
     this.#open(file)
   }
 }

@@ -1,4 +1,4 @@
-// Port services: what a real port may use of the thread it lives in, and how its kind is loaded.
+// Defines the services that a thread offers to its real (not simulated) ports, and how each kind of port is loaded.
 
 import type { PortFactory } from '../actor/index.js'
 import type { ClusterClock } from './clocks/clock.js'
@@ -14,8 +14,8 @@ export interface PortServices {
   /** Calls back whenever `faults` changes. Returns a function that unsubscribes. */
   onFaults(changed: () => void): () => void
   /**
-   * Calls back just before the thread pauses, resumes or is killed, for ports whose processes must follow their machine. The callback must
-   * finish synchronously and must not throw.
+   * Calls back just before the thread pauses, resumes or is killed, so that a port can do the same to its child
+   * processes. The callback must finish synchronously and must not throw.
    */
   onPause(changed: (change: PauseChange) => void): () => void
   /** The latest value that a port of any thread has published under each name (`directory.publish`). */

@@ -1,16 +1,16 @@
-// Preloads: what a process was told to load before anything else, and what its threads need not load again.
+// Keeps worker threads from loading the modules that the process preloads with `--import` or `--require`.
 //
-// A worker inherits the options of its process. A tracer or a test runner that comes by `--import` would then be loaded by
-// each of twenty threads, which takes several times as long as all that they run themselves.
+// A worker inherits the options of its process. Each of twenty threads would then load a preloaded tracer or test
+// runner, which takes several times as long as their own work.
 
 const preload = /^(-r|--require|--import|--loader|--experimental-loader)(=|$)/
-/** What each thread writes a file of its own for. */
+/** Profiling options are passed on to workers, because each thread writes its own profile. */
 const profile = /^--(cpu|heap)-prof(-[a-z]+=.*)?$/
 
-/** How a worker is started without them. */
+/** Returns the options for starting a worker without preloaded modules. */
 export function withoutPreloads(): { readonly execArgv?: string[]; readonly env: NodeJS.ProcessEnv } {
   const { NODE_OPTIONS: _, ...env } = process.env
   if (!process.execArgv.some(option => preload.test(option))) return { env }
-  // The options of V8 and of Node itself count for the whole process: a worker refuses to be given them.
+  // Other V8 and Node options apply to the whole process, and a worker rejects them in `execArgv`.
   return { execArgv: process.execArgv.filter(option => profile.test(option)), env }
 }

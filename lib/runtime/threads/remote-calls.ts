@@ -1,11 +1,11 @@
-// Remote calls: calls between the main thread and a worker, by comlink. For the runtime's own control only (about
-// 90 µs a call); envelopes between actors never come this way.
+// Implements calls between the main thread and a worker with comlink. A call takes about 90 µs, so this is only for
+// controlling the runtime. Envelopes between actors never use it.
 
 import type { MessagePort, Worker } from 'node:worker_threads'
 import { expose as comlinkExpose, transfer, wrap } from 'comlink/dist/esm/comlink.mjs'
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs'
 
-/** A call that is not answered. It keeps its place among the others, and comlink passes it over. */
+/** A one-way call of the method named by `notified`. It stays in order with the other calls, and comlink ignores it. */
 interface Notification {
   readonly notified?: string
   readonly args: readonly unknown[]
@@ -22,8 +22,9 @@ export function expose(object: object, port: MessagePort): void {
 }
 
 /**
- * The object exposed at the other end; every method of `T` must return a promise. Those of `notifications` resolve at once: an answer that
- * nobody waits for would wake the caller's thread for nothing.
+ * Returns a proxy for the object exposed at the other end. Every method of `T` must return a promise. The methods in
+ * `notifications` are one-way and resolve immediately, because an unused response would wake the caller's thread
+ * needlessly.
  */
 export function remote<T extends object>(port: MessagePort | Worker, notifications: readonly (keyof T & string)[] = []): T {
   const notify =

@@ -1,4 +1,4 @@
-// RuntimeOptions: what a runtime is given at its start: where its actors and ports come from, and its limits.
+// The options for starting a runtime, including where to load its actors and ports from, and its limits.
 
 import type { PortTable } from './port-services.js'
 import type { Roster } from './worker.js'
@@ -13,13 +13,13 @@ export interface HeapLimits {
 export interface RuntimeOptions {
   /** The directory for journals and logs. Default: a temporary directory that is removed on stop. */
   readonly dataDir?: string
-  readonly rosterUrl: string // That module is a `Roster`.
-  /** The module that the actor's worker thread runs. Default: the bare host, which loads the roster. */
+  readonly rosterUrl: string // The URL of a module that implements `Roster`.
+  /** The entry module of an actor's worker thread. The default is a generic worker that loads the actor catalog. */
   readonly workerUrl?: string | ((actor: string) => string)
   readonly seed?: number
-  readonly clusterMs?: number // Where cluster time starts; default: now.
+  readonly clusterMs?: number // The initial cluster time. The default is the current time.
   readonly scale?: number
-  readonly heapBudgetBytes?: number // Per thread.
+  readonly heapBudgetBytes?: number // The memory budget of each thread.
   /** Overrides the heap limits of the thread that is started for this actor. */
   readonly heapLimitsOf?: (actor: string) => Partial<HeapLimits>
   readonly hungAfterMs?: number

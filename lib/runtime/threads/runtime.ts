@@ -1,5 +1,6 @@
-// Runtime: the main thread's side of a cluster on worker threads. It creates threads, knows which actor runs
-// where, introduces threads to each other, and tells of deaths. It handles no envelope but its own actors'.
+// The runtime coordinates a cluster's worker threads from the main thread. It creates threads, tracks where each actor
+// runs, links threads to each other, and reports exits. The only envelopes that it handles are those of actors in the
+// main thread.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'
@@ -33,7 +34,7 @@ export interface ThreadStatus extends ThreadReport {
 }
 
 const heapBudgetDefault = 1 << 30
-/** With 12 MB, or the 48 of V8 itself, most threads take no less time, and a busy cluster 70 MB more. */
+/** A young generation of 12 MB, or V8's default of 48 MB, does not make most threads faster, and costs a busy cluster 70 MB more. */
 const youngBytesDefault = 3 << 20
 export const mainThread = 'root/main'
 const epitaphsKept = 1024
@@ -50,10 +51,11 @@ export class Runtime implements Directory {
   readonly #epitaphs = new Map<number, Epitaph>()
   readonly facts = new FactsBoard()
   readonly #journals = new Map<string, { directory: string; synced: SharedArrayBuffer }>()
-  readonly #given = new Map<string, AnyActor>() // Actors of the main thread that no roster has, by name.
+  /** The actor definitions passed to `startInMain`, by name. They are not in the actor catalog. */
+  readonly #given = new Map<string, AnyActor>()
   readonly #log: LogFile
   readonly #watchdog: Watchdog
-  faults: NetworkFaults = noFaults // To read; `setFaults` tells them to every thread.
+  faults: NetworkFaults = noFaults // Change this only through `setFaults`, which also updates every thread.
   #clocks: ClockSettings = {}
   readonly #seed: number
   #ordinalLast = 0
@@ -61,7 +63,7 @@ export class Runtime implements Directory {
   #main!: Thread
   readonly archive: Archive | undefined
   readonly outages: Outages
-  readonly beganMs = machineMs() // Times of the trace count from here.
+  readonly beganMs = machineMs() // Trace timestamps are relative to this time.
   readonly #timekeeper: Timekeeper
 
   constructor(options: RuntimeOptions, ports: HostPorts) {
@@ -83,7 +85,7 @@ export class Runtime implements Directory {
     this.#watchdog = new Watchdog(options.hungAfterMs ?? 10_000, name => void this.killThread(name, 'hung'))
   }
 
-  /** Makes the main thread a host. Call it once, before any other method. */
+  /** Prepares the main thread to host actors. Call it once, before any other method. */
   async open(): Promise<this> {
     const roster: Roster = await import(this.#options.rosterUrl)
     const own = this.#ownOf(mainThread)
@@ -111,7 +113,7 @@ export class Runtime implements Directory {
     if (over !== undefined) throw new Error(`${address} did not start: ${over}`)
   }
 
-  /** Starts a root actor that is not in the roster. It runs in the main thread, so the caller may read its state. */
+  /** Starts a root actor that is not in the actor catalog. It runs in the main thread, so the caller may read its state. */
   startInMain(address: string, actor: AnyActor): Promise<void> {
     this.#given.set(actor.name, actor)
     return this.startActor(address, actor.name, undefined)
@@ -225,14 +227,14 @@ export class Runtime implements Directory {
   async killActor(address: string, reason: string): Promise<boolean> {
     const handle = this.where.of(address)
     const killed = handle?.unlessEnded(thread => thread.kill(address, reason))
-    return handle?.paused === true || ((await killed) ?? false) // A paused thread does it when it goes on.
+    return handle?.paused === true || ((await killed) ?? false) // A paused thread kills the actor when it resumes.
   }
 
   async pauseActor(address: string): Promise<boolean> {
     const handle = this.where.of(address)
     let isPaused = false
     await handle?.unlessPaused(async thread => (isPaused = await thread.pause(address)))
-    isPaused ||= handle?.paused === true // A paused thread does it when it goes on.
+    isPaused ||= handle?.paused === true // A paused thread pauses the actor when it resumes.
     if (isPaused) this.archive?.actorPaused(address, true)
     return isPaused
   }
@@ -305,7 +307,8 @@ export class Runtime implements Directory {
     this.#watchdog.stop()
     const workers = this.where.threads.filter(({ worker }) => worker !== undefined)
     await Promise.all(workers.map(handle => handle.kill('the cluster stops')))
-    // Those here, too: with a timer of theirs this process would never end. Whoever waits for an answer of `call` is still told.
+    // Also kill the main thread's actors, whose timers would keep the process alive. Keep the client actor, so that
+    // pending calls still get a result.
     for (const address of [...this.#main.dispatcher.addresses()])
       if (address !== clientAddress) await this.#main.kill(address, 'the cluster stops')
     this.#main.close()
@@ -313,13 +316,13 @@ export class Runtime implements Directory {
     if (this.#options.dataDir === undefined) fs.rmSync(this.dataDir, { recursive: true, force: true })
   }
 
-  // Inside ------------------------------------------------------------------------------------------
+  // Private methods ---------------------------------------------------------------------------------
 
   #logFile(thread: string): string {
     return path.join(this.dataDir, 'logs', `${thread}.log`)
   }
 
-  /** What each thread is given that is its own. */
+  /** Allocates an ordinal and trace memory for a new thread, and returns the setup that both workers and the main thread need. */
   #ownOf(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace' | 'portMemory'> {
     const ordinal = ++this.#ordinalLast
     const trace = this.archive && { memory: this.archive.memoryFor(ordinal, name), beganMs: this.beganMs }
@@ -346,7 +349,10 @@ export class Runtime implements Directory {
     return handle
   }
 
-  /** Undefined once `init` has run, or why the actor is over already. Throws if it never began. */
+  /**
+   * Starts an actor and resolves after its `init`, with the exit reason if it has already exited. Rejects if it could
+   * not be started.
+   */
   async #begin(request: SpawnRequest): Promise<string | undefined> {
     const { address, actor, thread, parent } = request
     for (;;) {
@@ -363,7 +369,7 @@ export class Runtime implements Directory {
         throw error
       }
       if (handle.reason !== 'empty') return handle.reason
-      // What was about to start in a thread that was empty, and ending, starts in a new one.
+      // The thread was already exiting because it had no actors, so retry in a new thread.
     }
   }
 
@@ -384,13 +390,13 @@ export class Runtime implements Directory {
     if (this.#stopping || reason === 'empty') return
     for (const [address, { parent }] of dead) {
       const home = this.where.of(parent)
-      // Where there is a link, its end tells: after the last message, and once.
+      // If the threads were linked, the link reports the exit when it closes, exactly once and after the last message.
       if (home !== undefined && !handle.links.has(home.ordinal)) void home.remote.down(address, reason).catch(() => undefined)
     }
     stopChildren(this.where.threads, new Set(dead.keys()), handle)
   }
 
-  /** Has every thread do that and waits for it, but not for threads that are paused, or end. */
+  /** Makes a call on every thread and waits for the results, except from threads that are paused or exit meanwhile. */
   async #everyThread(call: (handle: ThreadHandle) => Promise<void>): Promise<void> {
     await Promise.all(this.where.threads.map(handle => handle.unlessPaused(() => call(handle))))
   }

@@ -1,16 +1,17 @@
-// Seed pool: runs simulations side by side on worker threads, one a seed. Simulations are pure computation: nothing here may
-// host an actor on real clocks, since an idle worker of the pool is frozen, timers and all (piscina waits in Atomics).
+// Runs simulations in parallel on worker threads, with one task per seed. Tasks must be pure computation. They cannot
+// host actors on real clocks, because piscina blocks an idle worker in `Atomics.wait`, which also stops its timers.
 //
-// The module to run is given by its URL: it exports `runSeed`, from a seed and an order to plain data. A worker imports it once.
+// A task names a module by URL, which each worker imports once. The module exports `runSeed`, which takes a seed and
+// the task's parameters and returns plain data.
 
 import { availableParallelism } from 'node:os'
 import { Piscina } from 'piscina'
 import { withoutPreloads } from './preloads.js'
 
 export interface SeedPoolOptions {
-  /** Default: one for each core. */
+  /** The number of workers. The default is one per core. */
   readonly threads?: number
-  /** URL of this module as a worker loads it; to be given where it was bundled. */
+  /** The URL from which workers load this module. It must be set when the module is bundled. */
   readonly worker?: string
 }
 
@@ -18,7 +19,7 @@ export interface SeedTask {
   /** URL of the module that exports `runSeed(seed: number, order: unknown)`. */
   readonly module: string
   readonly seed: number
-  /** Handed to the function with the seed; plain data. */
+  /** The parameters that are passed to `runSeed` with the seed. They must be plain data. */
   readonly order?: unknown
 }
 
@@ -27,8 +28,11 @@ export interface SeedFailure {
   readonly error: string
 }
 
-const heapMbMax = 1024 // Per worker.
-/** A run keeps most of what it makes until it is judged: in V8's default of 48 it would be copied again and again, a seventh of the time. */
+const heapMbMax = 1024 // The limit applies per worker.
+/**
+ * A run keeps most of its objects until its history is checked. With V8's default of 48 MB, copying them repeatedly
+ * would take a seventh of the run time.
+ */
 const youngHeapMbMax = 192
 
 export class SeedPool {
@@ -51,11 +55,11 @@ export class SeedPool {
     return (await this.#pool.run(task)) as R
   }
 
-  /** Calls `onResult` as runs end, in whatever order, and gives those that threw or whose worker died. */
+  /** Calls `onResult` as each run finishes, in any order. Returns the tasks that threw or whose worker died. */
   async runAll<R>(tasks: Iterable<SeedTask>, onResult: (result: R, task: SeedTask) => void): Promise<readonly SeedFailure[]> {
     const failures: SeedFailure[] = []
     const left = tasks[Symbol.iterator]()
-    // As many lanes as threads: what is queued is bounded, however many seeds there are.
+    // One loop per thread pulls tasks, so the queue stays bounded however many seeds there are.
     const lane = async (): Promise<void> => {
       for (let next = left.next(); next.done !== true; next = left.next()) {
         try {
@@ -74,7 +78,7 @@ export class SeedPool {
   }
 }
 
-/** In the worker. */
+/** The entry point that piscina calls in a worker. */
 export default async function runTask({ module, seed, order }: SeedTask): Promise<unknown> {
   const { runSeed } = (await import(module)) as Readonly<Record<string, unknown>>
   if (typeof runSeed !== 'function') throw new TypeError(`${module} exports no function runSeed`)

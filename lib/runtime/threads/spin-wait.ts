@@ -1,29 +1,30 @@
-// SpinWait: how a thread with nothing to do waits for the next message of another thread: asleep, or awake for a moment first.
+// Lets an idle thread busy-wait briefly for the next message before it goes to sleep.
 //
-// Who sleeps is woken by the kernel: of a processor that has halted, on a virtual machine, some 20 µs of whoever sends and as much
-// again until the other runs. Where the next message comes sooner, as in a round between the members of a store, waiting awake takes
-// half of the time and less of the processor. Only a wait that was short is followed by one awake: who has little to do sleeps.
+// Waking a sleeping thread goes through the kernel. With a halted processor on a virtual machine, that costs the sender
+// about 20 µs, and the receiver runs another 20 µs later. When messages arrive faster than that, as in a round trip
+// between store members, spinning halves the latency and uses less CPU. A thread spins only if its previous wait was
+// short, so a mostly idle thread just sleeps.
 
-/** Longer than that nobody waits awake. */
+/** The longest time that a thread spins. */
 export const awakeMs = 0.05
-/** A wait that was as short as this, with the waking in it, might have been awake. */
+/** A wait up to this long, including the time to wake up, could have been covered by spinning. */
 const shortMs = 2 * awakeMs
 
 export class SpinWait {
   readonly #nowMs: () => number
-  #sinceMs = Number.NEGATIVE_INFINITY // When there was nothing to do any more.
+  #sinceMs = Number.NEGATIVE_INFINITY // The time at which the thread last ran out of work.
   #wasShort = false
 
   constructor(nowMs: () => number = () => performance.now()) {
     this.#nowMs = nowMs
   }
 
-  /** A message came. */
+  /** Call this when a message arrives. */
   came(): void {
     this.#wasShort = this.#nowMs() - this.#sinceMs <= shortMs
   }
 
-  /** There is nothing to do: returns as soon as `isWaiting` says that a message is there, or when it is time to sleep. */
+  /** Call this when the thread is idle. It returns as soon as a message is available, or when the thread should go to sleep. */
   rest(isWaiting: () => boolean): void {
     let nowMs = this.#nowMs()
     this.#sinceMs = nowMs

@@ -1,4 +1,4 @@
-// ThreadOptions: what a thread is given at its start, by the main thread or by its worker.
+// The options for creating a `Thread`, in the main thread or in a worker.
 
 import type { AnyActor } from '../actor/index.js'
 import type { ClusterClock } from './clocks/clock.js'
@@ -7,7 +7,7 @@ import type { PortTable } from './port-services.js'
 import type { TraceSetup } from './trace/archive.js'
 
 export interface ThreadOptions {
-  readonly ordinal: number // No other thread of this process ever has it.
+  readonly ordinal: number // A number that identifies the thread and is never reused in this process.
   readonly name: string
   readonly directory: Directory
   readonly clock: ClusterClock
@@ -15,14 +15,14 @@ export interface ThreadOptions {
   readonly control: SharedArrayBuffer
   readonly load: (actor: string) => Promise<AnyActor>
   readonly ports: () => Promise<PortTable>
-  /** Where the journals of actors are kept, each in `machine/actor`. */
+  /** The directory that holds the actors' journals, each in a subdirectory `machine/actor`. */
   readonly journalRoot: string
   readonly seed: number
   readonly log: { write(line: string): void; flush(): void }
   readonly heapBudgetBytes: number
-  /** Whether it may wait for messages awake: there are other processors, and nothing but actors runs here. */
+  /** Whether the thread may busy-wait for messages. That requires more than one processor, and a thread that runs only actors. */
   readonly maySpin: boolean
-  /** Undefined: nothing of it is traced. */
+  /** This is undefined if tracing is off. */
   readonly trace: TraceSetup | undefined
   /** Ends the thread at once. */
   readonly exit: (ending: Ending) => void

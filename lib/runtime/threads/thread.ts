@@ -1,7 +1,7 @@
-// Thread: the host of the actors of one thread, the main thread or a worker.
+// Hosts the actors of one real thread, which is either the main thread or a worker.
 //
-// It gives a Dispatcher what it needs: a network to other threads, one timer on the earliest deadline, the two
-// clocks, journals, ports. Of other threads it knows what the directory (the main thread) told it.
+// It provides a `Dispatcher` with links to other threads, a timer for the earliest deadline, the two clocks, journals
+// and ports. It learns about other threads only from the directory in the main thread.
 
 import { dirname } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
@@ -35,7 +35,7 @@ import { loadOf, type Scribe, scribeOf } from './trace/scribe.js'
 import { TurnGuard } from './turn-guard.js'
 
 const livesPerThread = 2 ** 24
-const turnsPerDrain = 20_000 // Before sockets and timers of the thread have their turn.
+const turnsPerDrain = 20_000 // After this many turns, the thread yields to the event loop so that sockets and timers are served.
 
 export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents {
   readonly dispatcher = new Dispatcher(this)
@@ -81,7 +81,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     this.#looks = this.tracer?.looks ?? new Float64Array(1)
   }
 
-  // What the dispatcher asks (Shell) ----------------------------------------------------------------
+  // Methods called by the dispatcher ----------------------------------------------------------------
 
   nowMs(): number {
     const nowMs = performance.now()
@@ -111,9 +111,9 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   }
 
   save(address: string, life: number, bytes: Uint8Array, segment: number): boolean {
-    this.#leave() // What was told before leaves first.
+    this.#leave() // Send the messages that precede the save before blocking on the disk.
     const isSaved = this.#journals.save(address, bytes, segment, () => this.#batch(() => this.dispatcher.saved(address, life)))
-    this.tracer?.nowUs() // What is told after it leaves now.
+    this.tracer?.nowUs() // Refresh the trace clock, so that messages sent after the save get the right time.
     return isSaved
   }
 
@@ -157,7 +157,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     return this.#portFactories.get(kind)
   }
 
-  // What ports ask (PortServices) -------------------------------------------------------------------
+  // Methods called by ports (PortServices) ----------------------------------------------------------
 
   get dataDir(): string {
     return dirname(this.#options.journalRoot)
@@ -179,7 +179,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     return this.#journals.of(owner)
   }
 
-  // What the main thread asks (ThreadControl) -------------------------------------------------------
+  // Methods called by the main thread (ThreadControl) -----------------------------------------------
 
   async start({ address, actor: name, args, parent }: SpawnRequest): Promise<string | undefined> {
     this.#early.expect(address)
@@ -206,7 +206,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     const loader = (await this.#options.ports())[kind]
     if (loader === undefined) throw new Error(`this host has no port of kind ${kind}`)
     this.#portFactories.set(kind, (await loader())(this))
-    if (loader.isImmediate !== true) this.#maySpin = false // What comes from outside is not seen awake.
+    if (loader.isImmediate !== true) this.#maySpin = false // A spinning thread would not notice this port's I/O events.
   }
 
   async link(peer: number, side: LinkSide): Promise<void> {
@@ -297,7 +297,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     this.#journals.close()
   }
 
-  // What the network tells --------------------------------------------------------------------------
+  // Network events ----------------------------------------------------------------------------------
 
   received(envelopes: Envelope[]): void {
     this.#inside = true
@@ -334,12 +334,13 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   }
 
   lost(addresses: readonly string[], reason: string): void {
-    // A thread ends empty after its last actor did, and told so: what was still under way to it was never handled.
+    // A thread exits as `empty` only after its last actor has exited and sent its notifications. Requests still in
+    // flight to it were therefore never handled.
     this.dispatcher.lost(addresses, reason, reason === 'empty')
     this.#schedule()
   }
 
-  // Turns of the event loop -------------------------------------------------------------------------
+  // Event loop scheduling ---------------------------------------------------------------------------
 
   #schedule(): void {
     if (this.#ticking) return
@@ -347,7 +348,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     setImmediate(this.#tick)
   }
 
-  // The end of a turn of the event loop: what arrived in it is one batch.
+  // Runs at the end of an event loop iteration. All messages that arrived during the iteration form one batch.
   readonly #tick = (): void => {
     this.#ticking = false
     this.#batch(() => {
@@ -358,7 +359,8 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     if (this.#maySpin && !this.#ticking) this.#spinWait.rest(this.#isWaiting)
   }
 
-  // What had arrived by then comes first: in a thread that is behind, an ask would else time out whose answer is there.
+  // Handle queued messages before firing timers. Otherwise, in a thread that has fallen behind, a request could time
+  // out although its reply has arrived.
   #wake(realMs: number): void {
     this.dispatcher.drain(turnsPerDrain)
     this.dispatcher.wake('real', realMs)
@@ -380,10 +382,11 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     this.#control[busyAt] = 0
     if (dispatcher.runnable || isGathering) this.#schedule()
     this.#alarm.set(dispatcher.dueMs('real'), dispatcher.dueMs('cluster'))
-    if (this.#empty) setImmediate(() => this.#empty && this.#options.exit('empty')) // After the main thread was answered.
+    // Defer the exit so that a pending call from the main thread gets its response first.
+    if (this.#empty) setImmediate(() => this.#empty && this.#options.exit('empty'))
   }
 
-  /** By the clock of the trace. */
+  /** The current time on the trace clock. */
   get #nowUs(): number {
     return this.tracer?.nowUs() ?? 0
   }
@@ -392,7 +395,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     return this.dispatcher.size === 0 && this.#started && this.#early.isEmpty && this.#network.quiet
   }
 
-  // The log first: who acts on a message finds what was logged before it.
+  // Flush the log first, so that the receiver of a message can find everything that was logged before it was sent.
   #leave(): void {
     this.#options.log.flush()
     this.#network.flush()

@@ -1,4 +1,5 @@
-// TurnGuard: what a thread looks at between two turns: whether the main thread wants it to hold still or to end, and its memory budget.
+// Checks between turns whether the main thread has asked this thread to pause or exit, and whether the thread has
+// exceeded its memory budget.
 
 import { getHeapStatistics } from 'node:v8'
 import { parkedAt, pauseAt, turnsAt } from './directory.js'
@@ -28,7 +29,7 @@ export class TurnGuard {
     this.obey()
   }
 
-  /** If its flag is set, holds the whole thread still until the flag is lifted; or ends it, if that is what the flag says. */
+  /** Blocks the whole thread while its pause flag is set, or exits if the flag requests that. */
   obey(): void {
     if (Atomics.load(this.#control, pauseAt) !== 0) this.#park()
   }
@@ -52,7 +53,8 @@ export class TurnGuard {
   #checkHeap(): void {
     this.#turnsToHeapCheck = heapCheckTurns
     if (!this.#isOverBudget()) return
-    // Garbage is no reason to end a thread. V8 subtracts the buffers that one collection frees only at the next.
+    // Collect garbage first, so that only live memory counts. It takes two collections, because V8 accounts for freed
+    // buffers only at the next one.
     collectGarbage()
     collectGarbage()
     if (this.#isOverBudget()) this.#options.exit('memory')

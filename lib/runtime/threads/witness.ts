@@ -1,5 +1,6 @@
-// Witness: somebody in a worker thread who is told at once what its actors do, before any other thread can hear of it. The main thread is told
-// later, and of each thread by another way: so it cannot say what happened first.
+// A thread listener runs in a worker and is notified synchronously of its actors' events, before any other thread can
+// see them. The main thread cannot determine the order of such events, because it receives them later and over a
+// separate channel for each thread.
 
 import { Thread } from './thread.js'
 import type { ThreadOptions } from './thread-options.js'
@@ -7,7 +8,7 @@ import type { ThreadOptions } from './thread-options.js'
 export interface Witness {
   started(address: string): void
   ended(address: string, reason: string): void
-  /** True: it was meant for the witness alone, and stands in no log. */
+  /** Returns true if the event was meant only for the listener and should not be logged. */
   logged(address: string, event: string, fields: Readonly<Record<string, unknown>>): boolean
 }
 

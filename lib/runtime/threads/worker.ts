@@ -1,4 +1,4 @@
-// Worker: makes this worker thread a Thread, at the main thread's command.
+// Sets up a worker thread as a `Thread` that the main thread controls.
 
 import { writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
@@ -29,18 +29,18 @@ export interface WorkerSetup {
   readonly trace: TraceSetup | undefined
 }
 
-/** What the module at `rosterUrl` exports. */
+/** Loads actor definitions by name. The module at `rosterUrl` must export this interface. */
 export interface Roster {
   load(actor: string): Promise<AnyActor>
 }
 
-/** To be called once, by the module the worker thread was started with. `roster` finds its actors, and `portsOf` their ports. */
+/** Call this once from the worker's entry module. `roster` loads the actors, and `portsOf` provides their ports. */
 export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (roster: R) => PortTable, witness?: Witness): void {
   const { directory, clock, logFile, ...setup } = workerData as WorkerSetup
   const log = new LogFile(logFile)
   nameThread(setup.name)
 
-  // At once, so that no further turn runs; the main thread reads the reason when it sees the thread end.
+  // Exit immediately, so that no further turn runs. The main thread reads the reason from shared memory when it sees the exit.
   const exit = (ending: Ending): void => {
     Atomics.store(new Int32Array(setup.control), endingAt, endings.indexOf(ending))
     log.flush()
@@ -59,9 +59,9 @@ export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (ro
   expose(witness === undefined ? new Thread(options) : new WitnessedThread(options, witness), parentPort as MessagePort)
 }
 
-/** For `top -H` and benchmarks, on Linux. It keeps 15 characters, so the machine is left out: `apiserver`, `controller-mana`. */
+/** Sets the thread's name on Linux, for `top -H` and benchmarks. Linux keeps only 15 characters, so the machine name is omitted. */
 function nameThread(name: string): void {
   try {
     if (process.platform === 'linux') writeFileSync('/proc/thread-self/comm', name.slice(name.indexOf('/') + 1))
-  } catch {} // Without a /proc that can be written it keeps the name of its process.
+  } catch {} // If /proc is not writable, the thread keeps the name of its process.
 }

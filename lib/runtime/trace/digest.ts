@@ -1,12 +1,12 @@
-// Digest: what a message says, in a line that somebody can read: its scalars, and of what is nested how much there is.
+// Summarizes a message in one readable line, which shows its scalar fields and abbreviates nested values.
 //
-// Guarantee: no password, key or token is in it. Traces are passed on.
+// Traces are shared with other people, so a summary never contains a password, private key or token.
 
 import { eventText } from './event-text.js'
 import { raftText } from './raft-text.js'
 
 export const digestLengthMax = 160
-/** Ends a request that is only about owners, finalizers and deletions, as the garbage collector's are. */
+/** The suffix for a request that only concerns owner references, finalizers and deletions, such as those of the garbage collector. */
 export const tiedMark = ' (ties only)'
 const textLengthMax = 60
 const keyLengthMax = 140
@@ -26,7 +26,7 @@ export function digest(body: unknown): string {
   return isRequest(asked) ? requestText(asked) : clipped(said(asked, 2), digestLengthMax)
 }
 
-/** Spells out a message between a user's actors, whose body is JSON: `term 2, entries [{term 1, value "x"}]`. */
+/** Formats the JSON body of a message between user actors, for example `term 2, entries [{term 1, value "x"}]`. */
 export const literalDigest = (body: unknown): string =>
   clipped(isFields(body) ? literalFields(body, literalDepthMax) : literal(body, literalDepthMax), digestLengthMax)
 
@@ -44,7 +44,7 @@ function literalFields(fields: Fields, depth: number): string {
   return [...parts, ...(names.length > partsMax ? ['…'] : [])].join(', ')
 }
 
-/** Over HTTP it says also who asks, and the number of the request. */
+/** Returns the method and path. For a request over HTTP, it adds the user agent and the request ID. */
 function requestText({ method, path, id, headers, heads }: Request): string {
   const own = `${method} ${path}`
   if (heads === 'tied') return clipped(own, digestLengthMax - tiedMark.length) + tiedMark
@@ -66,7 +66,7 @@ interface Request {
 
 const isRequest = (body: unknown): body is Request => isFields(body) && typeof body.method === 'string' && typeof body.path === 'string'
 
-/** What opens a stream is how far its producer may be ahead, and the question. */
+/** The message that opens a stream is a pair of the flow-control window and the request. */
 const isOpening = (body: unknown): body is readonly [number, unknown] =>
   Array.isArray(body) && body.length === 2 && typeof body[0] === 'number' && isFields(body[1])
 
@@ -77,7 +77,7 @@ const isEvent = (value: Fields): value is Fields & { readonly kv: { readonly key
 const isTransaction = (value: Fields): value is Fields & { readonly success: readonly unknown[] } =>
   Array.isArray(value.compares) && Array.isArray(value.success)
 
-/** What it does if all is as expected: of one operation the key too. */
+/** Summarizes the success branch of a transaction. If it has a single operation, the summary includes the key. */
 function transaction(operations: readonly unknown[]): string {
   const [first] = operations
   if (operations.length === 1 && isFields(first) && typeof first.type === 'string' && typeof first.key === 'string')

@@ -1,4 +1,4 @@
-// Discreet: pictures and saved traces are passed on, so they do not show what a Secret holds.
+// Redacts the values of Secrets, because screenshots and saved traces are shared with other people.
 
 import type { ObjectRecord } from './record.js'
 

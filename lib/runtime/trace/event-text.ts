@@ -1,6 +1,6 @@
-// Event text: what a watch of the Kubernetes API tells, in words that can be read back: `revision 43: MODIFIED Pod default/web-1`.
+// Formats and parses one-line summaries of Kubernetes watch events, such as `revision 43: MODIFIED Pod default/web-1`.
 
-const bytesMax = 64 << 10 // More at once is the state at a watch's beginning: it says how much it is.
+const bytesMax = 64 << 10 // A larger chunk is the initial state of a watch. It is not parsed, and only its size is shown.
 const eventsMax = 3 // How many events of one message are described.
 
 interface WatchEvent {
@@ -12,7 +12,7 @@ interface WatchEvent {
   }
 }
 
-/** Undefined: that is no piece of such a watch, neither of an actor's nor of one over HTTP. */
+/** Returns undefined unless the body is a chunk of a Kubernetes watch, sent either between actors or over HTTP. */
 export function eventText(body: unknown): string | undefined {
   const pieces = Array.isArray(body) ? body : [(body as { readonly bytes?: unknown } | null | undefined)?.bytes]
   if (pieces.length === 0 || !pieces.every(isLines)) return undefined
@@ -28,7 +28,7 @@ export function eventText(body: unknown): string | undefined {
 }
 
 export interface ToldEvents {
-  /** Up to which the watcher knows everything it asked for. */
+  /** The watcher has received all events up to this revision. */
   readonly revision: number
   /** The object kind in the first event, such as `Pod`. */
   readonly kind: string
@@ -36,7 +36,7 @@ export interface ToldEvents {
 
 const words = /^revision (\d+): [A-Z]+ (\S*)/
 
-/** What such a text says; undefined: it is none. */
+/** Parses the output of `eventText`. Returns undefined for any other text. */
 export function readEventText(text: string): ToldEvents | undefined {
   const [, revision, kind = ''] = words.exec(text) ?? []
   return revision === undefined ? undefined : { revision: Number(revision), kind }
@@ -47,7 +47,7 @@ const isLines = (value: unknown): value is Uint8Array =>
   value instanceof Uint8Array && value.length <= bytesMax && [...start].every((letter, at) => value[at] === letter.charCodeAt(0))
 
 const decoder = new TextDecoder()
-const known = new WeakMap<Uint8Array, readonly WatchEvent[]>() // Many watchers are sent the same bytes.
+const known = new WeakMap<Uint8Array, readonly WatchEvent[]>() // Parsed events are cached because many watchers receive the same bytes.
 
 function eventsIn(bytes: Uint8Array): readonly WatchEvent[] {
   let events = known.get(bytes)
@@ -67,6 +67,6 @@ function eventIn(line: string): WatchEvent | undefined {
     const event = JSON.parse(line) as WatchEvent | null
     return typeof event?.type === 'string' && typeof event.object === 'object' && event.object !== null ? event : undefined
   } catch {
-    return undefined // A log line may begin so, too.
+    return undefined // A log line can start with the same prefix as a watch event.
   }
 }

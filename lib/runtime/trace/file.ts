@@ -1,17 +1,18 @@
-// File: a trace as text: JSON lines, the head first. A line is a record, or many messages.
+// Defines the trace file format, which is JSON lines. The first line is the header. Every other line holds one record
+// or a batch of messages.
 //
-// Guarantee: what is read has the form of its type: whoever shows it meets no surprise, whoever wrote it. A file that is damaged, cut off or of a
-// later program is refused with the line and the reason; nothing of it is shown.
+// The reader validates every record against its type, so viewers can safely open a file from any source. A file that is
+// damaged, truncated or written by a newer version is rejected as a whole, with the line number and the reason.
 
 import { isNumber, isTime, messagesIn } from './messages-line.js'
 import type { TraceHead, TraceRecord } from './record.js'
 
-/** 1: no line has many messages. */
+/** Version 1 differs in that it has no lines with batches of messages. */
 export const traceVersion = 2
 
 export const traceLine = (record: TraceHead | TraceRecord): string => `${JSON.stringify(record)}\n`
 
-/** It says what is wrong with the file, and what to do. */
+/** An error whose message explains what is wrong with a trace file and what the user can do about it. */
 export class TraceError extends Error {}
 
 type Form = 'number' | 'time' | 'string' | 'boolean' | 'state' | 'object' | 'texts' | 'scalars' | 'numbers' | 'object or null'
@@ -39,10 +40,9 @@ const forms: Readonly<Record<Exclude<TraceRecord['what'], 'detail'>, Readonly<Re
   gap: { sinceUs: 'time', messages: 'number' }
 }
 
-/** What may be absent. */
 const options: Readonly<Record<string, Form>> = { isLost: 'boolean', stream: 'number' }
 
-const lineLengthMax = 16 << 20 // An object of the API has at most 1.5 MiB.
+const lineLengthMax = 16 << 20 // This is ample, because an API object is at most 1.5 MiB.
 const depthMax = 100
 
 type Fields = Readonly<Record<string, unknown>>
@@ -88,19 +88,19 @@ function isTraced(value: unknown): boolean {
   return isAbsentOr(isTexts, labels) && isAbsentOr(isTexts, annotations) && isShallow(value, depthMax)
 }
 
-/** Whoever goes through it comes to an end. */
+/** Limits the nesting depth, so that code can safely recurse through the value. */
 function isShallow(value: unknown, depth: number): boolean {
   if (typeof value !== 'object' || value === null) return true
   return depth > 0 && Object.values(value).every(part => isShallow(part, depth - 1))
 }
 
-/** Reads a trace as it comes, in pieces of any length. */
+/** Parses a trace incrementally, from chunks of any length. */
 export class TraceReader {
   head: TraceHead | undefined
   #rest = ''
   #lines = 0
 
-  /** The records that are whole by now. Throws a TraceError. */
+  /** Consumes a chunk and returns the records that it completes. Throws a `TraceError` if one is invalid. */
   take(text: string): TraceRecord[] {
     const lines = (this.#rest + text).split('\n')
     this.#rest = lines.pop() ?? ''
@@ -108,7 +108,7 @@ export class TraceReader {
     return lines.flatMap(line => this.#line(line))
   }
 
-  /** To be called when nothing more comes: the rest, which may lack its line end. */
+  /** Call this at the end of the input. It returns the records of a final line that has no newline. */
   end(): TraceRecord[] {
     const last = this.#rest.trim() === '' ? [] : this.#line(this.#rest)
     if (this.head === undefined) throw new TraceError('this is not a trace: it is empty')

@@ -1,4 +1,4 @@
-// trace: what happened in a cluster, as records; the form of a trace in a file.
+// This module defines trace records, which describe what happened in a cluster, and the trace file format.
 
 export { digest, digestLengthMax, literalDigest, tiedMark } from './digest.js'
 export { discreet } from './discreet.js'

@@ -1,14 +1,16 @@
-// Messages line: many messages as one line of a trace: each word once, and times and numbers as differences.
+// Encodes a batch of messages as one line of a trace file. Each string is stored once, and times and IDs are stored as
+// deltas.
 //
-// So they take a quarter of the room, and a fifth of the processor's time at both ends: most of a trace is messages.
+// Most of a trace consists of messages. Compared with one line per message, this takes a quarter of the space and a
+// fifth of the CPU time to write and read.
 
 import type { MessageRecord } from './record.js'
 
-const messagesMax = 4096 // A line.
+const messagesMax = 4096
 const columns = 10
 const what = 'messages'
 
-/** As lines, each with its end. */
+/** Encodes the messages as lines that each end with a newline. */
 export function messagesText(messages: readonly MessageRecord[]): string {
   let text = ''
   for (let at = 0; at < messages.length; at += messagesMax) text += messagesLine(messages.slice(at, at + messagesMax))
@@ -37,7 +39,7 @@ function messagesLine(messages: readonly MessageRecord[]): string {
   return `${JSON.stringify({ what, atUs: sinceUs, id: firstId, words, numbers })}\n`
 }
 
-/** The messages of such a line. Undefined: it is none. */
+/** Returns the messages in a line, or undefined if the line is not a valid batch. */
 export function messagesIn(line: Readonly<Record<string, unknown>>): MessageRecord[] | undefined {
   const { atUs, id, words, numbers } = line
   if (line.what !== what || !isNumber(atUs) || !isNumber(id)) return undefined
@@ -54,7 +56,7 @@ export function messagesIn(line: Readonly<Record<string, unknown>>): MessageReco
   return messages
 }
 
-const timeMax = 1e15 // Microseconds: thirty years.
+const timeMax = 1e15 // About thirty years.
 export const isNumber = (value: unknown): value is number => Number.isFinite(value)
 export const isTime = (value: unknown): value is number => isNumber(value) && value >= 0 && value <= timeMax
 const isText = (value: unknown): value is string => typeof value === 'string'

@@ -1,20 +1,20 @@
-// Raft text: what the members of a store tell each other, in words that can be read back: `vote term 2 lastIndex 30 lastTerm 1`.
+// Formats and parses one-line summaries of the Raft messages between store members, such as `vote term 2 lastIndex 30 lastTerm 1`.
 
 const messagesMax = 6 // How many messages of one batch are described.
 
 export interface RaftWords {
   readonly type: string
   readonly term: number
-  /** Numbers and flags by name; of what is a list how long it is. */
+  /** The numeric and boolean fields by name. An array field is represented by its length. */
   readonly fields: Readonly<Record<string, number | boolean>>
 }
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Nobody reads them: they name a question to whoever asked it. */
+/** The term is printed separately. The other fields only match a response to its request, which is of no interest to a reader. */
 const unsaid = new Set(['term', 'campaign', 'batch'])
 
-/** Undefined: that is no batch of theirs. */
+/** Returns undefined if the body is not a batch of Raft messages. */
 export function raftText(body: unknown): string | undefined {
   const messages = (body as { messages?: unknown } | null | undefined)?.messages
   if (!Array.isArray(messages) || messages.length === 0 || !messages.every(isRaft)) return undefined
@@ -22,7 +22,7 @@ export function raftText(body: unknown): string | undefined {
   return messages.length > messagesMax ? `${said.join('; ')}; …` : said.join('; ')
 }
 
-/** Whether somebody asks for votes there, or answers: that is rare, and always worth keeping. */
+/** Whether the batch starts with a vote request or response. These are rare and always worth recording. */
 export const isOfElection = (body: unknown): boolean =>
   votes.has((body as { readonly messages?: readonly [{ readonly type?: unknown }] } | null | undefined)?.messages?.[0]?.type)
 
@@ -43,7 +43,7 @@ function sentence(message: Fields): string {
 
 const word = /^[a-zA-Z]+$/
 
-/** What such a text says; nothing if it is none. */
+/** Parses the output of `raftText`. Returns an empty array for any other text. */
 export function readRaftText(text: string): readonly RaftWords[] {
   return text.split('; ').flatMap(said => {
     const [type = '', ...words] = said.split(' ')

@@ -1,8 +1,8 @@
-// Record: one thing that happened in a cluster, as plain data. A trace is a list of them in the order of time: what a simulated world
-// tells, what a running cluster keeps, what a file holds and what the page shows are the same.
+// A trace record describes one event in a cluster as plain data, and a trace is a list of records in time order. The
+// simulator, a running cluster, trace files and the dashboard all use the same records.
 //
-// Times are whole microseconds since the beginning of the trace. What has a state (actors, objects, the network, the clock) is told anew when it
-// changes, so that the last record before a moment says how it was then.
+// Times are whole microseconds since the start of the trace. Actors, objects, the network and the clock get a new
+// record whenever their state changes, so the last record before a given time describes the state at that time.
 
 export type TraceRecord =
   | MessageRecord
@@ -22,11 +22,11 @@ export interface TraceHead {
   readonly what: 'trace'
   readonly version: number
   readonly source: 'simulator' | 'cluster'
-  /** What it is a trace of, in a few words: `kabuki sim --workload kubernetes --seed 7`. */
+  /** A short description of the traced run, such as `kabuki sim --workload kubernetes --seed 7`. */
   readonly title: string
-  /** When it began, in milliseconds since 1970; 0: in no time of this world. */
+  /** The start time in milliseconds since the Unix epoch, or 0 if the trace has no wall-clock time. */
   readonly beganMs: number
-  /** The time that the page shows first. Absent: the end. */
+  /** The time range that the dashboard shows first. The default is the end of the trace. */
   readonly shown?: { readonly fromUs: number; readonly toUs: number }
 }
 
@@ -49,7 +49,7 @@ export interface MessageRecord {
   /** A one-line summary of the content. Empty if it was not kept. */
   readonly text: string
   readonly isLost?: boolean
-  /** For messages within an open stream or closing it: which of the consumer's streams they belong to. See `streamOf`. */
+  /** Identifies the consumer's stream, if the message belongs to an open stream or closes it. See `streamOf`. */
   readonly stream?: number
 }
 
@@ -77,7 +77,7 @@ export interface DetailRecord {
   readonly timeout?: { readonly sinceUs: number; readonly untilUs: number }
 }
 
-/** What an actor wrote to its log. */
+/** An entry in an actor's log. */
 export interface NoteRecord {
   readonly what: 'note'
   readonly atUs: number
@@ -97,7 +97,7 @@ export interface ObjectRecord {
   readonly object: TracedObject | null
 }
 
-/** The metadata omits `managedFields`. */
+/** An API object as it is stored in a trace. Its metadata omits `managedFields`. */
 export interface TracedObject {
   readonly apiVersion: string
   readonly kind: string
@@ -130,7 +130,7 @@ export interface LoadRecord {
   readonly busyMs: number
   /** The number of queued messages. */
   readonly waiting: number
-  /** 0 if unknown. */
+  /** The heap size, or 0 if it is unknown. */
   readonly heapBytes: number
 }
 
@@ -138,7 +138,10 @@ export interface LoadRecord {
 export interface ActionRecord {
   readonly what: 'deed'
   readonly atUs: number
-  /** `kill`, `cut` or `apply`. In a simulation it is the fault, such as `crashActor`, or `cutWay` for one of many cut links. */
+  /**
+   * The name of the action, such as `kill`, `cut` or `apply`. In a simulation it is the fault, such as `crashActor`, or
+   * `cutWay` for one of many cut links.
+   */
   readonly deed: string
   /** A sentence such as `You cut the power of control-0`. */
   readonly text: string
@@ -155,22 +158,22 @@ export interface VerdictRecord {
   readonly excerpt: string
 }
 
-/** A watch that was already open before anybody began to observe the cluster. */
+/** A watch that was already open when tracing started. */
 export interface WatchRecord {
   readonly what: 'watch'
   readonly atUs: number
   readonly from: string
-  /** The apiserver. */
+  /** The address of the apiserver. */
   readonly to: string
-  /** The watch request, worded as in a message record. */
+  /** A summary of the watch request, in the same format as in a message record. */
   readonly text: string
   /** The watcher has received all events up to this revision. */
   readonly revision: number
-  /** For a watch between actors: which of the consumer's streams it is, as in message records. */
+  /** Identifies the consumer's stream, as in message records. Only a watch between actors has one. */
   readonly stream?: number
 }
 
-/** Messages between `sinceUs` and `atUs` were not kept. */
+/** Marks a period, from `sinceUs` to `atUs`, whose messages were dropped from the trace. */
 export interface GapRecord {
   readonly what: 'gap'
   readonly atUs: number

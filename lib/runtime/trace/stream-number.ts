@@ -1,8 +1,8 @@
-// Stream number: which of its consumer's streams a message is of. One more stream comes to the same number after 16,384 others.
+// A stream number identifies which of a consumer's streams a message belongs to. The numbers wrap around at 16,384.
 
 const kinds = new Set(['opened', 'items', 'end', 'failure', 'cancel'])
-const streamsMax = 1 << 14 // As many bits as a running cluster has for it.
+const streamsMax = 1 << 14 // A running cluster records the stream number in 14 bits.
 
-/** `id`: of the request that opened it, within its sender's life. */
+/** `id` is the ID of the request that opened the stream. It is unique within the sender's incarnation. */
 export const streamOf = (kind: string, id: number): { readonly stream?: number } =>
   kinds.has(kind) && id > 0 ? { stream: id & (streamsMax - 1) } : {}

@@ -1,4 +1,4 @@
-// Words: how somebody names a message or an event: by words that all occur in its names, its kind or what it says.
+// Matches messages and log events against search terms. A record matches if every term occurs in its addresses, kind, name or summary.
 
 import type { MessageRecord, NoteRecord } from './record.js'
 

@@ -58,7 +58,7 @@ export class SimulatedHost implements ExperimentHost {
   readonly name = 'simulator'
   readonly cluster: SimulatedCluster
   readonly #nodes: readonly string[]
-  /** As they were last stored, by key. */
+  /** The last stored version of each object, by key. */
   readonly #objects = new Map<string, TracedObject>()
   /** The nodes that were killed as a whole. Containers are simulated by their kubelet, but outlive a fault that hits it alone. */
   readonly #killed = new Set<string>()
@@ -84,7 +84,7 @@ export class SimulatedHost implements ExperimentHost {
     })
   }
 
-  /** As `kabuki up` has it: those who are elected have a leader, and every node takes pods. */
+  /** Uses the same criteria as `kabuki up`: leaders are elected, and every node accepts pods. */
   get isReady(): boolean {
     const nodes = this.#stored('minions/').filter(node => healthOf(node).level === 'good' && (node.spec?.taints ?? []).length === 0)
     if (nodes.length < this.#nodes.length || !this.#objects.has('serviceaccounts/default/default')) return false
@@ -186,7 +186,7 @@ export class SimulatedHost implements ExperimentHost {
     }
   }
 
-  /** Begins at each apiserver in turn, as the balancer in front of them does on threads. */
+  /** Picks the first apiserver to try in round-robin order, as the load balancer of a real cluster does. */
   #ask<R>(work: (api: ApiClient) => Flow<R>): Later<R> {
     const skipped = this.#requests++ % this.#apiservers
     return this.cluster.ask(api => {

@@ -1,6 +1,7 @@
-// Runs one seed of a workload on a whole cluster. The thread pool (lib/runtime/threads/seed-pool.ts) calls it by name.
+// Runs one seed of a workload on a whole cluster. The thread pool (lib/runtime/threads/seed-pool.ts) calls `runSeed` by
+// name.
 //
-// It uses the same plan and actors as `kabuki up`. Each thread reads the generated resources once.
+// The cluster has the same topology and actors as with `kabuki up`. Each thread reads the generated resources once.
 
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

@@ -18,7 +18,7 @@ export async function runInSimulator(experiment: Experiment, options: SimulatedE
     const next = play.next()
     if (next.done === true) return next.value
     options.onProgress?.(next.value.doing)
-    await breathe() // Signals are heard only between turns of the event loop.
+    await breathe() // Yield to the event loop so that signal handlers can run.
     if (options.signal?.aborted === true) next.value.interrupt()
   }
 }

@@ -1,7 +1,7 @@
 // Runs the plans of a guided search on a pool of threads, and shrinks the first failure.
 //
-// Guarantee: each plan is chosen after the result of the plan `lagRuns` before it, whichever thread ends first. So the search finds and
-// reports the same run on any number of cores.
+// Results are processed in plan order, whichever thread finishes first, and plan N is chosen right after the result of
+// plan N - `lagRuns`. The search therefore finds and reports the same run on any number of cores.
 
 import type { SeedPool } from '../../runtime/threads/seed-pool.js'
 import { type Bounds, type Failing, failingOf, type Plan, Planner, type PlanResult, Shrinker } from '../../user-actors/search/index.js'
@@ -13,9 +13,9 @@ export interface GuidedSetting {
   readonly module: string
   readonly options: RunOptions
   readonly bounds: Bounds
-  /** Receives the handlers that run. */
+  /** The search adds the name of every handler that runs to this set. */
   readonly ran: Set<string>
-  /** Is called after each run or batch with the number of runs so far. True stops early. */
+  /** Called after each run or batch with the number of runs so far. Return true to stop early. */
   isStopped(runs: number): boolean
 }
 
@@ -23,7 +23,7 @@ export interface GuidedResult {
   readonly runs: number
   readonly steps: number
   readonly states: number
-  /** The states that were first reached in the last tenth of the runs. */
+  /** The number of states that were first reached in the last tenth of the runs. */
   readonly lateStates: number
   readonly tookMs: number
   readonly failing: Failing | undefined
@@ -31,7 +31,6 @@ export interface GuidedResult {
   readonly isHung: boolean
 }
 
-/** The default. */
 export const guidedRunsPerSeed = 10
 const lagRuns = 32
 
@@ -46,7 +45,7 @@ export async function guidedSearch(setting: GuidedSetting, runsMax: number): Pro
     while (running.length < lagRuns && runs + running.length < runsMax) {
       const plan = planner.next()
       const result = runPlan(setting, plan)
-      result.catch(() => {}) // It may reject before its turn to be awaited.
+      result.catch(() => {}) // Avoids an unhandled rejection if the run fails before it is awaited.
       running.push([plan, result])
     }
     const [plan, pending] = running.shift() as (typeof running)[number]

@@ -4,6 +4,6 @@ export { type GuidedResult, guidedRunsPerSeed, guidedSearch, shrinkSteps } from 
 export { seedPoolUrl, seedsUrlOf, systemSeedsUrlOf } from './modules.js'
 export { stagedRunner } from './staged-runner.js'
 
-/** It loads every actor, so only a command that plays an experiment asks for it. */
+/** The experiment host loads every actor, so it is imported lazily, only by commands that run an experiment. */
 export const loadSimulatedExperiment = () => import('./experiment-host.js')
 export type { SystemAnswer } from './system-seed.js'

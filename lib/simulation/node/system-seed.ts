@@ -14,17 +14,17 @@ export interface Ran {
 }
 
 export interface SystemAnswer extends Judged, Ran {
-  /** The one violation, if there is one, with its moment. */
+  /** The violation that the run found, if any, and the time at which it occurred. */
   readonly failure: Failure | undefined
   readonly strikes: readonly Strike[]
-  /** What the run's steps did, if it has any. */
+  /** A description of what each step did. It is absent if the run has no steps. */
   readonly story?: readonly StoryLine[]
   /** The number of steps whose events never occurred. */
   readonly stepsMissed?: number
   readonly operations: number
-  /** A watchdog ended it: to run it again takes as long. */
+  /** Whether the watchdog aborted the run. Repeating such a run would hang for just as long. */
   readonly isHung: boolean
-  /** The last that actors logged, if the history is asked for. */
+  /** The most recent log records of the actors. They are present only if the history was requested. */
   readonly logs?: readonly LogRecord[]
 }
 

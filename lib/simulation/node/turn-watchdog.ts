@@ -6,11 +6,11 @@ import { createContext, Script } from 'node:vm'
 import type { World } from '../../runtime/sim/index.js'
 import { hungAfterMs, hungText } from '../../user-actors/index.js'
 
-/** The timeout starts anew so often, so that a long run is not taken for a long turn. */
+/** The timeout restarts at this interval, so that a long run is not mistaken for a stuck turn. */
 const sliceMs = 1_000
 
 export class TurnWatchdog {
-  /** Whether it ended the last that it watched. */
+  /** Whether the watchdog aborted the most recent run. */
   hasEnded = false
   readonly #script = new Script('slice()')
   readonly #context = createContext()

@@ -9,7 +9,7 @@ export function wireCopy(body: unknown): unknown {
     const [arrived] = codec.unpack(codec.pack([{ kind: 'tell', from: '', to: '', life: 0, id: 0, type: '', body, count: 0, stamp: 0 }]))
     return arrived?.body
   } catch (error) {
-    codec = new Codec() // Its records are in an unknown state.
+    codec = new Codec() // After an error, the codec's cached record structures are in an unknown state.
     throw error
   }
 }

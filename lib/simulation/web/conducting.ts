@@ -1,11 +1,12 @@
-// Drives a conductor inside a worker: advances it frame by frame, and relays messages between it and the page.
+// Drives a `Conductor` inside a browser worker. It advances the simulation frame by frame, and relays messages to and
+// from the dashboard.
 
 import { type Audience, type Conductor, type FromWorld, frameMs, type ToWorld, type WorkerScope } from '../../dashboard/playground/index.js'
 
 export const scope = self as unknown as WorkerScope<ToWorld, FromWorld>
 
-const advanceMsMax = 40 // Then the page is told, and asked.
-const passedMsMax = 100 // A tab that was asleep goes on where it stood.
+const advanceMsMax = 40 // After this much real time, the worker yields to exchange messages with the dashboard.
+const passedMsMax = 100 // This cap makes a suspended tab resume where it stopped instead of catching up.
 
 let branch = 0
 

@@ -63,7 +63,8 @@ class Teller {
   }
 }
 
-// Some seeds have bodies packed between threads: not all values survive that as they were. As lib/runtime/threads/links/codec.ts does it, in a browser.
+// Some seeds serialize the message bodies that cross threads, which changes some values. This is the browser equivalent
+// of lib/runtime/threads/links/codec.ts.
 const packr = new Packr({ sequential: true })
 const unpackr = new Unpackr({ sequential: true, structures: [] })
 const wireCopy = (body: unknown): unknown => (unpackr.unpack(packr.pack([body])) as readonly unknown[])[0]

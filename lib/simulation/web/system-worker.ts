@@ -5,7 +5,7 @@ import { Conductor, type Piece, SystemPlayground, type ToWorld } from '../../das
 import { type Compiled, compiledName, loadSystem } from '../../user-actors/index.js'
 import { audienceOf, fail, play, scope, take } from './conducting.js'
 
-/** The speed if the link names no time. It is slow enough to follow leases and timeouts of a few tenths of a second. */
+/** The playback speed if the URL specifies no time. It is slow enough to follow leases and timeouts of a few tenths of a second. */
 const speedDefault = 0.25
 const aliveMs = 1_000
 

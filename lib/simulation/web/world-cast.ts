@@ -1,11 +1,11 @@
-// Loads the actors for a simulated cluster in a browser. It uses the same plan and actors as `kabuki up`.
+// Loads the actors for a simulated cluster in a browser. The cluster has the same topology and actors as with `kabuki up`.
 
 import { find, load } from '../../../actors/roster.js'
 import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../topology/index.js'
 
 export const machinesOf = (shape: Partial<ClusterShape>) => plan({ ...defaultShape, ...shape }, simulatedGround).machines
 
-/** Those of a simulated cluster; the others are for real containers, real sockets and real etcds. */
+/** The actors that a simulated cluster needs. The others are only for real containers, sockets and etcd servers. */
 const played = ['apiserver', 'controller', 'controller-manager', 'kubelet', 'scheduler', 'store', 'supervisor']
 
 export async function loadCast() {
@@ -17,7 +17,7 @@ export async function loadCast() {
   return { supervisor: find('supervisor'), store: find('store'), controllersOf, resources: new Map([['schemas.json', schemas]]) }
 }
 
-/** What the build generated, beside the script that asks. */
+/** Fetches the schemas that the build generated next to this script. */
 async function loadSchemas(): Promise<Uint8Array> {
   const answer = await fetch(new URL('schemas.json', import.meta.url))
   if (!answer.ok) throw new Error(answer.statusText)

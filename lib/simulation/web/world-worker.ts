@@ -38,7 +38,10 @@ async function begin(piece: Piece): Promise<void> {
   play(conductor, performance.now())
 }
 
-/** Shows its frames one by one. Time stands still at their end, and from the moment at which somebody wants something, until the cluster is there. */
+/**
+ * Plays recorded frames one by one. After the last frame, or once the user requests an action, playback pauses until
+ * the simulator has loaded.
+ */
 class Recording {
   shown = 0
   readonly #frames: readonly Frame[]
@@ -55,7 +58,7 @@ class Recording {
     clearInterval(this.#timer)
   }
 
-  /** The cluster goes on as fast as the recording did, unless somebody has chosen otherwise. */
+  /** Hands playback over to the simulator, which continues at the recording's speed unless the user has chosen another. */
   handOver(): void {
     this.#tell('')
     if (this.#isHeld && !early.some(isOfPace)) scope.postMessage({ type: 'paced', speed: this.#speed })
@@ -96,10 +99,10 @@ class Recording {
   }
 }
 
-/** The recording is enough for it. */
+/** Playback controls can be handled from the recording, without loading the simulator. */
 const isOfPace = ({ type }: ToWorld): boolean => type === 'setSpeed' || type === 'playUntil'
 
-let early: ToWorld[] = [] // What somebody wanted before the cast was there.
+let early: ToWorld[] = [] // The messages that arrived before the simulator was loaded.
 let want = (): void => {}
 const wanted = new Promise<void>(resolve => {
   want = resolve
@@ -110,7 +113,7 @@ scope.onmessage = ({ data }) => {
   else if (conductor !== undefined) take(conductor, data)
   else if (data.type !== 'taken') {
     if (isOfPace(data))
-      early = early.filter(({ type }) => type !== data.type) // Only the last one counts.
+      early = early.filter(({ type }) => type !== data.type) // Only the latest message of each type matters.
     else want()
     if (data.type !== 'load') early.push(data)
   }

@@ -1,11 +1,11 @@
-// AuthChange: what changes users and roles, the same on every member; who asked for a command; and why it may not happen.
+// Defines the replicated changes to users and roles, the identity of a command's caller, and the codes of auth failures.
 
 import type { Permission } from './permission.js'
 
 export type AuthChange =
   | { readonly type: 'enable' }
   | { readonly type: 'disable' }
-  /** `hash`: of its password; absent: it has none, and never will. */
+  /** `hash` is the password hash. A user that is created without one can never have a password. */
   | { readonly type: 'addUser'; readonly name: string; readonly hash?: string | undefined }
   | { readonly type: 'deleteUser'; readonly name: string }
   | { readonly type: 'changePassword'; readonly name: string; readonly hash: string }
@@ -15,10 +15,13 @@ export type AuthChange =
   | { readonly type: 'deleteRole'; readonly name: string }
   | { readonly type: 'grantPermission'; readonly role: string; readonly permission: Permission }
   | { readonly type: 'revokePermission'; readonly role: string; readonly key: string; readonly end?: string | undefined }
-  /** A password was right at that revision. It changes nothing here: members keep tokens, by their own clocks. */
+  /**
+   * Records that a password was verified at `authRevision`. This does not change the auth state, because each member
+   * stores tokens itself and expires them by its own clock.
+   */
   | { readonly type: 'authenticate'; readonly user: string; readonly token: string; readonly authRevision: number }
 
-/** Who asked for something, and the auth revision then. Who has no name is `anonymous`, and has no revision. */
+/** The user who made a request, and the auth revision at that time. An unauthenticated caller is `anonymous`, with revision 0. */
 export interface Caller {
   readonly user: string
   readonly authRevision: number
@@ -26,7 +29,7 @@ export interface Caller {
 
 export const anonymous: Caller = { user: '', authRevision: 0 }
 
-/** The user, and the role, that may do everything. */
+/** The name of both the user and the role that have all permissions. */
 export const rootName = 'root'
 
 export type AuthFailureCode =

@@ -1,13 +1,15 @@
-// Auth: users, roles, whether they count, and the revision that each change of them has: etcd's authStore (server/auth/store.go).
+// Holds the users, the roles, whether auth is enabled, and the auth revision. It corresponds to etcd's authStore
+// (server/auth/store.go).
 //
-// Guarantee: the same changes in the same order give the same state and results on every member; one that fails changes nothing.
-// Not here: tokens, and how a password is hashed and compared. While auth is off nobody should ask who may do what.
+// The same changes in the same order produce the same state and results on every member, and a failed change has no
+// effect. Tokens and password hashing are handled elsewhere. Callers should not check permissions while auth is
+// disabled.
 
 import { unreachable } from '../../runtime/std/index.js'
 import { type AuthChange, type AuthFailureCode, type Caller, rootName } from './auth-change.js'
 import { isOfSameKeys, isPermission, type Permission, PermittedKeys } from './permission.js'
 
-/** etcd has none. */
+/** These limits are specific to kabuki. etcd has no such limits. */
 export const authLimits = {
   usersMax: 10_000,
   rolesMax: 10_000,
@@ -22,12 +24,12 @@ export interface User {
   readonly name: string
   /** The password hash, or undefined if the user has no password. */
   readonly hash: string | undefined
-  readonly roles: readonly string[] // Ascending.
+  readonly roles: readonly string[] // Sorted by name.
 }
 
 export interface Role {
   readonly name: string
-  readonly permissions: readonly Permission[] // Ascending by key; no two of the same keys.
+  readonly permissions: readonly Permission[] // Sorted by key, with at most one permission per key range.
 }
 
 interface Permitted {
@@ -40,9 +42,9 @@ const byName = (a: { readonly name: string }, b: { readonly name: string }): num
 export class Auth {
   readonly #users = new Map<string, User>()
   readonly #roles = new Map<string, Role>()
-  readonly #permitted = new Map<string, Permitted>() // By user; made when it is first asked for.
+  readonly #permitted = new Map<string, Permitted>() // Keyed by user name and filled on first use.
   #isEnabled = false
-  #revision = 1 // As etcd's.
+  #revision = 1 // etcd's auth revision also starts at 1.
 
   get isEnabled(): boolean {
     return this.#isEnabled
@@ -57,7 +59,7 @@ export class Auth {
   role(name: string): Role | undefined {
     return this.#roles.get(name)
   }
-  /** Ascending by name. */
+  /** Returns the users, sorted by name. */
   users(): User[] {
     return [...this.#users.values()].sort(byName)
   }
@@ -65,7 +67,7 @@ export class Auth {
     return [...this.#roles.values()].sort(byName)
   }
 
-  /** What a snapshot says, part by part. */
+  /** This method, `restoreUser` and `restoreRole` load the state from a snapshot. */
   stand(isEnabled: boolean, revision: number): void {
     this.#isEnabled = isEnabled
     this.#revision = revision
@@ -77,7 +79,7 @@ export class Auth {
     this.#roles.set(role.name, role)
   }
 
-  /** Undefined: it happened. */
+  /** Applies the change. Returns a failure code, or undefined on success. */
   apply(change: AuthChange): AuthFailureCode | undefined {
     switch (change.type) {
       case 'enable':
@@ -109,13 +111,13 @@ export class Auth {
     }
   }
 
-  /** Whether somebody may have a token by that name, if the password is right. */
+  /** Returns a failure code if the user could not log in even with the correct password. */
   misfitOfLogin(name: string): AuthFailureCode | undefined {
     if (!this.#isEnabled) return 'authNotEnabled'
     return this.#users.get(name)?.hash === undefined ? 'authFailed' : undefined
   }
 
-  /** As etcd's isOpPermitted. `keys` as in a request: no `end` is the one key. */
+  /** Corresponds to etcd's isOpPermitted. As in a request, `keys` without an `end` means a single key. */
   misfitOfKeys(
     caller: Caller,
     keys: { readonly key: string; readonly end?: string | undefined },
@@ -128,7 +130,7 @@ export class Auth {
     return user.roles.includes(rootName) || this.#permittedTo(user)[access].has(keys) ? undefined : 'permissionDenied'
   }
 
-  /** As etcd's IsAdminPermitted: it does not mind the revision. */
+  /** Corresponds to etcd's IsAdminPermitted, which ignores the caller's auth revision. */
   misfitOfRoot({ user }: Caller): AuthFailureCode | undefined {
     if (user === '') return 'userEmpty'
     const roles = this.#users.get(user)?.roles
@@ -154,7 +156,7 @@ export class Auth {
     return undefined
   }
 
-  /** The revision stays: nobody had one before. */
+  /** Enabling auth does not increase the revision, because no caller holds a revision yet. */
   #enable(): AuthFailureCode | undefined {
     if (this.#isEnabled) return undefined
     const root = this.#users.get(rootName)
@@ -187,13 +189,13 @@ export class Auth {
     const user = this.#users.get(name)
     if (user === undefined) return 'userNotFound'
     if (user.hash !== undefined) this.#users.set(name, { ...user, hash })
-    return this.#changed() // As etcd, also of a user that has no password and gets none.
+    return this.#changed() // As in etcd, the revision increases even for a passwordless user, who is left unchanged.
   }
 
   #grantRole(name: string, role: string): AuthFailureCode | undefined {
     const user = this.#users.get(name)
     if (user === undefined) return 'userNotFound'
-    if (role !== rootName && !this.#roles.has(role)) return 'roleNotFound' // The role root need not be added.
+    if (role !== rootName && !this.#roles.has(role)) return 'roleNotFound' // The root role can be granted without being created first.
     if (user.roles.includes(role)) return undefined
     if (user.roles.length >= authLimits.rolesPerUserMax) return 'tooManyOfAuth'
     this.#users.set(name, { ...user, roles: [...user.roles, role].sort() })

@@ -1,13 +1,13 @@
-// Permission: to read or to write a key, or the keys of a range; and the keys that many of them permit together.
+// A permission grants read or write access to a key or a key range. `PermittedKeys` is the union of the ranges of several permissions.
 
 import { firstPlace } from '../../runtime/std/index.js'
 
-export const accesses = ['read', 'write', 'readwrite'] as const // In the order of etcd's numbers for them.
+export const accesses = ['read', 'write', 'readwrite'] as const // The order matches etcd's enum values.
 export type Access = (typeof accesses)[number]
 
 interface Keys {
   readonly key: string
-  /** Exclusive; absent or empty: that key alone; one NUL: no upper end. */
+  /** The exclusive end of the range. Absent or empty means `key` alone, and a single NUL means no upper bound. */
   readonly end?: string | undefined
 }
 
@@ -15,7 +15,7 @@ export interface Permission extends Keys {
   readonly access: Access
 }
 
-/** No `end`: no upper end. */
+/** A half-open key interval. It has no upper bound if `end` is undefined. */
 interface Interval {
   readonly begin: string
   readonly end: string | undefined
@@ -23,13 +23,13 @@ interface Interval {
 
 const openEnd = '\0'
 
-/** As etcd's isValidPermissionRange: it permits at least one key. */
+/** Whether the range contains at least one key. etcd's isValidPermissionRange has the same rule. */
 export const isPermission = ({ key, end = '' }: Keys): boolean => key !== '' && (end === '' || end === openEnd || key < end)
 
 export const isOfSameKeys = (a: Keys, b: Keys): boolean => a.key === b.key && (a.end ?? '') === (b.end ?? '')
 
 export class PermittedKeys {
-  readonly #intervals: readonly Interval[] // Ascending; between two of them is a key that belongs to neither.
+  readonly #intervals: readonly Interval[] // The intervals are sorted, and neither overlap nor touch.
 
   constructor(keys: readonly Keys[]) {
     this.#intervals = merged(keys.map(intervalOf))
@@ -39,7 +39,7 @@ export class PermittedKeys {
     return this.#intervals.length
   }
 
-  /** Whether all of those keys are among them. Of a range that holds none: whether its begin and its end are. */
+  /** Whether every key in the range is permitted. For an empty range, the bounds are checked instead. */
   has(keys: Keys): boolean {
     const { begin, end } = intervalOf(keys)
     const around = this.#around(begin)
@@ -52,7 +52,7 @@ export class PermittedKeys {
   }
 }
 
-/** The key after a key is the same with a NUL. */
+/** The interval for a single key ends at its successor, which is the key followed by a NUL. */
 function intervalOf({ key, end = '' }: Keys): Interval {
   if (end === '') return { begin: key, end: `${key}\0` }
   return { begin: key, end: end === openEnd ? undefined : end }

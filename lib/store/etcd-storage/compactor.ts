@@ -1,7 +1,9 @@
-// Compactor: has etcd forget what is older than one period, as upstream's apiserver does (storage/etcd3/compact.go).
+// Periodically compacts the etcd history that is older than one interval, as the upstream apiserver does
+// (storage/etcd3/compact.go).
 //
-// All apiservers of an etcd share one key, with which they agree: whose comparison holds compacts to the revision that it saw a period
-// ago. The key and its use are upstream's, so that a kube-apiserver on the same etcd takes part.
+// All apiservers that share an etcd coordinate through one key. The apiserver that wins a compare-and-swap on that key
+// compacts to the revision that it saw one interval ago. The key and protocol are the same as upstream's, so a
+// kube-apiserver on the same etcd can take part.
 
 import { type Flow, Refusal, sleep } from '../../runtime/actor/index.js'
 import type { EtcdConnection, EtcdContext } from './connection.js'
@@ -12,7 +14,7 @@ const callTimeoutMs = 5_000
 const encoder = new TextEncoder()
 
 export function* compactionLoop(ctx: EtcdContext, connection: EtcdConnection, everyMs: number): Flow<void> {
-  let turn = 0 // The version of the key, as far as known.
+  let turn = 0 // The last known version of `compactRevKey`.
   let revision = 0 // The revision one period ago.
   for (;;) {
     yield* sleep('real', everyMs)
@@ -28,7 +30,7 @@ export function* compactionLoop(ctx: EtcdContext, connection: EtcdConnection, ev
       continue
     }
     turn++
-    if (before === 0) continue // Nobody waited a period for this one.
+    if (before === 0) continue // In the first round there is no earlier revision to compact to.
     const compacted = yield* connection.call(etcdMethods.compact, { revision: before }, callTimeoutMs, false)
     if (compacted instanceof Refusal && compacted.code !== 'compacted')
       ctx.log('cannot compact', { code: compacted.code, revision: before })
@@ -36,7 +38,7 @@ export function* compactionLoop(ctx: EtcdContext, connection: EtcdConnection, ev
   }
 }
 
-/** Ours if nobody had a turn since. */
+/** Builds a transaction that succeeds only if no other apiserver has written the key since we last saw it. */
 const agreement = (turn: number, revision: number): object => ({
   compare: [{ key: compactRevKey, result: 0, target: 0, version: turn }],
   success: [{ requestPut: { key: compactRevKey, value: encoder.encode(String(revision)) } }],

@@ -1,8 +1,11 @@
-// Connection: the members of an etcd cluster, and calls to whichever of them answers.
+// Sends calls to an external etcd cluster and fails over between its members.
 //
-// Guarantee: a member is verified before it is used, and again after it failed (verification.ts); one that is not fit gets nothing from
-// us. A call goes to the next member when it is known that nothing happened, a read after any failure of a member. A write that may have
-// happened is told so, and never sent twice. Once the etcd is found restored from a backup, everything is refused as `restored`.
+// - A member is verified before its first use and again after a failure (`verification.ts`). It gets no requests until
+//   it passes.
+// - A read is retried on the next member after any member failure. A write is retried only if it definitely had no
+//   effect.
+// - A write that may have taken effect is reported as indefinite and is never sent twice.
+// - Once etcd is found to have been restored from a backup, every call is rejected with `restored`.
 
 import { type GrpcConnectOptions, grpcClientPort } from '../../io/grpc-client/index.js'
 import { ask, type Context, doubt, type Flow, type Outcome, Refusal, refuse, sleep } from '../../runtime/actor/index.js'
@@ -27,28 +30,31 @@ export type EtcdContext = Context<StorageProtocol>
 
 export interface EtcdMember {
   readonly endpoint: string
-  /** Asked, and fit to be used; until it fails. */
+  /** Whether the member has passed verification and has not failed since. */
   isVerified: boolean
-  /** When it was last asked, it was of another cluster. */
+  /** Whether the last verification found that the member belongs to a different cluster. */
   isOther: boolean
-  /** Empty: it is not known. */
+  /** The member's etcd version, or an empty string if it is unknown. */
   version: string
 }
 
-/** A member without a leader turns such a call away, and ends such a stream, instead of saying nothing. */
+/** With this gRPC metadata, a member that has no leader rejects calls and closes streams instead of hanging. */
 export const requireLeader = { hasleader: 'true' }
 
 const connectTimeoutMs = 5_000
 /** Timeout for each verification call when another member could be tried instead. */
 const verifyTimeoutMs = 2_000
-/** As etcd's own limit for a request. */
+/** This matches etcd's own request timeout. */
 const soleVerifyTimeoutMs = 7_000
 const retryMs = 200
-/** How long a start waits: an etcd that is started with us may not be there yet, and one that is there may be electing. */
+/**
+ * How long startup tolerates each kind of failure. An etcd that starts together with kabuki may not be listening yet,
+ * or may be electing a leader.
+ */
 export const startPatienceMs = { absent: 5_000, busy: 20_000, unfit: 0, other: 0, restored: 0 } as const
-/** A member that holds still is passed over after this, if the read can wait for another. */
+/** A read gives up on an unresponsive member after this time, if there is another member to try. */
 const readPatienceMs = 1_000
-/** Who gave up on a call that was under way for so long takes the member for one that holds still. */
+/** If a caller abandons a call that has been pending this long, the member is considered unresponsive. */
 const suspectMs = 800
 
 export class EtcdConnection {
@@ -62,10 +68,10 @@ export class EtcdConnection {
   readonly #methods: Descriptor['methods']
   readonly #members: readonly EtcdMember[]
   #at = 0
-  #turns = 0 // Since the last answer.
+  #turns = 0 // The number of failovers since the last response.
   #clusterId: bigint | undefined
-  #isUsed = false // Until then `start` says how it stands.
-  #problem = '' // As shown: no member answered the last call that tried them all.
+  #isUsed = false // While this is false, `start` publishes the status itself.
+  #problem = '' // The published problem. It is set when a call has failed on every member.
   #restored: Refusal | undefined
 
   constructor(ctx: EtcdContext, config: EtcdConfig, descriptor: Descriptor) {
@@ -77,7 +83,7 @@ export class EtcdConnection {
     this.#members = config.servers.map(endpoint => ({ endpoint, isVerified: false, isOther: false, version: '' }))
   }
 
-  /** Returns once a member may be used; says meanwhile why none may. False: never. */
+  /** Waits until a member is usable, and meanwhile publishes why none is. Returns false if the gRPC client cannot be set up. */
   *start(): Flow<boolean> {
     const { servers, tls } = this.#config
     const options = { endpoints: servers, metadata: requireLeader, ...(tls === undefined ? {} : { tls }) }
@@ -107,7 +113,7 @@ export class EtcdConnection {
     }
   }
 
-  /** One request and its answer, decoded. A read may be sent again. */
+  /** Sends a unary request and returns the decoded response. A read may be sent more than once. */
   *call<T extends { readonly header?: EtcdHeader }>(
     method: string,
     request: object,
@@ -155,18 +161,21 @@ export class EtcdConnection {
     return this.#members[this.#at] as EtcdMember
   }
 
-  /** Turns to the next member, if that one is still in use. */
+  /** Marks the member as unverified. If it is still the current member, switches to the next one. */
   leave(member: EtcdMember): void {
     member.isVerified = false
     if (this.current !== member) return
     this.#at = (this.#at + 1) % this.#members.length
-    // While no member answers, it goes round many times a second. One round says it all.
+    // While no member responds, we cycle through them many times per second, so only the first round is logged.
     if (this.#members.length > 1 && ++this.#turns <= this.#members.length)
       this.#ctx.log('turned to another member of etcd', { from: member.endpoint, to: this.current.endpoint })
     this.#show()
   }
 
-  /** Fit to be used, or why not. Nothing of the caller's was sent, so the refusal is definite. */
+  /**
+   * Verifies the member if necessary, and returns a rejection if it is unusable. The rejection is definite, because the
+   * caller's request has not been sent.
+   */
   *verified(member: EtcdMember, timeoutMs?: number): Flow<Refusal | undefined> {
     const trouble = member.isVerified || this.#restored !== undefined ? undefined : yield* this.#verify(member, timeoutMs)
     return this.#restored ?? (trouble && refuse(trouble.isDenied === true ? 'denied' : 'unavailable', trouble.problem))
@@ -176,12 +185,18 @@ export class EtcdConnection {
     return this.#ctx.port(grpcClientPort)
   }
 
-  /** It is silent. Where there is no other member, it is waited for: to verify it again would only slow it down further. */
+  /**
+   * Fails over from an unresponsive member. If it is the only member, we keep waiting, because verifying it again would
+   * only slow it down further.
+   */
   #suspect(member: EtcdMember): void {
     if (this.#members.length > 1) this.leave(member)
   }
 
-  /** Who asked may give up, and this flow end with it, before the member was found to hold still: then it is left here. */
+  /**
+   * Runs a request. The caller may give up and cancel this flow before the request times out, so a slow member must
+   * also be detected on cancellation.
+   */
   *#watched<T>(member: EtcdMember, asking: Flow<T>): Flow<T> {
     const startMs = this.#ctx.nowMs
     let isOver = false

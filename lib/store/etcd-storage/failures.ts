@@ -1,6 +1,7 @@
-// Translates etcd's errors (api/v3rpc/rpctypes/error.go) into StorageProtocol failures.
+// Translates etcd's errors (api/v3rpc/rpctypes/error.go) into `StorageProtocol` failures.
 //
-// The port reports whether a failed write may have taken effect. That is kept, unless etcd's message says more than its code.
+// The gRPC port reports whether a failed write may have taken effect. We use its classification unless etcd's error
+// message is more specific than the status code.
 
 import { doubt, type Failure, type Refusal, refuse } from '../../runtime/actor/index.js'
 
@@ -24,17 +25,20 @@ const codes: Readonly<Record<string, string>> = {
   'etcdserver: user name is empty': 'denied',
   'etcdserver: invalid auth token': 'denied'
 }
-/** Before it reaches Raft a request is turned away where there is no leader (v3rpc/interceptor.go); all else of this kind may have been proposed. */
+/**
+ * etcd returns this error before the request reaches Raft (v3rpc/interceptor.go), so it is definite. With any other
+ * unavailability error, the request may have been proposed.
+ */
 const noLeader = 'etcdserver: no leader'
 
-/** gRPC's own limit turns away what is far larger than etcd's (grpc-go, rpc_util.go). */
+/** A request far above etcd's size limit is rejected by gRPC's own limit first (grpc-go, rpc_util.go). */
 const tooLarge = /received message larger than max|message after decompression larger than max/
 
 const codeOf = (detail: string): string | undefined => codes[detail] ?? (tooLarge.test(detail) ? 'request too large' : undefined)
 
 export function refusalOf({ code, detail, definite }: Failure): Refusal {
   const known = codeOf(detail)
-  // The write that takes etcd over its quota is applied, and still answered so (quotaApplierV3 of etcdserver/apply.go).
+  // etcd applies the write that exceeds its quota but still returns this error (quotaApplierV3 in etcdserver/apply.go).
   if (known !== undefined) return known === 'no space' ? doubt(known, detail) : refuse(known, detail)
   if (detail === noLeader) return refuse('no leader', detail)
   if (code === 'PERMISSION_DENIED' || code === 'UNAUTHENTICATED') return refuse('denied', detail)
@@ -43,13 +47,13 @@ export function refusalOf({ code, detail, definite }: Failure): Refusal {
 
 export const isSilence = ({ code }: Failure): boolean => code === 'DEADLINE_EXCEEDED' || code === 'timeout'
 
-/** The member asked could not, and another may. */
+/** Whether the failure is specific to the member that was called, so that another member might succeed. */
 export function isOfMember(failure: Failure): boolean {
   if (codeOf(failure.detail) !== undefined) return false
   return isSilence(failure) || ['UNAVAILABLE', 'UNKNOWN', 'INTERNAL', 'CANCELLED'].includes(failure.code)
 }
 
-/** What node's TLS says of a certificate that does not fit, and of a server that speaks no TLS, or only TLS. */
+/** Matches Node's errors for an invalid certificate, and for a connection on which only one side uses TLS. */
 const ofTls =
   /certificate|self.signed|altnames|SSL|TLS|EPROTO|wrong version number|unable to verify|ERR_OSSL|handshake|socket hang up before secure/i
 

@@ -1,7 +1,8 @@
-// History: what this client has seen of an etcd, by which it notices that the etcd was put back to a backup. Pure.
+// Tracks what this client has observed in etcd, in order to detect a restore from a backup. It performs no I/O.
 //
-// Everybody above takes revisions for ever growing, and would serve objects that are gone. The revision alone may not show a restore, since
-// other users of the etcd move it on. So the last event that was seen is read again, as of its revision.
+// The layers above assume that revisions only grow, and after a restore they would serve objects that no longer exist.
+// The revision alone may not reveal a restore, because other etcd clients advance it. The key of the last observed
+// event is therefore read again at that event's revision.
 
 import type { EtcdKeyValue, EtcdRangeResponse, EtcdWatchResponse } from './messages.js'
 
@@ -13,7 +14,7 @@ export interface SeenEvent {
 const deleteEvent = 1
 
 export class History {
-  /** The highest that etcd has told. */
+  /** The highest revision that etcd has reported. */
   revision = 0
   lastEvent: SeenEvent | undefined
 
@@ -29,7 +30,7 @@ export class History {
   }
 }
 
-/** Whether a read of the event's key, as of the event's revision, shows what the event said. */
+/** Whether a read of the event's key at the event's revision is consistent with the event. */
 export function agrees({ kv, isDeletion }: SeenEvent, { kvs: [found] }: EtcdRangeResponse): boolean {
   if (found === undefined || isDeletion) return found === undefined && isDeletion
   const isSameValue = found.value.length === kv.value.length && found.value.every((byte, at) => byte === kv.value[at])

@@ -1,4 +1,5 @@
-// etcd-storage: a real etcd as a storage: StorageProtocol in etcd's messages, which members to ask, watches, compaction.
+// This module implements `StorageProtocol` on an external etcd. It covers message translation, failover between
+// members, watches and compaction.
 
 export { compactionLoop } from './compactor.js'
 export { EtcdConnection, type EtcdContext, type EtcdStorageArgs, requireLeader, startPatienceMs } from './connection.js'

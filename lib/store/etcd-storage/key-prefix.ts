@@ -1,6 +1,8 @@
-// KeyPrefix: where in etcd the keys of the apiserver are: all of them begin with `/registry` here, and with the prefix there.
+// Maps the apiserver's keys, which start with `/registry`, to and from etcd keys, which start with the configured
+// prefix.
 //
-// As upstream's --etcd-prefix, which is `/registry` too unless said otherwise. A key elsewhere is not ours: it is neither asked for nor told.
+// The prefix corresponds to upstream's --etcd-prefix, which also defaults to `/registry`. Keys outside the prefix
+// cannot be requested and are never returned.
 
 export interface EtcdRange {
   readonly key: string
@@ -15,27 +17,27 @@ const registryPrefix = '/registry'
 export class KeyPrefix {
   readonly #prefix: string
 
-  /** Slashes at its ends do not matter. */
+  /** Leading and trailing slashes in the prefix are ignored. */
   constructor(prefix: string) {
     this.#prefix = `/${prefix.replace(/^\/+|\/+$/g, '')}`.replace(/^\/$/, '')
   }
 
-  /** What may be asked for to see that etcd serves us; nobody writes it. As upstream. */
+  /** The key that health checks read, as they do upstream. It is never written. */
   get healthKey(): string {
     return `${this.#prefix}/health`
   }
 
-  /** Written so that a watch of our keys reaches the newest revision, where etcd cannot be asked for that. */
+  /** The key that we write to advance our watches to the latest revision, if etcd does not support progress requests. */
   get progressKey(): string {
     return `${this.#prefix}/progress`
   }
 
-  /** Every key that is ours. */
+  /** The range of all keys under the prefix. */
   get all(): EtcdRange {
     return { key: `${this.#prefix}/`, end: `${this.#prefix}0` }
   }
 
-  /** Undefined: no key of ours. The empty key is, so that etcd says what is wrong with it. */
+  /** Returns undefined for a key outside `/registry`. The empty key is passed through, so that etcd reports the error. */
   toEtcd(key: string): string | undefined {
     if (key === '') return key
     return key.startsWith(registryPrefix) ? this.#prefix + key.slice(registryPrefix.length) : undefined
@@ -45,7 +47,7 @@ export class KeyPrefix {
     return key.startsWith(this.#prefix) && key[this.#prefix.length] === '/' ? registryPrefix + key.slice(this.#prefix.length) : undefined
   }
 
-  /** Both ends must be ours, or it is the range of every key. */
+  /** Returns undefined unless both bounds are under `/registry` or the range is `everyKey`. */
   rangeToEtcd(key: string, end: string | undefined): EtcdRange | undefined {
     if (key === everyKey.key && end === everyKey.end) return this.all
     const from = this.toEtcd(key)

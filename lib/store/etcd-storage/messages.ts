@@ -1,4 +1,4 @@
-// Messages: those of etcd's v3 API that are used here, as the codec gives them (api/etcdserverpb/rpc.proto, mvccpb/kv.proto).
+// Declares the etcd v3 API messages that this module uses, in their decoded form (api/etcdserverpb/rpc.proto, mvccpb/kv.proto).
 
 export interface EtcdHeader {
   readonly clusterId: bigint
@@ -58,5 +58,5 @@ export const etcdMethods = {
   status: '/etcdserverpb.Maintenance/Status'
 } as const
 
-/** Fields that hold a key: `Codec` makes binary strings of them. */
+/** Whether the field holds a key. `Codec` decodes such fields as binary strings. */
 export const isKey = (field: string): boolean => field === 'key' || field === 'rangeEnd'

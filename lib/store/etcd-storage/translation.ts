@@ -1,4 +1,5 @@
-// Translation: StorageProtocol's requests as etcd's messages, and etcd's answers back. Keys move to where the prefix says.
+// Translates `StorageProtocol` requests into etcd's messages, and etcd's responses back. Keys are mapped to and from
+// the configured prefix.
 
 import { type Refusal, refuse } from '../../runtime/actor/index.js'
 import { isPacked, packed, unpacked } from '../../runtime/std/index.js'
@@ -28,7 +29,7 @@ const compareOperands = { version: 'version', create: 'createRevision', mod: 'mo
 const outside = (key: string): Refusal => refuse('invalid', `${JSON.stringify(key)} is not under the prefix of this storage`)
 const noKeyValue: EtcdKeyValue = { key: '', createRevision: 0, modRevision: 0, version: 0, value: new Uint8Array(0), lease: 0 }
 
-/** Thrown within this file, and refused at its exported functions: a key may stand deep in a transaction. */
+/** This is an exception because the key may be nested deep in a transaction. The public methods convert it to a rejection. */
 class Outside extends Error {
   readonly key: string
   constructor(key: string) {
@@ -46,7 +47,10 @@ function attempt(make: () => object): object | Refusal {
   }
 }
 
-/** Who takes packed values is not to take this for one that only looks so: somebody may have written it into etcd. */
+/**
+ * Another etcd client may have written a value that happens to look packed. We pack such a value, so that the caller
+ * gets the original bytes when it unpacks it.
+ */
 const marked = (kv: StoreKeyValue): StoreKeyValue => (isPacked(kv.value) ? { ...kv, value: packed(kv.value) } : kv)
 
 export class Translation {
@@ -69,12 +73,12 @@ export class Translation {
     return attempt(() => this.#txn(txn))
   }
 
-  /** The answers are in the order of the ops of the branch that happened. */
+  /** The results are in the order of the operations of the branch that was executed. */
   txnAnswer({ succeeded, responses, header }: EtcdTxnResponse): StoreTxnAnswer {
     return { succeeded, revision: header?.revision ?? 0, results: responses.map(response => this.#result(response)) }
   }
 
-  /** `whole`: every key of etcd instead of all that are ours, so that each revision shows itself. */
+  /** If `whole` is set, the watch covers all of etcd rather than only our prefix, so that it sees every revision. */
   watchRequest({ key, end, startRevision, prevKv = false, noPut, noDelete }: StoreWatch, whole: boolean): object | Refusal {
     return attempt(() => {
       const left = [...(noPut === true ? [filters.noPut] : []), ...(noDelete === true ? [filters.noDelete] : [])]
@@ -113,7 +117,7 @@ export class Translation {
     }
   }
 
-  /** Others read what is in a real etcd: there nothing is packed. */
+  /** Values are unpacked before they are written, because other clients may read an external etcd. */
   #txn({ compares, success, failure, packed = false }: StoreTxn): object {
     return {
       compare: compares.map(compare => this.#compare(compare)),

@@ -1,7 +1,8 @@
-// Verification: whether a member of etcd may be used, and what this client's user may do there.
+// Checks whether an etcd member is usable, and which permissions our user has on it.
 //
-// A member is fit if it is new enough, serves a linearizable read, and continues the cluster and the history that were seen so far.
-// Only keys under the prefix are needed: the version is asked for, but some releases tell it to root alone.
+// A member is usable if its version is recent enough, it serves a linearizable read, and it matches the cluster ID and
+// history observed so far. Our user only needs access to the keys under the prefix. Some releases report their version
+// only to root, so the version is optional.
 
 import type { Failure, Flow, Outcome } from '../../runtime/actor/index.js'
 import { isOfTls, isSilence, refusalOf } from './failures.js'
@@ -10,18 +11,21 @@ import { everyKey, type KeyPrefix } from './key-prefix.js'
 import { type EtcdRangeResponse, type EtcdStatusResponse, etcdMethods } from './messages.js'
 import { misfitOfVersion } from './version.js'
 
-/** One call to the member in question. */
+/** Sends one request to the member that is being verified. */
 export type Call = <T>(method: string, request: object) => Flow<Outcome<T>>
 
 export interface Verified {
   readonly clusterId: bigint
-  /** Empty: it does not tell this user. */
+  /** The etcd version, or an empty string if our user may not read it. */
   readonly version: string
 }
 
-/** Why a member cannot be used, with what to do. */
+/** Explains why a member cannot be used, and how to fix that. */
 export interface Trouble {
-  /** Waiting does not help if it is `unfit`, of an `other` cluster, or `restored`. One that is `busy` is there, but does not serve yet. */
+  /**
+   * An `absent` member is unreachable, and a `busy` one is not serving yet. Waiting does not help for `unfit`
+   * (unsupported or misconfigured), `other` (in a different cluster) or `restored` (from a backup).
+   */
   readonly kind: 'absent' | 'busy' | 'unfit' | 'other' | 'restored'
   readonly problem: string
   readonly isDenied?: boolean
@@ -34,7 +38,8 @@ interface Known {
 }
 
 export function* verify(endpoint: string, call: Call, { prefix, clusterId, history }: Known): Flow<Verified | Trouble> {
-  const { revision, lastEvent } = history // As of before the read: what is told meanwhile may be later than its answer.
+  // Capture these before the read, because revisions observed while it is in flight may be newer than its response.
+  const { revision, lastEvent } = history
   const unusable = (kind: Trouble['kind'], why: string): Trouble => ({ kind, problem: `etcd at ${endpoint} cannot be used: ${why}` })
   const status = yield* call<EtcdStatusResponse>(etcdMethods.status, {})
   if (!status.ok && !isDenial(status.error)) return troubleOf(endpoint, status.error)
@@ -50,7 +55,7 @@ export function* verify(endpoint: string, call: Call, { prefix, clusterId, histo
   if (lastEvent !== undefined) {
     const { key, modRevision } = lastEvent.kv
     const again = yield* call<EtcdRangeResponse>(etcdMethods.range, { key, revision: modRevision })
-    // If that revision is compacted, watches are refused and their owners read everything anew.
+    // If the revision is compacted, the check can be skipped, because watches fail too and their clients relist.
     if (!again.ok && refusalOf(again.error).code !== 'compacted') return troubleOf(endpoint, again.error)
     if (again.ok && !agrees(lastEvent, again.value))
       return { kind: 'restored', problem: `its revision ${modRevision} has different content now` }
@@ -58,19 +63,19 @@ export function* verify(endpoint: string, call: Call, { prefix, clusterId, histo
   return { clusterId: header.clusterId, version }
 }
 
-/** Asked once, at the start: an apiserver that may not read or write would try in vain for ever. */
+/** Checks the permissions once at startup. Without read and write access, the apiserver would retry forever. */
 export function* findRights(endpoint: string, call: Call, prefix: KeyPrefix): Flow<{ readonly mayReadAll: boolean } | Trouble> {
   const { key, end: rangeEnd } = prefix.all
   const own = yield* call(etcdMethods.range, { key, rangeEnd, limit: 1, keysOnly: true })
   if (!own.ok) return isDenial(own.error) ? denied(endpoint, 'read', prefix, own.error) : troubleOf(endpoint, own.error)
-  // etcd judges both branches of a transaction. This one has no comparison, so the branch with the put is never taken.
+  // etcd authorizes both branches of a transaction. This one has no comparison, so the put is checked but never executed.
   const written = yield* call(etcdMethods.txn, { failure: [{ requestPut: { key: prefix.healthKey } }] })
   if (!written.ok) return isDenial(written.error) ? denied(endpoint, 'write', prefix, written.error) : troubleOf(endpoint, written.error)
   const all = yield* call(etcdMethods.range, { key: everyKey.key, rangeEnd: everyKey.end, limit: 1, keysOnly: true })
   return all.ok || isDenial(all.error) ? { mayReadAll: all.ok } : troubleOf(endpoint, all.error)
 }
 
-/** For whoever has seen nothing of this etcd yet. Undefined: the member may be used. */
+/** Runs all checks for a client that has not used this etcd before. Returns undefined if the member is usable. */
 export function* troubleAtStart(endpoint: string, call: Call, prefix: KeyPrefix): Flow<Trouble | undefined> {
   const verified = yield* verify(endpoint, call, { prefix, clusterId: undefined, history: new History() })
   const found = 'problem' in verified ? verified : yield* findRights(endpoint, call, prefix)

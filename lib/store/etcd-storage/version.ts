@@ -1,11 +1,12 @@
-// Version: which etcd may be used, and what of it can be relied on.
+// Decides which etcd versions are supported, and which of them have known watch bugs.
 
-/** Watches by key ranges with progress on request came with 3.4. */
+/** etcd 3.4 added progress requests for watches. */
 const oldest = [3, 4, 0] as const
 
 /**
- * Asked for progress, etcd before these told a revision whose events were still on their way (etcd-io/etcd#15220). Upstream
- * does not rely on it either (kubernetes/kubernetes#123192, storage/feature/feature_support_checker.go).
+ * Earlier releases could respond to a progress request with a revision whose events had not been sent yet
+ * (etcd-io/etcd#15220). Upstream does not rely on those releases either (kubernetes/kubernetes#123192,
+ * storage/feature/feature_support_checker.go).
  */
 const reliable: Releases = [
   [
@@ -14,7 +15,7 @@ const reliable: Releases = [
   ],
   [[3, 5, 13], undefined]
 ]
-/** Before these, a watch that began at the revision of a compaction missed a deletion at that revision (etcd-io/etcd#18089). */
+/** In earlier releases, a watch that started at the compaction revision missed a deletion at that revision (etcd-io/etcd#18089). */
 const keepingDeletions: Releases = [
   [
     [3, 4, 34],
@@ -25,7 +26,7 @@ const keepingDeletions: Releases = [
 type Releases = readonly (readonly [from: Triple, below: Triple | undefined])[]
 type Triple = readonly [number, number, number]
 
-/** Why that version cannot be used. */
+/** Returns the reason why the version is unsupported, or undefined if it is supported. */
 export function misfitOfVersion(version: string): string | undefined {
   const triple = tripleOf(version)
   if (triple === undefined) return `it reports the unrecognized version ${JSON.stringify(version)}`

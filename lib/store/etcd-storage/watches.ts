@@ -1,9 +1,12 @@
-// Watches: each a gRPC stream of its own, to the member in use when it was opened.
+// Serves watches from an external etcd. Each watch is a separate gRPC stream to the member that was current when it was
+// opened.
 //
-// Guarantee: what etcd's watch guarantees, and that a watch of every key reaches each revision that was told by `reached`: on an etcd
-// that can be relied on, by asking for progress on the same stream while it is behind, as upstream does (KEP-2340); on an older one by
-// watching every key of etcd, ours or not, where each revision is an event; and if our user may not, by writing a key of our own while
-// it is behind.
+// In addition to etcd's own guarantees, a watch of the whole prefix reaches every revision that is passed to `reached`.
+// There are three ways to achieve that:
+// - If etcd's progress responses are reliable, we request progress while the watch is behind, as upstream does
+//   (KEP-2340).
+// - On an older etcd, we watch all keys, including those outside the prefix, so that every revision produces an event.
+// - If our user may not read all keys, we write a key under the prefix while the watch is behind.
 
 import { grpcClientPort } from '../../io/grpc-client/index.js'
 import { credit, type Flow, open, Refusal, refuse, type Source, type Stream, sleep, type Turn } from '../../runtime/actor/index.js'
@@ -16,20 +19,26 @@ import { type EtcdWatchResponse, etcdMethods } from './messages.js'
 import type { Translation } from './translation.js'
 import { keepsDeletions, progressIsReliable } from './version.js'
 
-/** As upstream's interval between requests for progress while somebody waits. */
+/** Upstream sends progress requests at the same interval while a reader is waiting. */
 const progressEveryMs = 100
 const idleMs = 500
 const openTimeoutMs = 5_000
 const window = 64
-/** An event of our own keys that is on its way comes within this time, and spares a write. */
+/**
+ * The delay before we write the progress key. An event that is already in flight arrives within this time and makes the
+ * write unnecessary.
+ */
 const writeAfterMs = 20
 
 interface Open {
   readonly stream: number
   readonly member: EtcdMember
-  /** How it is brought to a revision that somebody waits for. Undefined: it gets there by itself, or nobody waits for it. */
+  /**
+   * Whether the watch is advanced by a progress request or by a write. This is undefined if it advances by itself or no
+   * reader depends on it.
+   */
   readonly progress: 'asked' | 'written' | undefined
-  /** Events before this revision are not told. */
+  /** Events before this revision are not forwarded. */
   readonly from: number
   told: number
   readonly packed: boolean | undefined
@@ -52,7 +61,7 @@ export class EtcdWatches {
     this.#names = methods[etcdMethods.watch] as Descriptor['methods'][string]
   }
 
-  /** The store is at that revision, and whoever asked waits until watches are there. */
+  /** Advances the watches to `revision`. The store has reached that revision, and a reader is waiting for them to catch up. */
   reached(revision: number): void {
     if (revision <= this.#wanted) return
     this.#wanted = revision
@@ -70,7 +79,8 @@ export class EtcdWatches {
     const isEvery = watch.key === everyKey.key && watch.end === everyKey.end
     const isWhole = isEvery && !progressIsReliable(member.version) && connection.mayReadAll
     const progress = !isEvery || isWhole ? undefined : progressIsReliable(member.version) ? 'asked' : 'written'
-    // One revision earlier, an etcd that would leave out a deletion says that it is compacted.
+    // An older etcd silently drops a deletion at the compaction revision. Starting one revision earlier makes it report
+    // the compaction instead.
     const from = watch.startRevision
     const startRevision = isEvery && from > 1 && !keepsDeletions(member.version) ? from - 1 : from
     const request = this.#translation.watchRequest({ ...watch, startRevision }, isWhole)
@@ -107,7 +117,7 @@ export class EtcdWatches {
     }
   }
 
-  /** Until the consumer or etcd ends it. */
+  /** Forwards events until the consumer or etcd ends the watch. */
   *#tell(
     ctx: Turn<StorageProtocol, never, Stream<StoreWatchBatch>>,
     one: Open,
@@ -131,7 +141,8 @@ export class EtcdWatches {
       const batch = yield* source.next(this.#isBehind(one) ? progressEveryMs : idleMs)
       items = batch.kind === 'items' ? batch.items : []
       if (batch.kind === 'idle') {
-        // Calls were in vain at that member: it may hold still, and its connection not tell for long.
+        // If other calls to this member have failed, verify it again. It may be hung, which the connection would not
+        // report for a long time.
         const misfit = yield* this.#connection.verified(one.member)
         if (misfit !== undefined) return misfit
         if (this.#isBehind(one)) this.#bringOn(one)

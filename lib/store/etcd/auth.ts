@@ -1,4 +1,5 @@
-// Auth: users, roles, permissions, and logins. A password goes to the member of the store and no further.
+// Implements etcd's Auth service, which covers users, roles, permissions and logins. A password is passed only to this
+// gateway's store member.
 
 import type { GrpcCall } from '../../io/grpc/index.js'
 import { grpcCodes } from '../../io/grpc/index.js'
@@ -24,7 +25,7 @@ interface ChangePasswordRequest {
   readonly hashedPassword: string
 }
 
-const accesses: readonly StoreAccess[] = ['read', 'write', 'readwrite'] // In the order of etcd's numbers.
+const accesses: readonly StoreAccess[] = ['read', 'write', 'readwrite'] // The order matches etcd's enum values.
 const unknownAccess = new Fault({ code: grpcCodes.invalidArgument, text: 'a permission is 0 (READ), 1 (WRITE) or 2 (READWRITE)' })
 const foreignHash = new Fault({
   code: grpcCodes.unimplemented,

@@ -1,7 +1,7 @@
-// Caller: who makes a call of gRPC: by the token that a login gave, or by the name in the client's certificate.
+// Identifies the caller of a gRPC call by its login token, or by the common name in its client certificate.
 //
-// The metadata is etcd's: `token`, or `authorization` as JSON gateways send it. What came through such a gateway has its certificate, which
-// says nothing of who is behind it (etcd's AuthInfoFromTLS).
+// As in etcd, the token is in the `token` metadata, or in `authorization` if it comes from a JSON gateway. The
+// certificate of such a gateway is ignored, because it does not identify the original client (etcd's AuthInfoFromTLS).
 
 import type { GrpcCall } from '../../io/grpc/index.js'
 import type { StoreCaller } from '../storage/index.js'

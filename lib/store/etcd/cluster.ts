@@ -1,4 +1,4 @@
-// Cluster: MemberList, MemberAdd, MemberRemove, MemberPromote, MemberUpdate.
+// Implements etcd's Cluster service: MemberList, MemberAdd, MemberRemove, MemberPromote and MemberUpdate.
 
 import type { GrpcCall } from '../../io/grpc/index.js'
 import { grpcCodes } from '../../io/grpc/index.js'
@@ -35,7 +35,7 @@ export const cluster: Readonly<Record<string, Unary>> = {
     if (!answer.ok) return faultOf(answer.error)
     const address = addressOf(gateway, answer.value, ID)
     if (address === undefined) return unknownMember
-    // A member's URL is made from its name, which it has for life.
+    // A member's peer URL is derived from its name, which never changes.
     if (peerURLs.length === 1 && peerURLs[0] === peerUrlOf(address))
       return { header: headerOf(gateway, answer.value), members: membersOf(gateway, answer.value) }
     return new Fault({
@@ -57,13 +57,13 @@ function* change(gateway: Gateway, call: GrpcCall, ID: bigint, type: 'removeMemb
   return { header: headerOf(gateway, answer.value), members: membersOf(gateway, answer.value) }
 }
 
-/** The address of that member; undefined: there is none, or it is not one any more. */
+/** Returns the address of the member with this ID, or undefined if no current member has it. */
 export const addressOf = (gateway: Gateway, { members }: StoreMembers, ID: bigint): string | undefined =>
   members.find(({ address }) => gateway.idOf(address) === ID)?.address
 
 const headerOf = (gateway: Gateway, { revision }: StoreMembers) => gateway.header(revision ?? gateway.revisionKnown)
 
-/** As etcd: a member that has never started has no name and no client URLs. */
+/** As in etcd, a member that has never started has no name and no client URLs. */
 const membersOf = (gateway: Gateway, { members }: StoreMembers): MemberMessage[] =>
   members.map(({ address, isLearner, isStarted }) => ({
     ID: gateway.idOf(address),

@@ -1,6 +1,7 @@
-// Errors: from the store's refusals to gRPC's status codes and etcd's texts, by which etcd's clients tell errors apart.
+// Maps the store's rejections to gRPC status codes and etcd's error messages, which etcd clients use to distinguish
+// errors.
 //
-// Codes and texts are those of etcd's api/v3/v3rpc/rpctypes/error.go, release 3.5.
+// The codes and messages come from api/v3/v3rpc/rpctypes/error.go in etcd 3.5.
 
 import { type GrpcStatus, grpcCodes } from '../../io/grpc/index.js'
 import type { Failure } from '../../runtime/actor/index.js'
@@ -11,7 +12,7 @@ const { permissionDenied, unauthenticated, unknown } = grpcCodes
 const status = (code: number, text: string): GrpcStatus => ({ code, text })
 const own = (code: number, text: string): GrpcStatus => status(code, `etcdserver: ${text}`)
 
-/** What the gateway itself finds wrong. */
+/** The errors that the gateway can raise itself. */
 export const faults = {
   emptyKey: own(invalidArgument, 'key is not provided'),
   keyNotFound: own(invalidArgument, 'key not found'),
@@ -35,7 +36,6 @@ export const faults = {
   permissionDenied: own(permissionDenied, 'permission denied')
 } as const
 
-/** By the codes of the store's refusals. */
 const ofRefusals: Readonly<Record<string, GrpcStatus>> = {
   compacted: faults.compacted,
   'future revision': own(outOfRange, 'mvcc: required revision is a future revision'),
@@ -72,7 +72,8 @@ const ofRefusals: Readonly<Record<string, GrpcStatus>> = {
   'role not found': own(failedPrecondition, 'role name not found'),
   'role not granted': own(failedPrecondition, 'role is not granted to the user'),
   'auth failed': own(invalidArgument, 'authentication failed, invalid user ID or password'),
-  'no password user': status(unknown, 'auth: authentication failed, password was given for no password user'), // etcd has no code for it.
+  // etcd has no gRPC code for this error.
+  'no password user': status(unknown, 'auth: authentication failed, password was given for no password user'),
   'permission not given': faults.permissionNotGiven,
   'permission not granted': own(failedPrecondition, 'permission is not granted to the role'),
   'permission denied': faults.permissionDenied,
@@ -81,15 +82,15 @@ const ofRefusals: Readonly<Record<string, GrpcStatus>> = {
   'invalid auth token': own(unauthenticated, 'invalid auth token'),
   'invalid auth management': own(invalidArgument, 'invalid auth management'),
   'too many of auth': status(resourceExhausted, 'more users, roles or permissions, or longer names, than the store keeps'),
-  // As etcd, whose proposals end so when they were lost with their leader. The write may have happened.
+  // etcd returns the same error for a proposal that was pending when the leader failed. The write may have taken effect.
   'leader lost': own(unavailable, 'request timed out, possibly due to previous leader failure'),
-  'no leader': faults.timedOut, // It was asked for until the time was over.
+  'no leader': faults.timedOut, // The gateway has already retried the request until its deadline.
   down: faults.stopped,
   unreachable: faults.stopped,
   timeout: faults.timedOut
 }
 
-/** How a request that the store declined, or did not answer, ends. */
+/** Returns the gRPC status for a request that the store rejected or did not respond to. */
 export function statusOf({ code, detail }: Failure): GrpcStatus {
   const known = Object.hasOwn(ofRefusals, code) ? ofRefusals[code] : undefined
   if (known !== undefined) return known
@@ -97,7 +98,10 @@ export function statusOf({ code, detail }: Failure): GrpcStatus {
   return status(code === 'invalid' ? invalidArgument : grpcCodes.unknown, detail === '' ? code : detail)
 }
 
-/** Why somebody may not watch, as etcd says it in a stream that goes on: grpc-go's text of a status. Undefined: it is another failure. */
+/**
+ * Returns the cancel reason for an unauthorized watch, or undefined for any other failure. Like etcd, we keep the
+ * stream open and use grpc-go's text form of the status.
+ */
 export function watchDenialOf({ code }: Failure): string | undefined {
   switch (code) {
     case 'invalid auth token':
@@ -115,11 +119,13 @@ export function watchDenialOf({ code }: Failure): string | undefined {
 const denial = (name: string, code: string): string => `rpc error: code = ${name} desc = ${ofRefusals[code]?.text}`
 
 /**
- * Whether the same request may be sent again: it took no effect, and what was missing may come back. `auth revision old`: its member had
- * not heard of the last change of users and roles, and will in a moment; of etcd's clients only the one in Go asks again by itself.
+ * Whether the request can be retried, because it had no effect and the cause may be temporary.
+ *
+ * `auth revision old` means that the member has not yet applied the latest change to users and roles. We retry it here
+ * because only etcd's Go client does so itself.
  */
 export const isPassing = ({ code, definite }: Failure): boolean =>
   definite && (code === 'no leader' || code === 'down' || code === 'unreachable' || code === 'auth revision old')
 
-/** As `isPassing`, of a request that changes nothing. */
+/** Like `isPassing`, but a read can also be retried after an indefinite failure. */
 export const isPassingForReads = (error: Failure): boolean => isPassing(error) || error.code === 'down' || error.code === 'leader lost'

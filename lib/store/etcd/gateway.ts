@@ -1,8 +1,9 @@
-// Gateway: etcd's v3 API in front of one member of the store: calls of gRPC in, messages to that member out, and back.
+// The gateway serves etcd's v3 API for one store member. It translates gRPC calls into messages to the member, and the
+// replies into responses.
 //
-// Guarantee: an answer says what the member said; a request is sent again only if it took no effect. A member without a leader is
-// waited for as long as etcd waits for one, then the call fails as etcd's does. It keeps nothing: whoever starts it again loses
-// streams, which clients open again.
+// Responses reflect what the member replied, and a request is retried only if it had no effect. If the member has no
+// leader, a call waits as long as it would in etcd and then fails with the same error. The gateway has no persistent
+// state. A restart only closes the streams, which clients reopen.
 
 import {
   frameHeaderBytes,
@@ -48,23 +49,26 @@ export interface GatewayOptions {
   readonly store: MemberRef
   readonly cluster: string
   readonly descriptor: Descriptor
-  /** Where clients reach the gateway of that member; empty if nowhere. */
+  /** Returns the client URLs of a member's gateway, or an empty array if it has none. */
   readonly clientUrlsOf: (address: string) => readonly string[]
 }
 
-/** As etcd: five seconds, and twice its election timeout of a second. */
+/** This matches etcd, which allows five seconds plus twice its election timeout of one second. */
 export const requestTimeoutMs = 7_000
-export const requestBytesMax = 1_572_864 // As etcd's --max-request-bytes.
-/** What a request may have over that, so that the answer can say which limit it was. As etcd's. */
+export const requestBytesMax = 1_572_864 // The default of etcd's --max-request-bytes.
+/** As in etcd, the transport accepts this much more than `requestBytesMax`, so that the error can name the limit that was exceeded. */
 export const requestOverheadBytes = 512 << 10
 const retryMs = 20
-const deliverySlackMs = 10_000 // The port is not to be overtaken.
-const streamWindow = 16 // Batches that the store may be ahead of a slow client.
-/** A member without a leader for so long ends the streams of those who asked for one; etcd's three election timeouts. */
+const deliverySlackMs = 10_000 // Extra time that lets the port's own delivery timeout expire first.
+const streamWindow = 16 // The number of batches that the store may send ahead of a slow client.
+/** After this long without a leader, streams that require one are closed. etcd waits for three election timeouts. */
 export const leaderlessMs = 3_000
 const writes = new Set(['Put', 'DeleteRange', 'Txn', 'LeaseGrant'])
 
-/** As etcd: a range whose end is there, but empty, has no upper end. One that goes by the log, or watches, loses the difference. */
+/**
+ * As in etcd, a range end that is present but empty means no upper bound. Watches and requests that go through the Raft
+ * log treat it as absent.
+ */
 const emptyKey = (message: string, field: string): string => (message === 'etcdserverpb.RangeRequest' && field === 'rangeEnd' ? '\0' : '')
 const isKey = (field: string): boolean => field === 'key' || field === 'rangeEnd' || field === 'keys'
 
@@ -88,7 +92,10 @@ export class Gateway {
   term = 0
   leader: string | null = null
   isLearner = false
-  /** The member does not run, or recovers. Not the same as running without a leader: clients that ask for one give up then. */
+  /**
+   * Whether the member is stopped or recovering. This is distinct from running without a leader, which makes clients
+   * that require one give up.
+   */
   isAway = true
   readonly #methods = new Map<string, Method>()
   readonly #streams = new Map<number, { readonly stream: OpenStream; readonly method: Method; readonly needsLeader: boolean }>()
@@ -129,7 +136,7 @@ export class Gateway {
     return memberIdOf(this.options.cluster, address)
   }
 
-  // What the port tells.
+  // Handlers for the events of the gRPC port.
   called(call: GrpcCall): void {
     const method = this.#methods.get(call.method)
     if (method === undefined || (method.unary === undefined && method.streaming === undefined))
@@ -174,7 +181,10 @@ export class Gateway {
     this.#streams.get(id)?.stream.drained()
   }
 
-  /** Nobody has led for too long: streams that asked for a leader end. If the member is away, so that clients open them again, elsewhere if they can. */
+  /**
+   * Closes the streams that require a leader, after there has been none for too long. If the member is down, the error
+   * makes clients reconnect, to another member if possible.
+   */
   leaderLost(): void {
     for (const [id, { stream, needsLeader }] of [...this.#streams]) {
       if (!needsLeader) continue
@@ -183,8 +193,8 @@ export class Gateway {
     }
   }
 
-  // What methods use.
-  /** Asks the member, again while it took no effect and may yet, until the time is over. */
+  // Operations for the service implementations.
+  /** Sends a request to the member, and repeats it after retryable failures until the deadline. */
   *ask<K extends AskName<StoreMemberProtocol>>(
     call: GrpcCall,
     kind: 'read' | 'write',
@@ -220,7 +230,7 @@ export class Gateway {
     this.ctx.tell(this.port, 'send', { ids, frame })
   }
 
-  /** Ends a call; what its stream still does reaches nobody. */
+  /** Ends a call. Anything that its stream sends afterwards is dropped. */
   finish(id: number, { code, text }: GrpcStatus): void {
     this.#streams.delete(id)
     this.ctx.tell(this.port, 'finish', { id, code, text })
@@ -231,7 +241,7 @@ export class Gateway {
     try {
       answer = yield* flow
     } catch (error) {
-      // Nobody else would tell the client, who may wait for ever.
+      // Always send a status, or the client might wait forever.
       this.ctx.log('call failed', { method: call.method, detail: String(error) })
       answer = new Fault({ code: grpcCodes.internal, text: 'etcdserver: internal error' })
     }
@@ -255,14 +265,14 @@ export class Gateway {
     } catch (error) {
       if (!(error instanceof WireFault)) throw error
       this.closed(id)
-      // As grpc-go says it.
+      // The message matches grpc-go's.
       this.finish(id, { code: grpcCodes.internal, text: `grpc: error unmarshalling request: ${error.message}` })
     }
     return null
   }
 }
 
-/** As etcd: what a member may be asked that has no vote, and may be far behind. */
+/** As in etcd, a learner serves only these requests, because it may be far behind. */
 const isForLearners = (method: string, request: object | undefined): boolean =>
   method === 'Status' ||
   method === 'Snapshot' ||

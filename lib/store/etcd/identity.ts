@@ -1,12 +1,16 @@
-// Identity: etcd names clusters and members by numbers of 64 bits, members also by URLs; the store names them by text.
+// Maps the store's cluster and member names to etcd's 64-bit IDs and peer URLs.
 //
-// The numbers are hashes of the texts: the same for ever, on every member. A member's peer URL has its machine as the host.
+// An ID is a hash of the name, so it is stable and the same on every member. The host in a peer URL is the member's
+// machine.
 
 const fnvOffset = 0xcbf29ce484222325n
 const fnvPrime = 0x100000001b3n
-const peerPort = 2380 // etcd's. Nobody listens there: members talk by message.
+const peerPort = 2380 // etcd's default peer port. Nothing listens on it, because members communicate through actor messages.
 
-/** FNV-1a, 64 bits, and a last mixing (that of MurmurHash3), since names differ in their last characters only. Never 0, which is nobody. */
+/**
+ * Computes 64-bit FNV-1a with a final mix from MurmurHash3, because names differ only in their last characters. Never
+ * returns 0, which means "no member".
+ */
 export function hash64(text: string): bigint {
   let hash = fnvOffset
   for (let at = 0; at < text.length; at++) hash = BigInt.asUintN(64, (hash ^ BigInt(text.charCodeAt(at))) * fnvPrime)
@@ -23,13 +27,16 @@ export const peerUrlOf = (address: string): string => `http://${machineOfStore(a
 
 const machinePattern = /^control-(\d{1,3})$/
 
-/** Machines of members are numbered, and with them their ports. Undefined: it is not one. */
+/** Returns the N of a machine named `control-N`, which determines its ports. Returns undefined for any other name. */
 export function indexOfMachine(machine: string): number | undefined {
   const index = machinePattern.exec(machine)?.[1]
   return index === undefined ? undefined : Number(index)
 }
 
-/** The store's address that a peer URL means: `http://control-3:2380` is `control-3/store`. Undefined: it is no such URL. */
+/**
+ * Converts a peer URL such as `http://control-3:2380` to a store address such as `control-3/store`. Returns undefined
+ * for an invalid URL.
+ */
 export function addressOfPeerUrl(url: string): string | undefined {
   const machine = /^https?:\/\/([a-z0-9-]+):\d{1,5}$/.exec(url)?.[1]
   return machine === undefined || indexOfMachine(machine) === undefined ? undefined : `${machine}/store`

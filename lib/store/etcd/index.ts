@@ -1,4 +1,4 @@
-// etcd: etcd's v3 API as a gateway in front of one member of the store.
+// This module serves etcd's v3 API through a gateway in front of one store member.
 
 export { type EtcdProtocol, type EtcdTimer, Gateway, leaderlessMs, requestBytesMax, requestOverheadBytes } from './gateway.js'
 export { clusterIdOf, indexOfMachine, memberIdOf } from './identity.js'

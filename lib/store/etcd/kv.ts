@@ -1,4 +1,4 @@
-// KV: Range, Put, DeleteRange, Txn, Compact. Everything that changes a key is a transaction to the store.
+// Implements etcd's KV service: Range, Put, DeleteRange, Txn and Compact. Every change to a key is sent to the store as a transaction.
 
 import type { GrpcCall } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
@@ -8,9 +8,9 @@ import type { Gateway } from './gateway.js'
 import type { CompareMessage, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from './messages.js'
 import { Fault, faultOf, type Unary } from './method.js'
 
-const opsMax = 128 // As etcd's --max-txn-ops: of compares, and of each branch.
+const opsMax = 128 // The default of etcd's --max-txn-ops. It applies separately to the compares and to each branch.
 const depthMax = 16 // Nesting limit for transactions. etcd limits only the size of a request.
-const emptyOp = new Fault(faults.keyNotFound) // As etcd says of an operation that is none.
+const emptyOp = new Fault(faults.keyNotFound) // etcd returns the same error for an operation that contains no request.
 
 export const kv: Readonly<Record<string, Unary>> = {
   *Range(gateway, request: RangeRequest, call) {
@@ -61,14 +61,14 @@ function* single(gateway: Gateway, call: GrpcCall, op: StoreOp): Flow<StoreTxnAn
 const orders = ['none', 'ascend', 'descend'] as const
 const targets = ['key', 'version', 'create', 'mod', 'value'] as const
 
-/** The end of a range: none is one key, a NUL is no upper end, as in the store. */
+/** An empty range end means a single key. A NUL means no upper bound, both in etcd and in the store. */
 const endOf = (rangeEnd: string): string | undefined => (rangeEnd === '' ? undefined : rangeEnd)
 
 export function rangeOf(request: RangeRequest): StoreRange | Fault {
   const { key, rangeEnd, limit, revision, serializable, keysOnly, countOnly } = request
   if (key === '') return new Fault(faults.emptyKey)
   const { sortOrder, sortTarget, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request
-  // Most requests ask for a key and nothing else: a small message.
+  // Most requests specify only a key, so default values are omitted to keep the message small.
   const query = {
     key,
     ...(rangeEnd === '' ? {} : { end: rangeEnd }),
@@ -85,10 +85,10 @@ export function rangeOf(request: RangeRequest): StoreRange | Fault {
   if (target === undefined || order === undefined) return new Fault(faults.invalidSort)
   return {
     ...query,
-    // As etcd: what is sorted by anything but the key, without an order, ascends.
+    // As in etcd, the order defaults to ascending if the sort target is not the key.
     sortOrder: order === 'none' && target !== 'key' ? 'ascend' : order,
     sortTarget: target,
-    // Nothing has a revision below 0: such a bound from below is none, and one from above leaves nothing.
+    // Revisions are never negative, so a negative lower bound has no effect and a negative upper bound excludes every key.
     minModRevision: maxModRevision < 0 || maxCreateRevision < 0 ? Number.MAX_SAFE_INTEGER : Math.max(0, minModRevision),
     maxModRevision: Math.max(0, maxModRevision),
     minCreateRevision: Math.max(0, minCreateRevision),
@@ -143,7 +143,8 @@ function opOf({ requestRange, requestPut, requestDeleteRange, requestTxn }: Requ
   if (requestRange !== undefined) {
     const range = rangeOf(requestRange)
     if (range instanceof Fault) return range
-    const { serializable: _, ...query } = range // Within a transaction every read is of its revision.
+    // `serializable` does not apply, because the read happens at the transaction's revision.
+    const { serializable: _, ...query } = range
     return { type: 'range', ...query }
   }
   if (requestTxn === undefined) return emptyOp
@@ -177,7 +178,7 @@ function compareOf(message: CompareMessage): StoreCompare | undefined {
 const isReadOnly = ({ success, failure }: StoreTxn): boolean =>
   [...success, ...failure].every(op => op.type === 'range' || (op.type === 'txn' && isReadOnly(op)))
 
-/** As etcd, an answer within a transaction has only the revision in its header. */
+/** As in etcd, the header of a response inside a transaction contains only the revision. */
 function responseOf(result: StoreOpResult, revision: number): object {
   const header = { revision }
   switch (result.type) {

@@ -1,6 +1,6 @@
-// Lease: LeaseGrant, LeaseRevoke, LeaseTimeToLive, LeaseLeases, and the stream LeaseKeepAlive.
+// Implements etcd's Lease service: LeaseGrant, LeaseRevoke, LeaseTimeToLive, LeaseLeases and the LeaseKeepAlive stream.
 //
-// Ids are positive and at most 53 bits long here; etcd's have 63. A client that chooses a longer one is refused.
+// Lease IDs are positive and have at most 53 bits, whereas etcd's have 63. A request to grant a larger ID is rejected.
 
 import type { GrpcCall } from '../../io/grpc/index.js'
 import { grpcCodes } from '../../io/grpc/index.js'
@@ -31,7 +31,7 @@ export const lease: Readonly<Record<string, Unary>> = {
     return answer.ok ? { header: gateway.header(answer.value.revision) } : faultOf(answer.error)
   },
   *LeaseTimeToLive(gateway, { ID, keys }: { ID: number; keys: boolean | string }, call) {
-    const none = { ID, TTL: -1 } // As etcd: no error, but a time that is over.
+    const none = { ID, TTL: -1 } // As in etcd, an unknown lease is reported with a TTL of -1 instead of an error.
     if (!isLeaseId(ID)) return { header: gateway.header(gateway.revisionKnown), ...none }
     const answer = yield* gateway.ask(call, 'read', 'lease', { id: ID, keys: keys === true })
     if (!answer.ok) {
@@ -48,7 +48,7 @@ export const lease: Readonly<Record<string, Unary>> = {
   }
 }
 
-/** Answers in the order of the requests. */
+/** Responses are sent in the order of the requests. */
 export const keepAlive: Streaming = (gateway, call): OpenStream => {
   const serial: Serial<{ ID: number }> = new Serial<{ ID: number }>(gateway.ctx, ({ ID }) => keepAliveOnce(gateway, call, ID, serial), {
     overflow: () => gateway.finish(call.id, faults.tooManyRequests),
@@ -58,7 +58,7 @@ export const keepAlive: Streaming = (gateway, call): OpenStream => {
     message: message => serial.add(message),
     halfClosed: () => serial.end(),
     closed: () => serial.cancel(),
-    // Answers are as many as requests, and as small.
+    // No backpressure is needed, because each request gets one equally small response.
     stalled: () => undefined,
     drained: () => undefined
   }

@@ -1,4 +1,4 @@
-// Maintenance: Status, Hash, HashKV, Alarm, MoveLeader, Defragment.
+// Implements etcd's Maintenance service: Status, Hash, HashKV, Alarm, MoveLeader and Defragment.
 
 import { alarmNames, type StoreAlarm, type StoreAlarmType } from '../storage/index.js'
 import { addressOf } from './cluster.js'
@@ -66,13 +66,13 @@ export const maintenance: Readonly<Record<string, Unary>> = {
     const answer = yield* gateway.ask(call, 'write', 'transferLeadership', { to })
     return answer.ok ? { header: gateway.header(gateway.revisionKnown) } : faultOf(answer.error)
   },
-  /** The state is in memory, where nothing is left behind that could be given back: what is asked for always holds. */
+  /** This only checks permissions. The state is in memory, so there is no fragmented space to reclaim. */
   *Defragment(gateway, _request: object, call) {
     const answer = yield* gateway.ask(call, 'read', 'admit', { need: 'root' })
     return answer.ok ? { header: gateway.header(answer.value.revision) } : faultOf(answer.error)
   }
 }
 
-/** As etcd's: a message in protobuf's compact text, with a space behind it. */
+/** Formats an alarm as etcd does, in protobuf's compact text format with a trailing space. */
 const alarmText = (gateway: Gateway, { member, alarm }: StoreAlarm): string =>
   `memberID:${gateway.idOf(member)} alarm:${alarmNames[alarm]} `

@@ -1,4 +1,5 @@
-// Messages of etcd's API, as the codec gives them: proto3's JSON names, defaults filled in. Only what the gateway looks at.
+// Declares the parts of etcd's API messages that the gateway uses. The codec decodes them with proto3's JSON field
+// names and fills in defaults.
 
 import type { StoreKeyValue } from '../storage/index.js'
 
@@ -94,7 +95,7 @@ export interface WatchResponse {
 }
 
 export interface EventMessage {
-  readonly type: 0 | 1 // PUT, DELETE
+  readonly type: 0 | 1 // 0 is PUT and 1 is DELETE.
   readonly kv: StoreKeyValue
   readonly prevKv?: StoreKeyValue | undefined
 }

@@ -1,11 +1,11 @@
-// Method: what a function that serves a method of gRPC is given, and what it returns.
+// Defines the signatures of the functions that handle gRPC methods.
 
 import type { GrpcCall, GrpcStatus } from '../../io/grpc/index.js'
 import type { Failure, Flow } from '../../runtime/actor/index.js'
 import { statusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
 
-/** Instead of an answer: how the call ends. */
+/** A handler returns this instead of a response to fail the call with a gRPC status. */
 export class Fault {
   readonly status: GrpcStatus
   constructor(status: GrpcStatus) {
@@ -13,22 +13,22 @@ export class Fault {
   }
 }
 
-/** How a call ends whose request to the store failed. */
+/** Converts a failed store request into the error for the gRPC call. */
 export const faultOf = (error: Failure): Fault => new Fault(statusOf(error))
 
-/** One method with one request. What it returns is encoded as the answer. */
+/** Handles a unary call. The result is encoded as the response. */
 export type Unary = (gateway: Gateway, request: never, call: GrpcCall) => Flow<object | Fault>
 
-/** A call that goes on. */
+/** Receives the events of an open streaming call. */
 export interface OpenStream {
-  /** Decoded, in the client's order. */
+  /** Receives each decoded message, in the order in which the client sent them. */
   message(message: never): void
   halfClosed(): void
-  /** The call is over. */
+  /** Called when the call has ended. */
   closed(): void
   stalled(): void
   drained(): void
 }
 
-/** `request` is undefined if the client streams. */
+/** Starts a streaming call. `request` is undefined for a client-streaming method. */
 export type Streaming = (gateway: Gateway, call: GrpcCall, request: never) => OpenStream

@@ -1,38 +1,42 @@
-// Outgoing: answers that are large, or may be: how many are made at once, and how many bytes of them may wait for their clients.
+// Limits the memory that large responses use, by bounding the number of concurrent large reads and the bytes that wait
+// for clients.
 //
-// Guarantee: of answers that were made and that clients have not taken, there are `roomBytes` and one answer at most, and beyond
-// them small ones; what finds no room waits, and holds no bytes of its own meanwhile: a request, or references into the keyspace.
-// etcd has no such bound. It has a process and all of its memory for itself; here the thread of a member would end.
+// Apart from small responses, the encoded but undelivered data never exceeds `roomBytes` plus one response. Other calls
+// are queued, and hold only their request or references into the keyspace. etcd has no such limit, but it has a whole
+// process to itself. Here the member's thread would run out of memory.
 
 import { valueBytesOf } from '../mvcc/index.js'
 import type { StoreKeyValue } from '../storage/index.js'
 import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from './messages.js'
 
-/** A smaller answer is neither counted nor held up by others: a thousand of them are as much as one large one. */
+/** Responses up to this size are neither counted nor queued. It takes a thousand of them to equal `roomBytes`. */
 export const smallBytesMax = 64 << 10
 const roomBytes = 64 << 20
-/** Reads of ranges between their request and their answer: of each the store makes a list of all it found. */
+/** The limit on concurrent large reads. The store builds a list of all matching keys for each of them. */
 const wideMax = 32
-/** Reads of single keys in one transaction, each of which may be as large as a request. */
+/**
+ * A request that can return more keys than this counts as a large read, because each value may be as large as the
+ * request size limit.
+ */
 const narrowReadsMax = 4
 
-/** A client has as long for an answer as one that takes 1 MiB a second needs, and half a minute. */
+/** A client has 30 seconds plus one second per MiB to receive a response. */
 export const deliveryMs = (bytes: number): number => 30_000 + Math.ceil(bytes / 1048.576)
 
 export class Outgoing {
-  /** Sends an answer, and says later that its client has it, or is gone. */
+  /** Sends a response. It must call `delivered` once the client has received the response or disconnected. */
   readonly #deliver: (id: number, frame: Uint8Array) => void
-  readonly #asking = new Set<number>() // Wide ones.
+  readonly #asking = new Set<number>() // The call IDs of the large reads in progress.
   readonly #requests = new Map<number, () => void>()
   readonly #answers = new Map<number, () => Uint8Array>()
-  readonly #underWay = new Map<number, number>() // Bytes, by call.
+  readonly #underWay = new Map<number, number>() // The size of each undelivered response, by call ID.
   #bytes = 0
 
   constructor(deliver: (id: number, frame: Uint8Array) => void) {
     this.#deliver = deliver
   }
 
-  /** Bytes of answers that were made and that their clients do not have yet. */
+  /** The total size of the responses that are encoded but not yet delivered. */
   get bytes(): number {
     return this.#bytes
   }
@@ -40,31 +44,31 @@ export class Outgoing {
     return this.#requests.size + this.#answers.size
   }
 
-  /** Begins a wide request, at once or once few enough are under way. It is to be answered here, or `ended`. */
+  /** Starts a large read as soon as a slot is free. The caller must finish it with `answer` or `ended`. */
   admit(id: number, begin: () => void): void {
     if (this.#asking.size >= wideMax) return void this.#requests.set(id, begin)
     this.#asking.add(id)
     begin()
   }
 
-  /** The answer to a call, at once or once there is room. It is made only then. */
+  /** Sends a response as soon as there is capacity. It is not encoded until then. */
   answer(id: number, make: () => Uint8Array): void {
     if (this.#bytes >= roomBytes) return void this.#answers.set(id, make)
     this.#send(id, make)
   }
 
-  /** A wide request was answered in another way: it failed, or what it found is small. */
+  /** Frees the slot of a large read. Call this directly if the read failed or its response was small. */
   ended(id: number): void {
     if (this.#asking.delete(id)) this.#admitNext()
   }
 
-  /** Its client is gone. What the store was asked for it already, it will still answer. */
+  /** Drops the queued work of a client that has disconnected. A request that was already sent to the store still completes. */
   gone(id: number): void {
     this.#requests.delete(id)
     if (this.#answers.delete(id)) this.ended(id)
   }
 
-  /** The client of that call has its answer, or is gone. */
+  /** Called when the client has received the response or has disconnected. */
   delivered(id: number): void {
     this.#bytes -= this.#underWay.get(id) ?? 0
     this.#underWay.delete(id)
@@ -92,7 +96,7 @@ export class Outgoing {
   }
 }
 
-/** Whether a request may be answered with any number of keys. */
+/** Whether the response to a request can contain more than a few keys. */
 export function isWide(method: string, request: object): boolean {
   switch (method) {
     case 'Range':
@@ -106,7 +110,7 @@ export function isWide(method: string, request: object): boolean {
   }
 }
 
-/** How many keys are read at most. */
+/** Returns an upper bound on the number of keys that the operation returns. */
 function readsOf({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp): number {
   if (requestRange !== undefined) return requestRange.countOnly ? 0 : requestRange.rangeEnd === '' ? 1 : Number.POSITIVE_INFINITY
   if (requestPut !== undefined) return requestPut.prevKv ? 1 : 0
@@ -121,7 +125,7 @@ function readsOfAll(ops: readonly RequestOp[]): number {
   return reads
 }
 
-/** What answers of KV have in common, whichever they are. */
+/** The fields of any KV response that can contain keys and values. */
 interface KvAnswer {
   readonly kvs?: readonly StoreKeyValue[]
   readonly prevKvs?: readonly StoreKeyValue[]
@@ -129,7 +133,7 @@ interface KvAnswer {
   readonly responses?: readonly Readonly<Record<string, KvAnswer>>[]
 }
 
-/** About how many bytes an answer takes: what stands around keys and values is guessed. */
+/** Estimates the encoded size of a response, assuming a fixed overhead per key. */
 export function bytesOf({ kvs, prevKvs, prevKv, responses }: KvAnswer): number {
   let bytes = prevKv === undefined ? 0 : bytesOfPair(prevKv)
   if (kvs !== undefined) for (const pair of kvs) bytes += bytesOfPair(pair)
@@ -138,5 +142,5 @@ export function bytesOf({ kvs, prevKvs, prevKv, responses }: KvAnswer): number {
   return bytes
 }
 
-const aroundBytes = 30 // Revisions, version, tags and lengths.
+const aroundBytes = 30 // This covers the revisions, the version, and protobuf's tags and lengths.
 const bytesOfPair = (kv: StoreKeyValue): number => kv.key.length + valueBytesOf(kv) + aroundBytes

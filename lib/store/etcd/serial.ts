@@ -1,4 +1,4 @@
-// Serial: the requests of one stream, one after the other, each a flow.
+// A queue that handles the requests of a stream one at a time, each as a flow.
 
 import type { Flow, Running } from '../../runtime/actor/index.js'
 
@@ -9,9 +9,9 @@ interface Runner {
 }
 
 interface Ends {
-  /** More wait than may. */
+  /** Called when the queue overflows. */
   readonly overflow: () => void
-  /** `end` was called, and all before it is done. */
+  /** Called after `end`, once all queued requests have been handled. */
   readonly done: () => void
 }
 
@@ -47,13 +47,13 @@ export class Serial<T> {
     this.#start()
   }
 
-  /** Nothing more is begun. For the flow itself, too. */
+  /** Discards the queued requests and accepts no more. The running handler may call this too. */
   stop(): void {
     this.#isOver = true
     this.#waiting = []
   }
 
-  /** And what was begun is given up. */
+  /** Stops the queue and also cancels the request in progress. */
   cancel(): void {
     this.stop()
     this.#running?.cancel()

@@ -1,4 +1,4 @@
-// Services: which function serves which method, by its path. A method that is not here is answered Unimplemented.
+// Maps gRPC method paths to their handlers. A call to any other method fails with Unimplemented.
 
 import { auth } from './auth.js'
 import { cluster } from './cluster.js'

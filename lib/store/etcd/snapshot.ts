@@ -1,6 +1,6 @@
-// Snapshot: a file of the whole state as a stream: the bytes that a member keeps beside its log, and their SHA-256 after them, as etcd's.
+// Implements etcd's Snapshot call. It streams the member's snapshot file and then, as etcd does, the file's SHA-256.
 //
-// What etcdctl saves so is no database of etcd's: `kabuki store restore` reads it, etcd's tools do not.
+// The file that etcdctl saves is not an etcd database. `kabuki store restore` can read it, but etcd's tools cannot.
 
 import { type GrpcCall, grpcCodes } from '../../io/grpc/index.js'
 import { type Failure, type Flow, sleep } from '../../runtime/actor/index.js'
@@ -44,7 +44,7 @@ function* sendSnapshot(gateway: Gateway, call: GrpcCall, reader: { readonly isSt
     const part = yield* gateway.ask(call, 'read', 'snapshotPart', { index, offset })
     if (!part.ok) return failed(part.error)
     const { bytes } = part.value
-    index = part.value.index // At offset 0 a newer one may be given.
+    index = part.value.index // At offset 0, the member may return a newer snapshot than the one requested.
     fileBytes = part.value.fileBytes
     if (bytes.length === 0) return gateway.finish(call.id, { code: grpcCodes.dataLoss, text: `the snapshot at ${index} ends early` })
     hash.update(bytes)

@@ -1,8 +1,8 @@
-// Watch group: all watches of this gateway that ask for the same, behind one watch of the store. Each batch of events is encoded
-// once for all of them that clients know by the same number, and written to all their streams as the same bytes.
+// A watch group serves identical client watches from a single watch on the store. Each batch of events is encoded once
+// per watch ID, and the same bytes are written to every stream that uses that ID.
 //
-// Guarantee: a member is sent every event from its first revision on, once, in order. If the store's watch breaks off, the
-// group goes on from where it was.
+// Each subscriber receives every event from its start revision on, exactly once and in order. If the store watch
+// breaks, the group resumes where it left off.
 
 import { type Failure, type Flow, type Running, type Source, sleep } from '../../runtime/actor/index.js'
 import { addTo } from '../../runtime/std/index.js'
@@ -14,27 +14,30 @@ import type { EventMessage, WatchResponse } from './messages.js'
 export interface WatchMember {
   readonly call: number
   readonly watchId: number
-  /** The first revision it is sent. */
+  /** The first revision to send to this subscriber. */
   readonly from: number
   readonly fragment: boolean
-  /** The store ended it. */
+  /** Called when the store ends the watch. */
   ended(end: { readonly compactRevision: number; readonly reason: string }): void
   readonly progressNotify: boolean
-  /** The store says that up to the group's revision there is nothing more. */
+  /** Called when the store confirms that it has sent all events up to the group's revision. */
   progressed(): void
 }
 
 export type WatchWants = Omit<StoreWatch, 'startRevision'>
 
 const retryMs = 50
-const idleMs = 10_000 // Then the store is asked whether it still knows the stream.
-/** A response over this is sent in parts to who asked for it; as etcd's --max-request-bytes, with room for what is not values. */
+const idleMs = 10_000 // After this long without events, we check that the store still has the stream open.
+/**
+ * A larger response is split for clients that requested fragments. The limit is etcd's --max-request-bytes minus a
+ * margin for overhead.
+ */
 const fragmentBytesMax = 1_500_000
 const eventOverheadBytes = 64
 
 export class WatchGroup {
   readonly members = new Set<WatchMember>()
-  /** All events up to it were sent. */
+  /** All events up to this revision have been sent. */
   revision: number
   readonly #gateway: Gateway
   readonly #wants: WatchWants
@@ -73,7 +76,7 @@ export class WatchGroup {
     }
   }
 
-  /** Until the stream breaks off; gives why. */
+  /** Delivers batches until the stream ends, and returns the reason. */
   *#read(source: Source<StoreWatchBatch>): Flow<Failure> {
     try {
       for (;;) {
@@ -124,7 +127,7 @@ export class WatchGroup {
     }
   }
 
-  /** To one that joined in the middle of this, or that wants large responses in parts. */
+  /** Encodes a batch separately for a subscriber that starts after the batch's first event or that requested fragments. */
   #sendOne(member: WatchMember, revision: number, events: readonly StoreEvent[]): void {
     const { call, watchId, from, fragment } = member
     const wanted = events.filter(event => event.kv.modRevision >= from).map(messageOf)
@@ -138,7 +141,7 @@ export class WatchGroup {
   }
 }
 
-/** The member is away, or has not the leader it needs: another life of it, or a moment later, will do. */
+/** Whether the failure is temporary, for example because the member is restarting or has no leader. */
 const isPassing = ({ code }: Failure): boolean =>
   code === 'down' || code === 'unreachable' || code === 'no leader' || code === 'timeout' || code === 'gap' || code === 'overloaded'
 

@@ -1,4 +1,5 @@
-// Watch: the stream of a client's watches: it creates and cancels them, each with a number of its own, and asks for progress.
+// Implements etcd's Watch service. On one stream, a client can create and cancel many watches, each with its own ID,
+// and request their progress.
 
 import type { GrpcCall } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
@@ -17,14 +18,14 @@ const firstKey = '\0'
 interface Watching {
   readonly wants: WatchWants
   member: WatchMember
-  group: WatchGroup | undefined // Undefined while the client does not read.
-  /** It is to say that it misses nothing. */
+  group: WatchGroup | undefined // This is undefined while the client is not reading.
+  /** Whether a progress request is waiting for the store to confirm that this watch is up to date. */
   isAsked: boolean
 }
 
 export const watch: Streaming = (gateway, call) => new WatchStream(gateway, call)
 
-/** The groups that more watches may join: by what they want. */
+/** The groups that new watches can join, indexed by key range and options. */
 export class WatchGroups {
   readonly #open = new Map<string, WatchGroup>()
   readonly #gateway: Gateway
@@ -33,7 +34,10 @@ export class WatchGroups {
     this.#gateway = gateway
   }
 
-  /** A group that sends all events from `from` on. `current`: nobody was sent one of them yet. */
+  /**
+   * Returns a group that sends all events starting at revision `from`. A group is shared only if `current` is true,
+   * which means that the watch needs no past events.
+   */
   join(wants: WatchWants, from: number, current: boolean): WatchGroup {
     if (!current) return new WatchGroup(this.#gateway, wants, from - 1, () => undefined)
     const { key, end = '', prevKv, noPut, noDelete, progressNotify } = wants
@@ -70,7 +74,7 @@ class WatchStream implements OpenStream {
     this.#serial.add(message)
   }
 
-  /** As etcd: who has asked for all that it wants still hears of it, until it cancels the call. */
+  /** As in etcd, a client that has closed its sending side keeps receiving events until it cancels the call. */
   halfClosed(): void {}
 
   closed(): void {
@@ -84,7 +88,10 @@ class WatchStream implements OpenStream {
     this.#watches.clear()
   }
 
-  /** What it is sent from now on only piles up: it leaves its groups, and goes on from there when it reads again. */
+  /**
+   * The client has stopped reading, so further events would only pile up. Its watches leave their groups, and resume
+   * from the same revision when it reads again.
+   */
   stalled(): void {
     this.#isStalled = true
     for (const watching of this.#watches.values()) this.#suspend(watching)
@@ -101,7 +108,10 @@ class WatchStream implements OpenStream {
     else if (progressRequest !== undefined) yield* this.#progress()
   }
 
-  /** One answer for all watches of the stream, once the store has said of each that it misses nothing. None while one is behind, as etcd. */
+  /**
+   * Requests progress from the store. The client gets one response once all of the stream's watches are up to date. As
+   * in etcd, it gets none while a watch is behind.
+   */
   *#progress(): Flow<void> {
     if (this.#watches.size === 0) return
     for (const watching of this.#watches.values()) watching.isAsked = true
@@ -135,7 +145,8 @@ class WatchStream implements OpenStream {
     const { watchId: asked } = request
     if (wants.end !== undefined && wants.end !== unbounded && wants.key >= wants.end)
       return refuse('mvcc: watcher range is empty', revision)
-    if (asked !== 0 && this.#watches.has(asked)) return refuse('mvcc: duplicate watch ID provided on the WatchStream', revision) // etcd's.
+    // The message matches etcd's.
+    if (asked !== 0 && this.#watches.has(asked)) return refuse('mvcc: duplicate watch ID provided on the WatchStream', revision)
     if (this.#watches.size >= watchesPerStreamMax) return this.#finish(faults.tooManyRequests)
     while (asked === 0 && this.#watches.has(this.#idNext)) this.#idNext++
     const watchId = asked === 0 ? this.#idNext++ : asked
@@ -153,7 +164,7 @@ class WatchStream implements OpenStream {
 
   #cancel(watchId: number): void {
     const watching = this.#watches.get(watchId)
-    if (watching === undefined) return // As etcd: no answer.
+    if (watching === undefined) return // etcd also sends no response for an unknown watch ID.
     this.#watches.delete(watchId)
     watching.group?.leave(watching.member)
     this.#send({ watchId, canceled: true }, this.#gateway.revisionKnown)
@@ -202,7 +213,7 @@ class WatchStream implements OpenStream {
   }
 }
 
-/** As etcd: no key is the first there can be. */
+/** As in etcd, an empty key means the smallest possible key. */
 function wantsOf({ key, rangeEnd, prevKv, filters, progressNotify }: WatchCreateRequest): WatchWants {
   const range = { key: key === '' ? firstKey : key, ...(rangeEnd === '' ? {} : { end: rangeEnd }) }
   return { ...range, prevKv, noPut: filters.includes(0), noDelete: filters.includes(1), progressNotify }

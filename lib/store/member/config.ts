@@ -82,8 +82,8 @@ const raftDefaults = {
 }
 
 /**
- * The leader's lease lasts for this share of the election timeout less one tick, so clock rates may differ by a
- * quarter.
+ * The leader's lease lasts for this fraction of the election timeout, after one tick is subtracted from that timeout.
+ * The margin allows the members' clock rates to differ by a quarter.
  */
 const leaderLeaseShare = 0.75
 

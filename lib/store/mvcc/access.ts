@@ -1,5 +1,6 @@
-// Access: what a caller must be permitted for a command: etcd's authApplierV3 (server/etcdserver/apply/apply_auth.go), with what
-// its later patches of 3.5 added: transactions in transactions, and of puts in them what is asked of a put.
+// Checks that a caller has the permissions that a command requires. It follows etcd's authApplierV3
+// (server/etcdserver/apply/apply_auth.go). As in later 3.5 patch releases, nested transactions are checked too, and a
+// put in a transaction gets the same checks as a standalone put.
 
 import { unreachable } from '../../runtime/std/index.js'
 import type { Auth, AuthFailureCode, Caller } from '../auth/index.js'
@@ -12,7 +13,7 @@ interface Guarded {
   readonly leases: Leases
 }
 
-/** While auth is on. */
+/** Returns a failure if the caller may not run the command. Call this only while auth is enabled. */
 export function misfitOfCaller(store: Guarded, caller: Caller, command: Command): Failure | undefined {
   const code = misfitOf(store, caller, command)
   return code === undefined ? undefined : failed(code)
@@ -69,7 +70,7 @@ function misfitOfOp(store: Guarded, caller: Caller, op: Op): AuthFailureCode | u
   }
 }
 
-/** Who could not revoke a lease must not attach a key to it: its end would take the key along. */
+/** A caller may attach a key only to a lease that it could also revoke, because the key is deleted with the lease. */
 function misfitOfPut(store: Guarded, caller: Caller, { key, lease = 0, prevKv }: Put): AuthFailureCode | undefined {
   const misfit =
     store.auth.misfitOfKeys(caller, { key }, 'write') ?? (lease === 0 ? undefined : misfitOfLease(store, caller, lease, 'write'))

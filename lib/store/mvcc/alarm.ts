@@ -1,5 +1,5 @@
-// Alarms: what all members agree is wrong with one of them, until a person says that it is no more. While one is raised the
-// store refuses what could make it worse: etcd's alarms NOSPACE and CORRUPT.
+// Implements etcd's NOSPACE and CORRUPT alarms. An alarm is a replicated record that a member has a problem, and it
+// stays active until an operator clears it. Meanwhile the store rejects commands that could make the problem worse.
 
 import type { Command, Op } from './command.js'
 import { type Failure, failed } from './key-value.js'
@@ -23,7 +23,7 @@ export class Alarms {
     return this.#raised.some(raised => raised.alarm === alarm)
   }
 
-  /** In the order in which they were raised. Without a member or an alarm: of all. */
+  /** Returns the alarms in the order in which they were raised, optionally filtered by member and type. */
   list(member?: string, alarm?: AlarmType): Alarm[] {
     return this.#raised.filter(raised => isOf(raised, member, alarm))
   }
@@ -41,14 +41,14 @@ export class Alarms {
     return lowered
   }
 
-  /** Why a command must not happen now. Of a corrupt store nothing may change; of a full one nothing may grow. */
+  /** Returns a failure if an alarm blocks the command. A corrupt store must not change, and a full store must not grow. */
   misfit(command: Command): Failure | undefined {
     if (this.has('corrupt') && changes(command)) return failed('corrupt')
     return this.has('noSpace') && grows(command) ? failed('noSpace') : undefined
   }
 }
 
-/** As etcd's kvOverhead and leaseOverhead, about. */
+/** This approximates etcd's kvOverhead and leaseOverhead. */
 const recordBytes = 128
 
 const isOf = (raised: Alarm, member: string | undefined, alarm: AlarmType | undefined): boolean =>
@@ -59,10 +59,11 @@ const grows = (command: Command): boolean =>
 
 function changes(command: Command): boolean {
   if (command.type === 'txn') return hasOp(command, op => op.type === 'put' || op.type === 'delete')
-  return command.type !== 'alarm' && command.type !== 'leaseCheckpoint' && command.type !== 'auth' // As etcd.
+  // etcd also allows these commands on a corrupt store.
+  return command.type !== 'alarm' && command.type !== 'leaseCheckpoint' && command.type !== 'auth'
 }
 
-/** What a command may add to the keyspace, in bytes; 0: it does not grow. A lease counts as a record of etcd does. */
+/** Returns the number of bytes that a command can add to the store. As in etcd, a lease has a fixed cost. */
 export function costOf(command: Command): number {
   if (command.type === 'leaseGrant') return recordBytes
   if (command.type === 'put') return costOfOp(command)
@@ -77,7 +78,7 @@ function costOfOp(op: Op): number {
   return Math.max(sum(op.success), sum(op.failure))
 }
 
-/** In either branch, however deep. etcd looks at the outermost puts only, and so lets those of nested transactions pass. */
+/** Searches both branches at any depth. etcd checks only top-level puts, so it lets the puts of nested transactions through. */
 function hasOp(
   { success, failure }: { readonly success: readonly Op[]; readonly failure: readonly Op[] },
   is: (op: Op) => boolean

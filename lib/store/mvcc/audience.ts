@@ -1,4 +1,4 @@
-// Audience: the watchers that must see the same events. They share one list of them, so that it is made and serialised once.
+// Groups the watchers that receive the same events. They share one event list, so that it is built and serialized only once.
 
 import { type Event, isTombstone, type KeyValue } from './key-value.js'
 import type { KeyHistory } from './keyspace.js'
@@ -8,7 +8,7 @@ export interface WatchRequest {
   readonly id: string
   readonly key: string
   readonly end?: string | undefined
-  /** The first revision to be seen; 0: what comes from now on. */
+  /** The first revision to deliver, or 0 to receive only future events. */
   readonly startRevision: number
   readonly prevKv?: boolean
   readonly noPut?: boolean
@@ -18,9 +18,9 @@ export interface WatchRequest {
 export interface Watcher {
   readonly id: string
   readonly audience: Audience
-  /** Without credit: it is handed nothing. */
+  /** A watcher is paused while it has no flow-control credit, and receives no events. */
   paused: boolean
-  /** Whether it has all events up to the hub's revision; then `nextRevision` is not kept up. */
+  /** Whether the watcher has all events up to the hub's revision. While it does, `nextRevision` is not updated. */
   synced: boolean
   nextRevision: number
 }
@@ -32,13 +32,13 @@ export class Audience {
   readonly prevKv: boolean
   readonly #noPut: boolean
   readonly #noDelete: boolean
-  /** All of them, synced or not. */
+  /** All watchers in the group, synced or not. */
   readonly watchers = new Set<Watcher>()
-  /** The synced. */
+  /** Each synced watcher is either in this set or in `paused`. */
   readonly open = new Set<Watcher>()
   readonly paused = new Set<Watcher>()
   #openIds: readonly string[] | undefined
-  /** What the synced have not been handed yet. */
+  /** The events that have not been delivered to the synced watchers yet. */
   events: Event[] = []
 
   static nameOf({ key, end, prevKv, noPut, noDelete }: WatchRequest): string {
@@ -61,7 +61,7 @@ export class Audience {
 
   add(event: Event): void {
     if (this.events.length === 0)
-      this.events = [event] // Mostly the only one.
+      this.events = [event] // There is usually only one event, so allocate an array of exactly that size.
     else this.events.push(event)
   }
 
@@ -70,7 +70,7 @@ export class Audience {
     return this.#openIds
   }
 
-  /** Puts a watcher where its `paused` and `synced` say. */
+  /** Moves a watcher to the set that matches its `paused` and `synced` flags. */
   place(watcher: Watcher): void {
     this.open.delete(watcher)
     this.paused.delete(watcher)
@@ -81,7 +81,7 @@ export class Audience {
   }
 }
 
-/** `history` is needed for what was there before, and only where that is wanted. */
+/** Builds the event for a change. Pass `history` only if the event should include the previous value. */
 export function eventOf(kv: KeyValue, history: KeyHistory | undefined): Event {
   const type = isTombstone(kv) ? 'delete' : 'put'
   if (history === undefined) return { type, kv }

@@ -1,11 +1,11 @@
-// Auth codec: what changes users and roles, and users and roles themselves, as bytes: in the log, and in snapshots.
+// Encodes and decodes auth changes for the Raft log, and users and roles for snapshots.
 
 import { unreachable } from '../../runtime/std/index.js'
 import { type Auth, type AuthChange, accesses, type Permission, type Role, type User } from '../auth/index.js'
 import type { ByteReader, ByteWriter } from './bytes.js'
 import { keyOfText, textOfKey } from './key.js'
 
-/** In the order of their numbers in the log. */
+/** The index of each type is its code in the log. */
 const changes = [
   'enable',
   'disable',
@@ -21,7 +21,7 @@ const changes = [
   'authenticate'
 ] as const satisfies readonly AuthChange['type'][]
 
-/** Users and roles as they are at one moment: none of them ever changes. */
+/** An immutable view of the users and roles at one point in time. */
 export interface AuthCapture {
   readonly isEnabled: boolean
   readonly revision: number
@@ -134,7 +134,7 @@ function readPermission(reader: ByteReader): Permission {
   return { access, ...readKeys(reader) }
 }
 
-/** No end, and an empty one, are the same. */
+/** An absent range end is encoded in the same way as an empty one. */
 function writeKeys(writer: ByteWriter, { key, end = '' }: { readonly key: string; readonly end?: string | undefined }): void {
   writer.key(key)
   writer.key(end)

@@ -1,4 +1,5 @@
-// ByteWriter and ByteReader: numbers, keys and values in few bytes. Numbers are safe integers from 0 on, seven bits a byte.
+// `ByteWriter` and `ByteReader` encode numbers, keys and values compactly. Numbers are non-negative safe integers,
+// stored as varints with seven bits per byte.
 
 import { assert } from '../../runtime/std/index.js'
 import { keyOfBytes } from './key.js'
@@ -10,7 +11,7 @@ export class ByteWriter {
   #bytes: Uint8Array
   #length = 0
 
-  /** It grows; a first capacity that is enough spares the copies. */
+  /** The buffer grows as needed. A large enough initial capacity avoids copying. */
   constructor(capacityBytes: number = capacityFirst) {
     this.#bytes = new Uint8Array(capacityBytes)
   }
@@ -25,7 +26,7 @@ export class ByteWriter {
   }
 
   number(value: number): void {
-    // Anything else would be read as something else, on every member.
+    // Any other number would be decoded as a different value on every member.
     if (!(value >= 0 && Number.isSafeInteger(value))) throw new RangeError(`${value} is no safe integer from 0 on`)
     if (this.#length + numberBytesMax > this.#bytes.length) this.#grow(numberBytesMax)
     let rest = value
@@ -61,7 +62,7 @@ export class ByteWriter {
     this.#length += value.length
   }
 
-  /** Forgets what was written after `length`. */
+  /** Discards everything after the first `length` bytes. */
   cut(length: number): void {
     this.#length = length
   }
@@ -70,7 +71,7 @@ export class ByteWriter {
     return this.#bytes.subarray(0, this.#length)
   }
 
-  /** What was written, in bytes of its own; the writer begins anew. */
+  /** Returns a copy of the written bytes and resets the writer. */
   take(): Uint8Array {
     const taken = this.#bytes.slice(0, this.#length)
     this.#length = 0
@@ -84,8 +85,8 @@ export class ByteWriter {
   }
 }
 
-// Keys recur: a key that was read lately is given as the same string, without making it again. Whether it is in here has no
-// effect that can be seen, so that members may differ in it.
+// The same keys are decoded again and again, so recent ones are cached to avoid allocating new strings. The cache has
+// no observable effect, so it may differ between members.
 const recentKeysMax = 8192
 const recentKeyBytesMax = 512
 
@@ -141,7 +142,7 @@ export class ByteReader {
     return key
   }
 
-  /** A copy: a view would keep all the bytes it came with alive. */
+  /** Returns a copy, because a view would keep the whole underlying buffer alive. */
   value(): Uint8Array {
     return new Uint8Array(this.view()) // `slice` would not copy a Buffer.
   }

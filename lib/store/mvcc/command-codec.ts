@@ -1,11 +1,14 @@
-// CommandWriter and CommandReader: many commands in the bytes of one Raft entry, each with the life of the store that
-// proposed it and its number there, so that this store can answer its client.
+// `CommandWriter` and `CommandReader` encode a batch of commands as one Raft entry. Each command carries the
+// incarnation of the member that proposed it and a sequence number, so that this member can respond to its client.
 //
-// Two batches one after the other are a batch: a leader may join what followers forwarded without reading it.
-// life    1, format version, key life           the commands that follow are of this life; their numbers count from 0 again
-// others  operation and flags, number less the one before it of the same life, caller if flagged as named, then what the operation says
+// Two concatenated batches form a valid batch, so a leader can join forwarded proposals without decoding them. There
+// are two kinds of record:
+// - An incarnation record has opcode 1, the format version and the incarnation ID. It applies to the commands after it,
+//   and resets the sequence number to 0.
+// - A command record has the opcode with flags, the difference from the previous sequence number, the caller (if
+//   flagged as named) and the operands.
 //
-// A command of somebody from outside who has no name costs no more bytes than one of kabuki's own.
+// A command from an anonymous external client takes no more bytes than an internal one.
 
 import { assert, unreachable } from '../../runtime/std/index.js'
 import { anonymous, type Caller } from '../auth/index.js'
@@ -15,7 +18,10 @@ import { ByteReader, ByteWriter, recentKeys } from './bytes.js'
 import { type Command, type Compare, compareResults, type LowerAlarm, type Op, type Put, type RaiseAlarm, type Txn } from './command.js'
 import { type RangeQuery, sortOrders, sortTargets } from './range-query.js'
 
-/** 2: compares with numbers below 0, nested transactions, sorted and bounded ranges, alarms. 3: callers, auth. 4: packed values. */
+/**
+ * Version 2 added negative compare operands, nested transactions, sorted and filtered ranges, and alarms. Version 3
+ * added callers and auth. Version 4 added packed values.
+ */
 const formatVersion = 4
 const code = {
   life: 1,
@@ -30,14 +36,14 @@ const code = {
   alarm: 10,
   auth: 11
 } as const
-/** Beside an operation. Without either: none of outside. */
+/** These flags share a byte with the opcode. A command with neither flag is internal. */
 const callerFlag = { anonymous: 32, named: 64 } as const
 const operationMask = 31
 const targets = ['version', 'create', 'mod', 'lease', 'value'] as const
 const putFlag = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8 } as const
 const rangeFlag = { end: 1, revision: 2, limit: 4, keysOnly: 8, countOnly: 16, prevKv: 32, refined: 64 } as const
 const alarmFlag = { activate: 1, member: 2, alarm: 4 } as const
-/** A key's numbers are never negative, so all negative operands compare alike. */
+/** Versions, revisions and lease IDs are never negative, so all negative operands give the same result. */
 const compareMin = -1
 
 export class CommandWriter {
@@ -46,12 +52,12 @@ export class CommandWriter {
   #count = 0
   #before = 0
 
-  /** `life`: an id of the proposing store's life; binary or ASCII. */
+  /** `life` identifies the incarnation of the proposing member. It must be a binary or ASCII string. */
   constructor(life: string) {
     this.#life = life
   }
 
-  /** Commands since `take`. */
+  /** The number of commands added since the last `take`. */
   get count(): number {
     return this.#count
   }
@@ -216,7 +222,7 @@ function refinementOf(query: RangeQuery): readonly number[] | undefined {
   return numbers.some(number => number !== 0) ? numbers : undefined
 }
 
-/** Values are views of the entry, until `Keyspace.shrink` comes to them. */
+/** Decoded values are views into the entry's bytes, until `Keyspace.shrink` replaces them. */
 export class CommandReader {
   readonly #recent = recentKeys()
   #reader = new ByteReader(new Uint8Array(0))
@@ -226,14 +232,14 @@ export class CommandReader {
   /** The caller of the last command read, or undefined for an internal command. */
   caller: Caller | undefined
 
-  /** Begins with the bytes of another entry. */
+  /** Starts reading a new entry. */
   read(bytes: Uint8Array): void {
     this.#reader = new ByteReader(bytes, this.#recent)
     this.life = ''
     this.number = 0
   }
 
-  /** The next command, whose `life`, `number` and `caller` are then the reader's. Throws on bytes that no CommandWriter wrote. */
+  /** Returns the next command, and sets the reader's `life`, `number` and `caller` to match it. Throws if the bytes are malformed. */
   next(): Command | undefined {
     const reader = this.#reader
     if (reader.done) return undefined

@@ -1,4 +1,4 @@
-// Command: what changes the store, the same on every member, in the order of the Raft log.
+// Defines the commands that change the store, and their results. Every member applies the same commands in the order of the Raft log.
 
 import type { AuthChange } from '../auth/index.js'
 import type { Alarm, AlarmType } from './alarm.js'
@@ -8,12 +8,12 @@ import type { RangeQuery, RangeResult } from './range-query.js'
 export interface Put {
   readonly type: 'put'
   readonly key: string
-  /** Packed, as it is kept. */
+  /** The value in packed form, which is how it is stored. */
   readonly value: Uint8Array
-  /** 0 or absent: none. */
+  /** The lease ID. If it is 0 or absent, the key has no lease. */
   readonly lease?: number
   readonly prevKv?: boolean
-  /** Keeps the value or the lease that the key has; it must exist. */
+  /** These two flags keep the key's current value or lease. The key must exist. */
   readonly ignoreValue?: boolean
   readonly ignoreLease?: boolean
 }
@@ -26,15 +26,15 @@ export interface Delete {
 export interface RangeOp extends RangeQuery {
   readonly type: 'range'
 }
-/** What a transaction does. The compares of a nested one are of the state before the outermost. */
+/** An operation in a transaction. The compares of a nested transaction see the state from before the outermost one. */
 export type Op = Put | Delete | RangeOp | Txn
 
 export const compareResults = ['equal', 'greater', 'less', 'notEqual'] as const
 export type CompareResult = (typeof compareResults)[number]
-/** Over a range, it must hold for every key there. */
+/** A compare on a range must hold for every key in the range. */
 export type Compare = { readonly key: string; readonly end?: string | undefined; readonly result: CompareResult } & (
   | { readonly target: 'version' | 'create' | 'mod' | 'lease'; readonly number: number }
-  | { readonly target: 'value'; readonly value: Uint8Array } // As it is.
+  | { readonly target: 'value'; readonly value: Uint8Array } // This value is not packed.
 )
 export interface Txn {
   readonly type: 'txn'
@@ -62,12 +62,15 @@ export interface RaiseAlarm extends Alarm {
 export interface LowerAlarm {
   readonly type: 'alarm'
   readonly action: 'deactivate'
-  /** Absent: of all. */
+  /** If this is absent, the alarms of all members are cleared. */
   readonly member?: string | undefined
   readonly alarm?: AlarmType | undefined
 }
 
-/** It changes no key. What happened is its result, too: members note of it what only they keep. */
+/**
+ * An auth command changes no keys. It is also returned as its own result, so that each member can update local state
+ * such as tokens.
+ */
 export interface AuthCommand {
   readonly type: 'auth'
   readonly change: AuthChange

@@ -1,30 +1,34 @@
-// Delta: a value as its difference from a similar one, its base. Deltas exist in memory only.
+// Encodes a value as a delta from a similar value, called its base. `applyDelta` restores exactly the value that was
+// passed to `deltaOf`. Deltas exist only in memory.
 //
-// Guarantee: `applyDelta` gives back the value that `deltaOf` was given.
-// delta    again and again: count of literals, the literals, then, unless it ends there, where in the base a copy begins and its length
-// A number takes two characters. A delta is a binary string: unlike a Uint8Array it has no buffer to allocate and free.
+// A delta alternates between literals (a count, then the bytes) and copies (an offset in the base, then a length). It
+// starts and ends with literals, and each number takes two characters. It is a binary string because, unlike a
+// Uint8Array, a string has no separate buffer to allocate and free.
 
 import { keyOfBytes } from './key.js'
 
 /** Size limit for both a value and its base. */
 export const deltaValueBytesMax = 32 << 10
 
-const wordBytes = 8 // The shortest copy.
+const wordBytes = 8 // The minimum length of a copy.
 const numberBytes = 2
 const slotBits = 12
 
-/** The same for every call, since each is done before the next. A copy takes less than it saves, so no delta is longer than this. */
+/**
+ * A scratch buffer that all calls share, since they never overlap. A copy instruction is shorter than the bytes that it
+ * replaces, so every delta fits.
+ */
 const output = new Uint8Array(deltaValueBytesMax + numberBytes)
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 const slotOf = (view: DataView, at: number): number =>
   (Math.imul(view.getInt32(at, true), 0x9e3779b1) ^ Math.imul(view.getInt32(at + 4, true), 0x85ebca6b)) >>> (32 - slotBits)
 
-/** A base, with an index of its words. */
+/** A base value with a hash index of its 8-byte sequences. */
 export class DeltaBase {
   readonly bytes: Uint8Array
   readonly #view: DataView
-  /** By hash, the first place of such a word. */
+  /** The offset of the first 8-byte sequence with each hash. */
   readonly #places = new Uint16Array(1 << slotBits)
 
   constructor(bytes: Uint8Array) {
@@ -33,12 +37,14 @@ export class DeltaBase {
     for (let at = bytes.length - wordBytes; at >= 0; at--) this.#places[slotOf(this.#view, at)] = at
   }
 
-  /** Undefined: it would take more than `bytesMax`. */
+  /** Returns undefined if the delta would be longer than `bytesMax`. */
   deltaOf(value: Uint8Array, bytesMax: number): string | undefined {
     const view = viewOf(value)
     let written = 0
     let literal = 0
-    let shift = 0 // From the value to the base, at the last copy. What differs is mostly as long as what it replaces.
+    // The base offset minus the value offset at the last copy. It is tried first, because changed bytes usually have
+    // the same length as those they replace.
+    let shift = 0
     for (let at = 0; at + wordBytes <= value.length; ) {
       let from = at + shift
       let length = this.#commonLength(from, view, at, value.length)
@@ -59,12 +65,12 @@ export class DeltaBase {
     return written > bytesMax ? undefined : keyOfBytes(output, 0, written)
   }
 
-  /** 0: less than a word. */
+  /** Returns the length of the match, or 0 if it is shorter than `wordBytes`. */
   #commonLength(from: number, value: DataView, at: number, end: number): number {
     const base = this.#view
     const most = Math.min(this.bytes.length - from, end - at)
     let length = 0
-    // Eight bytes in one comparison. Equal floats have equal bytes, but for 0 and -0.
+    // Compare eight bytes at a time. Equal floats have equal bytes, except for 0 and -0.
     for (; length + wordBytes <= most; length += wordBytes) {
       const word = value.getFloat64(at + length, true)
       if (word !== base.getFloat64(from + length, true) || word === 0) break
@@ -75,10 +81,10 @@ export class DeltaBase {
   }
 }
 
-/** The delta that needs no base. */
+/** Returns a delta that contains only literals and therefore needs no base. */
 export const literalDeltaOf = (value: Uint8Array): string => keyOfBytes(output, 0, writeLiterals(0, value, 0, value.length))
 
-/** Fills `value`, which has the length of the one that the delta was made of. */
+/** Decodes the delta into `value`, which must have the length of the original value. */
 export function applyDelta(base: Uint8Array, delta: string, value: Uint8Array): void {
   for (let read = 0, at = 0; ; read += 2 * numberBytes) {
     const end = at + numberAt(delta, read)
@@ -94,7 +100,7 @@ export function applyDelta(base: Uint8Array, delta: string, value: Uint8Array): 
 
 const numberAt = (delta: string, at: number): number => delta.charCodeAt(at) | (delta.charCodeAt(at + 1) << 8)
 
-/** Each gives how much is written then. */
+/** This function and `writeLiterals` return the new length of the output. */
 function writeNumber(written: number, number: number): number {
   output[written] = number & 255
   output[written + 1] = number >> 8

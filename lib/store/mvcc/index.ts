@@ -1,4 +1,5 @@
-// mvcc: etcd's data model as a deterministic state machine, with the encoding of its commands, snapshots and watches.
+// This module implements etcd's multi-version (MVCC) data model as a deterministic state machine, including command
+// encoding, snapshots and watches.
 
 export { misfitOfLease } from './access.js'
 export { type Alarm, costOf } from './alarm.js'

@@ -1,14 +1,14 @@
-// KeyValue, Event, and what a store says when it cannot: plain data that may cross threads. Never changed once made.
+// Defines key-value pairs, watch events and store failures. They are immutable plain data and can be sent between threads.
 
 export interface KeyValue {
   readonly key: string
-  /** Packed (lib/runtime/std/packed.ts): the log, its snapshots and other members have it so, too. */
+  /** The value in packed form (lib/runtime/std/packed.ts). The log, snapshots and other members use the same form. */
   readonly value: Uint8Array
   readonly createRevision: number
   readonly modRevision: number
-  /** Puts since the key was created; 0 says that this revision deleted it. */
+  /** The number of puts since the key was created, or 0 if this revision deleted the key. */
   readonly version: number
-  /** 0: none. */
+  /** The lease ID, or 0 if the key has no lease. */
   readonly lease: number
 }
 
@@ -27,7 +27,7 @@ export function tombstone(key: string, modRevision: number): KeyValue {
 
 export const isTombstone = (kv: KeyValue): boolean => kv.version === 0
 
-/** Wording is etcd's: clients compare it. */
+/** The messages must match etcd's, because clients compare them. */
 const messages = {
   compacted: 'etcdserver: mvcc: required revision has been compacted',
   future: 'etcdserver: mvcc: required revision is a future revision',
@@ -62,7 +62,7 @@ const messages = {
 
 export type FailureCode = keyof typeof messages
 
-/** Definite: nothing happened. */
+/** A definite failure, which means that the request had no effect. */
 export interface Failure {
   readonly type: 'failed'
   readonly code: FailureCode

@@ -1,15 +1,17 @@
-// Key: a binary string, each of its characters one byte (0 to 255). JavaScript then orders keys exactly as etcd orders bytes,
-// which it does not do for text beyond ASCII, and any bytes can be a key. ASCII text is its own key; other text passes
-// through `keyOfText` and `textOfKey`. A character above 255 is refused where a command is written.
+// Keys are binary strings, in which each character represents one byte (0 to 255). Any bytes can therefore be a key,
+// and JavaScript sorts keys exactly as etcd does, which would not be true of non-ASCII text. ASCII text can be used
+// directly. Other text must be converted with `keyOfText` and `textOfKey`. A character above 255 is rejected when a
+// command is encoded.
 //
-// A range is `[key, end)` as in etcd: no `end` means the one key, `end` of one NUL means all keys from `key` on.
+// As in etcd, a range is `[key, end)`. Without an `end` it is a single key, and an `end` of one NUL means all keys from
+// `key` on.
 
 import { utf8Text } from '../../runtime/std/index.js'
 
 const encoder = new TextEncoder()
 const charactersPerCall = 4096
 
-/** As the `end` of a range: no upper end. */
+/** The `end` of a range that has no upper bound. */
 export const unbounded = '\0'
 
 export interface KeyRange {

@@ -1,10 +1,13 @@
-// Keyspace: every key's versions, and the log of all changes in their order. What etcd keeps in its tree index and backend.
+// The keyspace holds the versions of every key and an ordered log of all changes. It corresponds to etcd's tree index
+// and backend.
 //
-// Guarantee: a revision that was not compacted reads the same for ever. A change never touches a version, it adds one.
-// Within one revision a key changes at most once (transactions with duplicate keys are refused), so the order of the changes of
-// one revision, etcd's sub-revision, is their order in the log and needs no number.
-// After compaction at c: of each key the latest version at or below c, unless it is a delete below c; and all changes from c on.
-// etcd keeps a delete at c too, since a watch from c must still see it.
+// A change adds a version and never modifies one, so a read at a given revision returns the same result until that
+// revision is compacted. A key changes at most once per revision, because transactions with duplicate keys are
+// rejected. The log orders the changes within a revision, so etcd's sub-revision number is not needed.
+//
+// Compaction at revision c retains all changes from c on. It also retains each key's latest version at or below c,
+// unless that version is a deletion below c. As in etcd, a deletion at exactly c is retained because a watch from c
+// must still see it.
 
 import sortedBtree from 'sorted-btree'
 import { unbounded } from './key.js'
@@ -12,26 +15,32 @@ import { isTombstone, type KeyValue, tombstone } from './key-value.js'
 import { answerOf, countNeeded, type RangeQuery, type RangeResult } from './range-query.js'
 import { Shrinker, unpackedValueBytesOf, valueBytesOf, withOwnValue } from './shrinker.js'
 
-/** What a version costs beside its key and value: about what it takes in memory, and in a database of etcd. */
+/** The approximate cost of a version in addition to its key and value, both in memory and in an etcd database. */
 const versionBytes = 128
 const bytesOf = (kv: KeyValue): number => versionBytes + kv.key.length + valueBytesOf(kv)
-/** What a key adds to `liveBytes`. `valueBytes`: the length of its value when it is unpacked. */
+/** Returns a key's contribution to `liveBytes`. `valueBytes` is the unpacked length of its value. */
 export const liveBytesOf = (key: string, valueBytes: number): number => versionBytes + key.length + valueBytes
 const liveBytesOfVersion = (kv: KeyValue | undefined): number =>
   kv === undefined || isTombstone(kv) ? 0 : liveBytesOf(kv.key, unpackedValueBytesOf(kv))
 
-/** So much of the newest changes stays as it came. Little, so that the entries they came in are still young when they become garbage. */
+/**
+ * Up to this many bytes of recent changes are left unshrunk. The limit is small so that their Raft entries are freed
+ * while still in the garbage collector's young generation.
+ */
 const recentBytesMax = 256 << 10
-/** Limit per call, which takes a few milliseconds. */
+/** Shrinking this many bytes takes a few milliseconds. */
 const shrunkBytesMax = 2 << 20
 
-/** A list that grows has room for sixteen more, which most keys never need: it takes more than all else that is kept of a key. */
+/**
+ * Version lists shorter than this are copied instead of pushed to. A push reserves sixteen more slots, which most keys
+ * never need and which would cost more than the rest of the key's data.
+ */
 const growingFrom = 4
 const none: readonly never[] = []
 
 export class KeyHistory {
   readonly key: string
-  /** Ascending by revision, deletes included. */
+  /** The versions in revision order, including tombstones. */
   versions: readonly KeyValue[] = none
 
   constructor(key: string) {
@@ -44,13 +53,13 @@ export class KeyHistory {
     else this.versions = versions.length === 0 ? [kv] : versions.concat(kv)
   }
 
-  /** Puts a version in the place of the one of its revision. */
+  /** Replaces the version that has the same revision as `kv`. */
   replace(kv: KeyValue): void {
     const versions = this.versions as KeyValue[]
     versions[lowerBound(versions, kv.modRevision)] = kv
   }
 
-  /** The version to be seen at `revision`. */
+  /** Returns the version that is visible at `revision`, or undefined if the key did not exist then. */
   at(revision: number): KeyValue | undefined {
     const versions = this.versions
     let place = versions.length - 1
@@ -67,7 +76,10 @@ const compareKeys = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 
 export class Keyspace {
   readonly #points = new Map<string, KeyHistory>()
   readonly #order: Order = new sortedBtree.default<string, KeyHistory>(undefined, compareKeys)
-  /** Changes from the compacted revision on; `#logStart` counts those before, so that a position stays what it is. */
+  /**
+   * The changes from the compaction revision on. `#logStart` counts the dropped changes, so that positions are stable
+   * across compactions.
+   */
   readonly #log: KeyValue[] = []
   #logStart = 0
   #logBytes = 0
@@ -101,7 +113,7 @@ export class Keyspace {
     return this.#log[position - this.#logStart] as KeyValue
   }
 
-  /** The first revision from which on all changes together have at most that many bytes of values. */
+  /** Returns the earliest revision such that the values of all changes from it on fit in `bytes`. */
   revisionWithin(bytes: number): number {
     let left = bytes
     let at = this.#log.length
@@ -110,7 +122,7 @@ export class Keyspace {
     return last === undefined ? 0 : last.modRevision + 1
   }
 
-  /** All changes of the log up to `revision`. */
+  /** Returns all logged changes up to and including `revision`. */
   changes(revision: number): KeyValue[] {
     return this.#log.slice(0, lowerBound(this.#log, revision + 1))
   }
@@ -130,7 +142,7 @@ export class Keyspace {
     return kv === undefined || kv.version === 0 ? undefined : kv
   }
 
-  /** What that key adds to `liveBytes` now. */
+  /** Returns the key's current contribution to `liveBytes`. */
   liveBytesAt(key: string): number {
     return liveBytesOfVersion(this.current(key))
   }
@@ -139,7 +151,7 @@ export class Keyspace {
     const history = this.#points.get(key) ?? this.#add(key)
     const versions = history.versions
     const before = versions.at(-1)
-    const version = before === undefined ? 1 : before.version + 1 // A delete has version 0.
+    const version = before === undefined ? 1 : before.version + 1 // A tombstone has version 0, so a recreated key starts at 1 again.
     const createRevision = before === undefined || version === 1 ? modRevision : before.createRevision
     const kv = { key: history.key, value, createRevision, modRevision, version, lease }
     this.#addVersion(history, kv)
@@ -157,7 +169,10 @@ export class Keyspace {
     this.#log.push(kv)
   }
 
-  /** Adds a version as it was, after all others of its key. `inLog` says whether it belongs to the changes. Its value may be a view. */
+  /**
+   * Appends a version from a snapshot to its key's history, and also to the change log if `inLog` is set. The value may
+   * be a view into a larger buffer.
+   */
   restore(read: KeyValue, inLog: boolean): void {
     const kv = this.#shrinker.shrunk(read)
     const history = this.#points.get(kv.key) ?? this.#add(kv.key)
@@ -168,7 +183,10 @@ export class Keyspace {
     this.#recentStart = this.logEnd
   }
 
-  /** Shrinks the newest changes if they are many. Best called once watchers have had them. True: more is left for another call. */
+  /**
+   * Shrinks the recent changes once they exceed `recentBytesMax`. It is best called after watchers have received them.
+   * Returns true if work remains for another call.
+   */
   shrink(): boolean {
     if (this.#recentBytes <= recentBytesMax) return false
     let at = Math.max(0, this.#recentStart - this.#logStart)
@@ -185,7 +203,7 @@ export class Keyspace {
     return this.#recentBytes > 0
   }
 
-  /** Every key in order, those deleted but not yet compacted included. */
+  /** Visits every key in the range in order, including deleted keys that have not been compacted yet. */
   visit(range: { readonly key: string; readonly end?: string | undefined }, visitor: (history: KeyHistory) => void): void {
     const { key, end } = range
     if (end === undefined || end === '') {
@@ -212,7 +230,7 @@ export class Keyspace {
     return answerOf(query, kvs, count)
   }
 
-  /** Costs what was changed since the compaction before, not what there is. */
+  /** The cost is proportional to the number of changes since the previous compaction, not to the size of the keyspace. */
   compact(revision: number): void {
     const end = lowerBound(this.#log, revision + 1)
     for (let at = 0; at < end; at++) this.#trim((this.#log[at] as KeyValue).key, revision)
@@ -235,9 +253,9 @@ export class Keyspace {
       this.#order.delete(key)
       return
     }
-    // What the log of changes still has it is given when it leaves it.
+    // A version that leaves the change log gets its own copy of its value, so that it does not keep its Raft entry alive.
     const first = latest.modRevision < revision && !isTombstone(latest) ? withOwnValue(latest) : latest
-    if (needless === 0 && first === latest) return // Each change of a key comes here: all but the first find it trimmed.
+    if (needless === 0 && first === latest) return // This method runs once per change, so the key may already be trimmed.
     const kept = versions.slice(needless)
     if (first !== latest) kept[0] = first
     history.versions = kept
@@ -257,7 +275,7 @@ export class Keyspace {
   }
 }
 
-/** The place of the first whose revision is at least `revision`, among those ascending by revision. */
+/** Returns the index of the first version whose revision is at least `revision`. `kvs` must be sorted by revision. */
 export function lowerBound(kvs: readonly KeyValue[], revision: number): number {
   let low = 0
   let high = kvs.length

@@ -1,12 +1,14 @@
-// LeaseClock: when leases end, on the leader's clock. Belongs to one term of one leader and is lost with it.
+// Tracks when leases expire, by the leader's clock. This state is not replicated, and lasts for one term of one leader.
 //
-// Guarantee: a lease is never due before its time to live has passed since the grant, the last keepAlive or the promotion,
-// whichever was last. A new leader does not know the renewals the old one accepted, so promotion gives every lease its whole time
-// (or what its checkpoint left), plus an extension for the election, as in etcd.
-// So that a lease which nobody renews does not begin anew with every leader, checkpoints come early: etcd's first comes after five
-// minutes, and most leases are shorter.
-// A checkpoint that was proposed may be what a new leader starts from. So who keeps a lease alive that has one must not answer
-// before the checkpoint is taken back, in the log: `checkpointOf` and `cleared`.
+// A lease never expires before its TTL has passed since the grant, the last keep-alive or the leader's election,
+// whichever is latest. A new leader does not know which renewals the old one accepted. As in etcd, it therefore gives
+// every lease its full TTL (or the remainder from its checkpoint), plus an extension for the election.
+//
+// Checkpoints keep an abandoned lease from starting over with every new leader. We take them earlier than etcd, whose
+// first checkpoint comes after five minutes, which is longer than most leases last.
+//
+// A new leader may start from any checkpoint that was proposed. A keep-alive must therefore not be acknowledged until
+// the lease's checkpoint has been cleared through the log. See `checkpointOf` and `cleared`.
 
 import { Heap, type HeapMember } from '../../runtime/std/index.js'
 import type { Lease } from './lease.js'
@@ -14,13 +16,13 @@ import type { Lease } from './lease.js'
 interface Deadline extends HeapMember {
   readonly id: number
   readonly ttlSeconds: number
-  atMs: number // When it ends; when to ask for its revocation again, once it is overdue.
+  atMs: number // The expiry time. Once the lease is overdue, this is the time to retry its revocation.
   overdue: boolean
-  /** Since when it has not been renewed, or when its last checkpoint was proposed. */
+  /** The time of the last renewal or proposed checkpoint, whichever is later. */
   markedMs: number
-  /** Somebody renews it: after half its time it is late, and not before. */
+  /** Whether a client is renewing the lease. If so, its renewal counts as late only after half the TTL. */
   isKeptAlive: boolean
-  /** The last proposed checkpoint that has not been withdrawn, or 0. */
+  /** The ID of the last proposed checkpoint that has not been cleared, or 0. */
   checkpoint: number
 }
 
@@ -51,7 +53,7 @@ export class LeaseClock {
     this.#set(id, ttlSeconds, nowMs + ttlSeconds * 1000, nowMs)
   }
 
-  /** The time to live it has now, or undefined if there is no such lease or it is due already. */
+  /** Renews the lease and returns its TTL in seconds. Returns undefined if the lease does not exist or has expired. */
   keepAlive(id: number, nowMs: number): number | undefined {
     const deadline = this.#deadlines.get(id)
     if (deadline === undefined || deadline.overdue || deadline.atMs <= nowMs) return undefined
@@ -69,7 +71,7 @@ export class LeaseClock {
     this.#deadlines.delete(id)
   }
 
-  /** 0: its time is over. Not more than its time to live, though after a promotion it may have a little more. */
+  /** Returns 0 for an expired lease. The result is capped at the TTL, although a lease may have slightly longer after an election. */
   remainingMs(id: number, nowMs: number): number | undefined {
     const deadline = this.#deadlines.get(id)
     if (deadline === undefined) return undefined
@@ -80,14 +82,17 @@ export class LeaseClock {
     return this.#heap.peek()?.atMs
   }
 
-  /** At most `max` leases whose time is over, the longest overdue first. Until `revoked`, they are given again every `retryMs`. */
+  /**
+   * Returns up to `max` expired leases, the longest overdue first. Each is returned again every `retryMs` until
+   * `revoked` is called.
+   */
   due(nowMs: number, max: number, retryMs: number): number[] {
     const ids: number[] = []
     while (ids.length < max) {
       const first = this.#heap.peek()
       if (first === undefined || first.atMs > nowMs) break
       ids.push(first.id)
-      // Asked again later, in case the revocation is lost; but it cannot be kept alive any more.
+      // Schedule a retry in case the revocation is lost. The lease can no longer be renewed.
       first.overdue = true
       first.atMs = nowMs + Math.max(1, retryMs)
       this.#heap.moved(first)
@@ -96,8 +101,9 @@ export class LeaseClock {
   }
 
   /**
-   * At most `max` leases that were neither renewed nor checkpointed for a part of their time, or for `everyMs`, and what is left of them,
-   * rounded up to seconds. Each is to be proposed at once.
+   * Returns up to `max` checkpoints, which the caller must propose immediately. A lease needs one if it has been
+   * neither renewed nor checkpointed for a fraction of its TTL, or for `everyMs`. The remaining TTL is rounded up to
+   * whole seconds.
    */
   checkpoints(nowMs: number, everyMs: number, max: number): { readonly id: number; readonly remainingTtlSeconds: number }[] {
     const found: { id: number; remainingTtlSeconds: number }[] = []
@@ -108,7 +114,7 @@ export class LeaseClock {
       if (overdue || nowMs - markedMs < Math.min(everyMs, Math.max(checkpointMsMin, part)) || atMs <= nowMs) continue
       deadline.markedMs = nowMs
       deadline.isKeptAlive = false
-      // To the end: where there are more than `max`, each has its turn.
+      // Move the lease to the end of the map, so that none is starved when more than `max` need a checkpoint.
       this.#deadlines.delete(id)
       this.#deadlines.set(id, deadline)
       deadline.checkpoint = ++this.#checkpointLast
@@ -117,12 +123,12 @@ export class LeaseClock {
     return found
   }
 
-  /** A number for the last checkpoint of it that a new leader may start from; 0: there is none. */
+  /** Returns the ID of the lease's last checkpoint that a new leader might start from, or 0 if there is none. */
   checkpointOf(id: number): number {
     return this.#deadlines.get(id)?.checkpoint ?? 0
   }
 
-  /** That checkpoint was taken back in the log; one proposed since stands. */
+  /** Records that the checkpoint has been cleared through the log. A checkpoint that was proposed later remains in effect. */
   cleared(id: number, checkpoint: number): void {
     const deadline = this.#deadlines.get(id)
     if (deadline?.checkpoint === checkpoint) deadline.checkpoint = 0

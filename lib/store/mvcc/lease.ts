@@ -1,15 +1,15 @@
-// Leases: what all members agree on. Which leases exist, their time to live, and the keys attached to them.
-// Time is not here: the leader's LeaseClock decides that a lease is due, and a `leaseRevoke` command makes it so everywhere.
+// Holds the replicated state of leases, which is their IDs, TTLs and attached keys. It does not track time. The
+// leader's `LeaseClock` decides when a lease has expired, and a `leaseRevoke` command then removes it on every member.
 
 export interface Lease {
   readonly id: number
   readonly ttlSeconds: number
-  /** What a checkpoint said was left of it; 0: the whole. A new leader starts from it. */
+  /** The remaining TTL at the last checkpoint, or 0 for the full TTL. A new leader starts from this value. */
   remainingTtlSeconds: number
   readonly keys: Set<string>
 }
 
-/** As etcd: about 285 years. */
+/** etcd has the same limit, which is about 285 years. */
 export const leaseTtlSecondsMax = 9_000_000_000
 
 export class Leases {
@@ -27,7 +27,7 @@ export class Leases {
     return this.#leases.has(id)
   }
 
-  /** Ascending by id. */
+  /** Returns the leases, sorted by ID. */
   list(): Lease[] {
     return [...this.#leases.values()].sort((a, b) => a.id - b.id)
   }
@@ -45,7 +45,7 @@ export class Leases {
     this.#leases.delete(id)
   }
 
-  /** `from` and `to` are the leases of a key's version before and after a change; 0: none. */
+  /** Moves a key from one lease to another. An ID of 0 means no lease. */
   moveKey(key: string, from: number, to: number): void {
     if (from === to) return
     if (from !== 0) this.#leases.get(from)?.keys.delete(key)

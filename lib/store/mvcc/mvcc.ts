@@ -1,9 +1,12 @@
-// Mvcc: the store's state machine. The same commands in the same order give the same state and results on every member.
+// The store's replicated state machine. The same commands in the same order produce the same state and results on every
+// member.
 //
-// Guarantee: a command happens whole, at one revision, or fails and changes nothing. The revision grows by one with each
-// command that changes a key, and with no other. Results are plain data; key-values in them are shared and never change.
-// A command from outside happens only if auth, as it is when the command is applied, lets its caller do all of it.
-// Not here: time (LeaseClock), tokens, what waits for consensus.
+// - A command is atomic. It takes effect at a single revision, or it fails and changes nothing.
+// - The revision increases by one for each command that changes a key, and for no other command.
+// - Results are plain data. The key-value pairs in them are shared and immutable.
+// - An external command runs only if its caller has all the required permissions at the time when it is applied.
+//
+// Lease expiry (`LeaseClock`), tokens and requests that wait for consensus are handled elsewhere.
 
 import { unreachable } from '../../runtime/std/index.js'
 import { Auth, type Caller } from '../auth/index.js'
@@ -18,12 +21,12 @@ import type { RangeQuery, RangeResult } from './range-query.js'
 import { doCompare, misfitOfOps, txnOpsMaxDefault } from './txn.js'
 
 export interface MvccOptions {
-  /** Applies to the compares and to each branch. It must be the same on every member. */
+  /** The maximum number of compares, and of operations in each branch of a transaction. It must be the same on every member. */
   readonly txnOpsMax?: number
 }
 export type Answer = (life: string, number: number, result: CommandResult) => void
 
-/** Which branch of a transaction happens, and of each of those in it, in their order. */
+/** The branch that a transaction takes, and the branches that its nested transactions take, in order. */
 interface Branch {
   readonly succeeded: boolean
   readonly ops: readonly Op[]
@@ -37,10 +40,13 @@ export class Mvcc {
   readonly auth = new Auth()
   readonly #txnOpsMax: number
   readonly #commands = new CommandReader()
-  #revision = 1 // As etcd: the first change is of revision 2.
+  #revision = 1 // As in etcd, an empty store is at revision 1, so the first change has revision 2.
   #compactRevision = 0
-  #changes = 0 // Changes made by the command being applied.
-  /** Called before history goes, so that a reader of the log can take what it has not seen. It must not change anything. */
+  #changes = 0 // The number of keys that the current command has changed.
+  /**
+   * Called before a compaction, so that a reader of the change log can collect the changes that it has not seen. It
+   * must not modify the store.
+   */
   beforeCompaction: (() => void) | undefined
 
   constructor(options: MvccOptions = {}) {
@@ -54,13 +60,16 @@ export class Mvcc {
     return this.#compactRevision
   }
 
-  /** Where a restored store stands. */
+  /** Sets the revisions of a store that is being restored from a snapshot. */
   stand(revision: number, compactRevision: number): void {
     this.#revision = revision
     this.#compactRevision = compactRevision
   }
 
-  /** Applies the commands of one Raft entry. `answer` is told each result, in order; it must not apply anything. */
+  /**
+   * Applies the commands of one Raft entry and passes each result to `answer`, in order. The callback must not apply
+   * commands itself.
+   */
   applyEntry(bytes: Uint8Array, answer?: Answer): void {
     const commands = this.#commands
     commands.read(bytes)
@@ -70,7 +79,7 @@ export class Mvcc {
     }
   }
 
-  /** Without a caller: the store's own, or a part of kabuki, which may do anything. */
+  /** A command without a caller comes from the store or another kabuki component, and skips the permission checks. */
   apply(command: Command, caller?: Caller): CommandResult {
     this.#changes = 0
     const result = this.#barrierOf(command, caller) ?? this.#do(command)
@@ -78,7 +87,7 @@ export class Mvcc {
     return result
   }
 
-  /** As etcd: who may not is told so whatever alarm is raised. */
+  /** As in etcd, a permission error takes precedence over an alarm. */
   #barrierOf(command: Command, caller: Caller | undefined): Failure | undefined {
     const misfit = caller === undefined || !this.auth.isEnabled ? undefined : misfitOfCaller(this, caller, command)
     return misfit ?? (this.alarms.size === 0 ? undefined : this.alarms.misfit(command))
@@ -160,7 +169,7 @@ export class Mvcc {
     this.#changes++
   }
 
-  /** Everything that may fail is looked at before anything is changed. */
+  /** All validation happens before the first change, which makes the transaction atomic. */
   #txn(txn: Txn): TxnResult | Failure {
     const misfit = misfitOfOps(txn, this.#txnOpsMax)
     if (misfit !== undefined) return misfit
@@ -176,7 +185,7 @@ export class Mvcc {
     return { succeeded, ops, nested }
   }
 
-  /** As etcd: first all puts are looked at, then all ranges. */
+  /** Validates the operations of one type. As in etcd, all puts are validated before any range. */
   #misfitOfBranch({ ops, nested }: Branch, type: 'put' | 'range'): Failure | undefined {
     let place = 0
     for (const op of ops) {
@@ -191,7 +200,7 @@ export class Mvcc {
   #branch({ succeeded, ops, nested }: Branch): TxnResult {
     let place = 0
     const results: OpResult[] = []
-    // No `map`: V8 compiles that anew for each kind of list, and an empty one is of another kind.
+    // This avoids `map`, which V8 recompiles for each array elements kind. An empty array has a different kind.
     for (const op of ops) results.push(op.type === 'txn' ? this.#branch(nested[place++] as Branch) : this.#op(op))
     return { type: 'txn', succeeded, results }
   }
@@ -202,7 +211,7 @@ export class Mvcc {
     return this.#rangeOp(op)
   }
 
-  /** A range of a transaction sees what the transaction did before it. */
+  /** A range inside a transaction sees the transaction's earlier writes. */
   #rangeOp(op: RangeOp): OpResult {
     const current = this.#revision + (this.#changes > 0 ? 1 : 0)
     return { type: 'range', ...this.keyspace.range(op, op.revision || current) }
@@ -224,7 +233,7 @@ export class Mvcc {
     return { type: 'leaseGrant', id, ttlSeconds }
   }
 
-  /** All its keys go in one revision, in their order, as in etcd. */
+  /** As in etcd, all keys of the lease are deleted in one revision, in key order. */
   #revoke(id: number): CommandResult {
     const lease = this.leases.get(id)
     if (lease === undefined) return failed('leaseNotFound')

@@ -1,8 +1,9 @@
-// RangeIndex: which of many ranges hold a key. Single keys are looked up in a map, real ranges in an interval tree: log n steps
-// and one for each found, however they overlap.
+// Finds all ranges that contain a given key. Single keys are looked up in a map. Wider ranges are in an interval tree,
+// where a lookup takes log n steps plus one per match, however much the ranges overlap.
 //
-// The tree is an array sorted by start, each place with the greatest end below it. It is not rebalanced but rebuilt, once
-// enough ranges have come or gone; those that came meanwhile are looked through one by one, at most `pendingMax` and an eighth.
+// The tree is an array sorted by range start, and each node records the greatest end in its subtree. Instead of being
+// rebalanced, it is rebuilt once the additions or removals exceed `pendingMax` plus an eighth of its size. Until then,
+// new ranges are scanned linearly.
 
 import { type KeyRange, unbounded } from './key.js'
 

@@ -1,4 +1,4 @@
-// RangeQuery: what of a range is wanted, in which order. Every bound, sort and cut is etcd's (server/etcdserver/apply.go, Range).
+// Defines range queries, and filters, sorts and limits their results exactly as etcd does (Range in server/etcdserver/apply.go).
 
 import { compareBytes, unpacked, unreachable } from '../../runtime/std/index.js'
 import { type KeyValue, noValue } from './key-value.js'
@@ -11,16 +11,16 @@ export type SortOrder = (typeof sortOrders)[number]
 export interface RangeQuery {
   readonly key: string
   readonly end?: string | undefined
-  /** 0 or absent: the current revision. */
+  /** The revision to read at. If it is 0 or absent, the current revision is used. */
   readonly revision?: number | undefined
-  /** 0 or absent: no limit. */
+  /** The maximum number of keys to return. If it is 0 or absent, there is no limit. */
   readonly limit?: number | undefined
   readonly keysOnly?: boolean | undefined
   readonly countOnly?: boolean | undefined
-  /** Equals are in the order of their keys. */
+  /** Ties are returned in key order. */
   readonly sortOrder?: SortOrder | undefined
   readonly sortTarget?: SortTarget | undefined
-  /** 0 or absent: no bound. */
+  /** Each of these four bounds is ignored if it is 0 or absent. */
   readonly minModRevision?: number | undefined
   readonly maxModRevision?: number | undefined
   readonly minCreateRevision?: number | undefined
@@ -34,7 +34,7 @@ export interface RangeResult {
   readonly more: boolean
 }
 
-/** How many of the range, in the order of their keys, are needed to answer. */
+/** Returns how many keys from the start of the range must be read to compute the result. */
 export function countNeeded(query: RangeQuery): number {
   if (query.countOnly === true) return 0
   const limit = limitOf(query)
@@ -42,7 +42,7 @@ export function countNeeded(query: RangeQuery): number {
   return limit
 }
 
-/** `kvs`: the first `countNeeded` of the range. */
+/** `kvs` must hold as many keys from the start of the range as `countNeeded` returned. */
 export function answerOf(query: RangeQuery, kvs: KeyValue[], count: number): RangeResult {
   if (!isRefined(query) || query.countOnly === true) {
     const given = query.keysOnly === true ? kvs.map(withoutValue) : kvs
@@ -65,7 +65,10 @@ const withoutValue = ({ key, createRevision, modRevision, version, lease }: KeyV
 
 const isRefined = (query: RangeQuery): boolean => isWhole(query) || (query.sortTarget ?? 'key') !== 'key'
 
-/** Whether it must be bounded and sorted before it is cut. etcd sorts by a target without an order only what the limit left, and one. */
+/**
+ * Whether the whole range must be filtered and sorted before the limit applies. If a query has a sort target but no
+ * order, etcd sorts only the first limit + 1 keys.
+ */
 const isWhole = ({ sortOrder, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeQuery): boolean =>
   (sortOrder ?? 'none') !== 'none' ||
   (minModRevision ?? 0) !== 0 ||
@@ -83,7 +86,7 @@ function boundsOf(query: RangeQuery): (kv: KeyValue) => boolean {
 }
 
 function sorted({ sortTarget = 'key', sortOrder = 'none' }: RangeQuery, kvs: KeyValue[]): KeyValue[] {
-  if (sortTarget === 'key') return sortOrder === 'descend' ? kvs.reverse() : kvs // They come by key.
+  if (sortTarget === 'key') return sortOrder === 'descend' ? kvs.reverse() : kvs // The input is already sorted by key.
   const sign = sortOrder === 'descend' ? -1 : 1
   return kvs.sort((a, b) => sign * orderOf(sortTarget, a, b))
 }

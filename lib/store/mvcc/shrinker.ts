@@ -1,30 +1,31 @@
-// Shrinker: gives a version the form in which it is kept for long. The pods of a Deployment, their events and the versions of one key differ
-// in few of their bytes, so most values are kept as a delta from a similar one (delta.ts), and are put together whenever they are read.
+// Converts versions to a compact form for long-term storage in memory. The pods of a Deployment, their events, and
+// successive versions of a key differ in only a few bytes. Most values are therefore stored as a delta from a similar
+// value (`delta.ts`) and decoded on every read.
 //
-// Guarantee: a shrunk version reads as before, also when it is copied or sent, and keeps nothing of its entry alive.
-// Which form it has cannot be seen, so that members may differ in it.
+// A shrunk version reads the same as the original, even after it is copied or sent, and it does not keep its Raft entry
+// alive. The representation is not observable, so it may differ between members.
 
 import { isPacked, unpackedBytes } from '../../runtime/std/index.js'
 import { applyDelta, DeltaBase, deltaValueBytesMax, literalDeltaOf } from './delta.js'
 import { isTombstone, type KeyValue, noValue } from './key-value.js'
 
-/** Values are compared with those of about their length whose keys begin with the same folders, as `/registry/pods/`. */
+/** A value is compared with values that have a similar length and the same key prefix, such as `/registry/pods/`. */
 const lengthStepBytes = 128
 const slashesMax = 3
 const slash = '/'.charCodeAt(0)
 const groupsMax = 256
-/** A base is replaced once its deltas together take so many times its length: values drift away from it. */
+/** Values drift away from their base, so a base is replaced once its deltas add up to this multiple of its length. */
 const deltasPerBaseMax = 16
-/** Values that resemble nothing, as encrypted ones, are compared ever more seldom. */
+/** Comparisons back off exponentially, up to this many skipped values, when the values are dissimilar, as encrypted ones are. */
 const skipsMax = 63
-/** A shorter value takes less as a string than the buffer of a Uint8Array does. */
+/** A value shorter than this uses less memory as a string than as a Uint8Array with its own buffer. */
 const ownBufferBytesMin = 256
 /** How many bytes of other data a value may keep alive by sharing a buffer. */
 const sharedBytesMax = 512
 
 interface Group {
   readonly bytes: Uint8Array
-  /** Made when a second value comes. */
+  /** The index of the base is built lazily, when a second value arrives. */
   base: DeltaBase | undefined
   deltaBytes: number
   readonly skips: number
@@ -32,7 +33,7 @@ interface Group {
 }
 
 export class Shrinker {
-  /** The oldest base comes first. */
+  /** The groups are ordered by the age of their base, oldest first. */
   readonly #groups = new Map<number, Group>()
 
   shrunk(kv: KeyValue): KeyValue {
@@ -61,7 +62,7 @@ export class Shrinker {
   }
 }
 
-/** These three answer without putting the value together. */
+/** This function and the next two inspect a value without decoding its delta. */
 export const hasPackedValue = (kv: KeyValue): boolean => !(kv instanceof DeltaKeyValue) && isPacked(kv.value)
 export const valueBytesOf = (kv: KeyValue): number => (kv instanceof DeltaKeyValue ? DeltaKeyValue.bytesOf(kv) : kv.value.length)
 export const unpackedValueBytesOf = (kv: KeyValue): number =>
@@ -69,11 +70,11 @@ export const unpackedValueBytesOf = (kv: KeyValue): number =>
 
 const lent = new Uint8Array(deltaValueBytesMax)
 
-/** For who copies it at once: the next call may write over it. */
+/** Returns the value, possibly in a shared buffer that the next call overwrites. The caller must copy it immediately. */
 export const lentValueOf = (kv: KeyValue): Uint8Array =>
   kv instanceof DeltaKeyValue ? DeltaKeyValue.fill(kv, lent.subarray(0, DeltaKeyValue.bytesOf(kv))) : kv.value
 
-/** A value that is new is a view of its entry of the log. */
+/** A newly written value is a view into its Raft entry. This copies the value if the view would keep too much other data alive. */
 export function withOwnValue(kv: KeyValue): KeyValue {
   if (kv instanceof DeltaKeyValue) return kv
   const { key, value, createRevision, modRevision, version, lease } = kv
@@ -94,9 +95,12 @@ function groupOf(key: string, length: number): number {
   return (folders + Math.floor(length / lengthStepBytes)) | 0
 }
 
-/** An answer that waits for its client holds no bytes of such values: each is made when it is written out. */
+/**
+ * A version whose value is decoded on each access. A response that is queued for a client therefore holds no value
+ * bytes until it is encoded.
+ */
 class DeltaKeyValue implements KeyValue {
-  /** The getter becomes a property of each object: messages carry only those. */
+  /** The getter is installed as an own property of each instance, because messages carry only own properties. */
   static readonly #value = { ...Object.getOwnPropertyDescriptor(DeltaKeyValue.prototype, 'value'), enumerable: true }
 
   readonly key: string

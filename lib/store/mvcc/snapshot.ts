@@ -1,17 +1,20 @@
-// Snapshot: all of a store's state as bytes, in checksummed chunks, and its hash.
+// Serializes the whole state of a store into checksummed chunks, restores it, and hashes it.
 //
-// Guarantee: a restored store answers everything as the original would, history and compaction included, and gives the same
-// snapshot, byte for byte. `restore` refuses, with an error, bytes that are not whole or not unchanged.
-// chunk     u32 length of the body, u32 CRC-32C of the body, body: u8 kind, then
-//   header    format version, revision, compacted revision
-//   leases    id, ttl, what a checkpoint left; ascending by id
-//   alarms    member, place among the types; in the order in which they were raised; from format version 2 on
-//   auth      whether it is enabled, its revision; from format version 3 on, as what follows of it
-//   users     ascending by name; so many chunks as it takes, as of those below
-//   roles     ascending by name
-//   base      versions from before the compacted revision, in the order of their keys
-//   changes   all changes from the compacted revision on, in their order; values are packed from format version 4 on
-//   end       number of versions; from format version 3 on, of parts of auth: itself, users, roles
+// A restored store behaves exactly like the original, including its history and compaction, and produces a
+// byte-identical snapshot. `restore` throws if the bytes are truncated or corrupt.
+//
+// A chunk has the length of its body (u32), the CRC-32C of the body (u32) and the body, whose first byte is one of
+// these kinds:
+// - header: the format version, the revision and the compaction revision
+// - leases: the ID, TTL and checkpointed remaining TTL of each lease, sorted by ID
+// - alarms (since format 2): the member and type index of each alarm, in the order raised
+// - auth (since format 3): whether auth is enabled, and the auth revision
+// - users and roles (since format 3): sorted by name
+// - base: the versions from before the compaction revision, in key order
+// - changes: all changes from the compaction revision on, in order (values are packed since format 4)
+// - end: the number of versions and, since format 3, the number of auth, user and role records
+//
+// Users, roles, base and changes take as many chunks as they need.
 
 import { assert, concatBytes, crc32c } from '../../runtime/std/index.js'
 import type { Auth } from '../auth/index.js'
@@ -25,9 +28,9 @@ import { lentValueOf, valueBytesOf } from './shrinker.js'
 
 const formatVersion = 4
 const chunkBytesMin = 1 << 20
-const chunkBytesSpare = 1 << 16 // What the last version of a chunk takes over its end, as a rule.
+const chunkBytesSpare = 1 << 16 // Spare capacity, which is usually enough for the last version of a chunk to run past `chunkBytesMin`.
 const frameBytes = 8
-const versionBytesMax = 48 // Beside its key and value: six numbers.
+const versionBytesMax = 48 // A version stores six numbers in addition to its key and value.
 const kind = { header: 1, leases: 2, base: 3, changes: 4, end: 5, alarms: 6, auth: 7, users: 8, roles: 9 } as const
 
 export interface StoreHash {
@@ -36,7 +39,7 @@ export interface StoreHash {
   readonly compactRevision: number
 }
 
-/** What there is to be written, held fast: versions never change, so the store may go on meanwhile. */
+/** The state to be written. Versions are immutable, so the store can keep changing while the snapshot is written. */
 interface Capture {
   readonly numbers: readonly number[]
   readonly leases: readonly (readonly number[])[]
@@ -46,7 +49,7 @@ interface Capture {
   readonly changes: readonly KeyValue[]
 }
 
-/** Chunks of about a MiB, of the store as it is at the call. Taking them may be spread over many turns. */
+/** Captures the store at the time of the call and yields it in chunks of about 1 MiB. The caller may consume them over many turns. */
 export function snapshot(store: Mvcc): Generator<Uint8Array, void, undefined> {
   const leases = store.leases.list().map(({ id, ttlSeconds, remainingTtlSeconds }) => [id, ttlSeconds, remainingTtlSeconds])
   const numbers = [formatVersion, store.revision, store.compactRevision]
@@ -69,7 +72,7 @@ export function hashOf(store: Mvcc, revision = 0): StoreHash {
   }
 }
 
-/** The same, with a pause after each MiB; of the store as it is at the first part. */
+/** Like `hashOf`, but yields after each MiB. It hashes the state that the store has at the first step. */
 export function* hashing(store: Mvcc, revision = 0): Generator<void, StoreHash, undefined> {
   const { compactRevision } = store
   const upTo = revision === 0 ? store.revision : revision
@@ -92,7 +95,7 @@ export function* hashing(store: Mvcc, revision = 0): Generator<void, StoreHash, 
   return { hash, revision: upTo, compactRevision }
 }
 
-/** `chunks`: what `snapshot` gave, cut anywhere. */
+/** Restores a store from the output of `snapshot`. The bytes may be split at arbitrary points. */
 export function restore(chunks: readonly Uint8Array[], options: MvccOptions = {}): Mvcc {
   const bytes = concatBytes(chunks)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -108,7 +111,7 @@ export function restore(chunks: readonly Uint8Array[], options: MvccOptions = {}
   return restoration.finish()
 }
 
-/** A store that is restored chunk by chunk. Both methods throw if the chunks are not those of a snapshot. */
+/** Restores a store one chunk at a time. Both methods throw if the chunks do not form a valid snapshot. */
 export class Restoration {
   readonly #restoring: Restoring
 
@@ -116,7 +119,7 @@ export class Restoration {
     this.#restoring = { store: new Mvcc(options), versions: 0, authParts: 0, ended: false, recent: recentKeys() }
   }
 
-  /** The body of the next chunk, whose checksum was right. */
+  /** Adds the body of the next chunk. The caller must have verified its checksum. */
   add(bytes: Uint8Array, start: number, end: number): void {
     assert(!this.#restoring.ended, 'a snapshot ends with its end')
     restoreChunk(this.#restoring, new ByteReader(bytes, this.#restoring.recent, start, end))
@@ -186,7 +189,7 @@ function* chunksOfItems<T>(
   }
 }
 
-/** Enough for all versions, or for a chunk. */
+/** Returns a buffer size that fits all the versions, or one full chunk if they need more. */
 function capacityFor(...lists: readonly (readonly KeyValue[])[]): number {
   let bytes = frameBytes
   for (const versions of lists) {

@@ -1,4 +1,4 @@
-// What a transaction may hold, and whether its compares hold.
+// Validates transactions and evaluates their compares.
 
 import { compareBytes, unpacked, unreachable } from '../../runtime/std/index.js'
 import type { Compare, Op, Txn } from './command.js'
@@ -6,15 +6,15 @@ import { contains, type KeyRange } from './key.js'
 import { type Failure, failed, type KeyValue } from './key-value.js'
 import type { Keyspace } from './keyspace.js'
 
-/** As etcd's --max-txn-ops. */
+/** The default of etcd's --max-txn-ops. */
 export const txnOpsMaxDefault = 128
 
-/** What is wrong with a transaction whatever the state. To be asked before proposing, too. */
+/** Runs the checks that do not depend on the store's state. Callers should also run them before they propose a transaction. */
 export function misfitOfOps(txn: Txn, opsMax: number): Failure | undefined {
   return misfitOfTxn(txn, opsMax) ?? misfitOfBranches(txn)
 }
 
-/** etcd's checkTxnRequest: what a transaction uses of its operations, those nested in it have no more. */
+/** As in etcd's checkTxnRequest, the operations of a transaction count against the limit for its nested transactions. */
 function misfitOfTxn({ compares, success, failure }: Txn, opsMax: number): Failure | undefined {
   const used = Math.max(compares.length, success.length, failure.length)
   if (used > opsMax) return failed('tooManyOps')
@@ -42,17 +42,17 @@ function misfitOfOp(op: Op, opsLeft: number): Failure | undefined {
     case 'range':
       return op.key === '' ? failed('emptyKey') : undefined
     default:
-      return failed('keyNotFound') // etcd's word for an operation that is none of these.
+      return failed('keyNotFound') // etcd returns this error for an unknown operation.
   }
 }
 
-/** What some operations may change. */
+/** The keys that a list of operations may put, and the ranges that it may delete. */
 interface Changes {
   readonly puts: Set<string>
   readonly deletes: KeyRange[]
 }
 
-/** Few transactions can break the rule: those with one operation in a branch, not nested, cannot. */
+/** Most branches have a single operation that is not a nested transaction. They cannot have duplicate keys and are skipped. */
 function misfitOfBranches({ success, failure }: Txn): Failure | undefined {
   for (const ops of [success, failure]) {
     if (ops.length > 1 || ops[0]?.type === 'txn') if (changesOf(ops) === undefined) return failed('duplicateKey')
@@ -61,9 +61,11 @@ function misfitOfBranches({ success, failure }: Txn): Failure | undefined {
 }
 
 /**
- * A key may be put only once, and not both be put and deleted: one revision has at most one change of a key (etcd's checkIntervals).
- * The branches of one nested transaction exclude each other, and may change the same. Undefined: the rule is broken. etcd
- * misses a put in a nested transaction whose key a later sibling deletes; that would be two changes in one revision.
+ * Returns the keys that the operations may change, or undefined if a key is put twice or is both put and deleted. A
+ * revision can change a key only once (etcd's checkIntervals). The two branches of a nested transaction are mutually
+ * exclusive, so they may change the same key.
+ *
+ * Unlike etcd, we also reject a put in a nested transaction if a later sibling deletes its key.
  */
 function changesOf(ops: readonly Op[]): Changes | undefined {
   const all: Changes = { puts: new Set(), deletes: [] }
@@ -101,7 +103,7 @@ export function doCompare(keyspace: Keyspace, compare: Compare): boolean {
     if (holds) holds = isResult(compare, orderOf(compare, kv))
   })
   if (found > 0) return holds
-  // A key that does not exist has no value, which differs from every value and from none (etcd); its numbers are 0.
+  // As in etcd, every value comparison fails for a missing key, and its version, revisions and lease count as 0.
   return compare.target === 'value' ? false : isResult(compare, Math.sign(0 - compare.number))
 }
 

@@ -1,14 +1,17 @@
-// WatchHub: hands every watcher each event of its range exactly once, in order, from its start revision on.
+// The watch hub delivers to each watcher every event in its range exactly once and in order, from its start revision
+// on. It provides etcd's watch guarantees:
+// - Ordered: events are in revision order, and within a revision in the order of the changes.
+// - Unique and reliable: no event is repeated or skipped.
+// - Atomic: all events of a revision are in one delivery.
+// - Resumable: a watch can start at any revision that has not been compacted.
+// - Bookmarkable: `progress` returns a revision up to which all events have been delivered.
 //
-// Guarantee, with etcd's words: ordered (by revision, within one by the order of the changes), unique, reliable (no gap: after an
-// event of revision r, every earlier event of the range was handed out), atomic (all events of one revision are in one delivery),
-// resumable (from any revision not compacted), bookmarkable (`progress`). A watcher whose history was compacted is told and ends.
-// A watcher without credit costs its own record and nothing per event: it becomes unsynced, a revision to go on from, and is
-// caught up from the log when it has credit again.
-// Not guaranteed: a `prev` that was compacted.
+// A watcher that needs compacted history is notified and removed. An event has no `prev` if that version was compacted.
+// Events are not buffered for a watcher without flow-control credit. It becomes unsynced, remembers its next revision,
+// and catches up from the change log when it has credit again.
 //
-// Use: apply, then `take()`, push each delivery to the streams of its ids, `pause(id)` those without credit and `resume(id)` them
-// later. While `behind`, call `take()` again in a turn of its own.
+// After applying commands, call `take` and push each delivery to the streams of its IDs. Call `pause` for a stream that
+// has no credit, and `resume` later. While `behind` is true, call `take` again in a separate turn.
 
 import { assert } from '../../runtime/std/index.js'
 import { Audience, eventOf, type Watcher, type WatchRequest } from './audience.js'
@@ -20,9 +23,9 @@ import { RangeIndex } from './range-index.js'
 import { valueBytesOf } from './shrinker.js'
 
 export interface WatchLimits {
-  /** A delivery has fewer events, but for the last revision in it, which is never split. */
+  /** The maximum number of events in a delivery. The last revision may exceed it, because a revision is never split. */
   readonly deliveryEventsMax: number
-  /** Caught up in one take; as etcd's maxWatchersPerSync. */
+  /** How many watchers one `take` catches up. It corresponds to etcd's maxWatchersPerSync. */
   readonly catchUpWatchersMax: number
   /** How many past changes one `take` scans, which takes about 2 ms. */
   readonly catchUpChangesMax: number
@@ -45,7 +48,7 @@ interface Piece {
   readonly ids: string[]
 }
 
-/** A delivery of history ends once its values take this much: a thousand large ones would be a message of a gigabyte. */
+/** A catch-up delivery ends once its values reach this size. Otherwise a thousand large events could make a message of a gigabyte. */
 const catchUpBytesMax = 4 << 20
 
 const nothing: readonly never[] = []
@@ -55,9 +58,9 @@ export class WatchHub {
   readonly #watchers = new Map<string, Watcher>()
   readonly #audiences = new Map<string, Audience>()
   readonly #index = new RangeIndex<Audience>()
-  /** Unsynced, with credit, and with something to catch up. In the order of their turns. */
+  /** The unsynced watchers that have credit and need past events, in the order in which they will be served. */
   readonly #behind = new Set<Watcher>()
-  /** Unsynced because they start in the future. */
+  /** The watchers that are unsynced because they start at a future revision. */
   readonly #future = new Set<Watcher>()
   #ready: WatchDelivery[] = []
   readonly #limits: WatchLimits
@@ -106,8 +109,8 @@ export class WatchHub {
   }
 
   /**
-   * Hands the watcher nothing until `resume`. `resendFrom`: the first revision of a delivery that its stream refused; then the
-   * later deliveries to it of the same take must not be pushed either (refusing them, too, is right).
+   * Stops deliveries to the watcher until `resume`. If its stream rejected a delivery, pass that delivery's first
+   * revision as `resendFrom`. Later deliveries to it from the same `take` must then be dropped or rejected too.
    */
   pause(id: string, resendFrom?: number): void {
     const watcher = this.#watchers.get(id)
@@ -128,7 +131,7 @@ export class WatchHub {
     this.#place(watcher)
   }
 
-  /** A revision up to which all of these watchers have been handed all events, or undefined while one of them is behind. */
+  /** Returns a revision up to which these watchers have received all their events, or undefined while one of them is behind. */
   progress(ids: readonly string[]): number | undefined {
     for (const id of ids) {
       const watcher = this.#watchers.get(id)
@@ -138,7 +141,7 @@ export class WatchHub {
     return this.#ready.length === 0 ? this.#revision : undefined
   }
 
-  /** What is to be pushed now. A watcher's deliveries are in their order. */
+  /** Returns the deliveries that are ready to be pushed. Each watcher's deliveries are in order. */
   take(): readonly WatchDelivery[] {
     this.#collect()
     if (this.#ready.length === 0 && this.#behind.size === 0) return nothing
@@ -148,7 +151,7 @@ export class WatchHub {
     return taken
   }
 
-  /** Goes on with a store restored from a snapshot that replaced the one so far. */
+  /** Switches to a store that was restored from a snapshot. Watchers continue where they left off. */
   restored(store: Mvcc): void {
     this.#collect()
     this.#store.beforeCompaction = undefined
@@ -169,7 +172,7 @@ export class WatchHub {
     store.beforeCompaction = () => this.#collect()
   }
 
-  /** Gives the changes since last time to the synced watchers; those without credit stop being synced at their first event. */
+  /** Distributes new changes to the synced watchers. A paused watcher becomes unsynced at the first event that it misses. */
   #collect(): void {
     const { keyspace, revision } = this.#store
     if (revision === this.#revision) return
@@ -237,7 +240,7 @@ export class WatchHub {
       piece.ids.push(watcher.id)
       watcher.nextRevision = piece.nextRevision
     }
-    // Only now, so that those still behind come after the others.
+    // Requeue after the loop, so that watchers that are still behind go to the back of the queue.
     for (const watcher of served) this.#place(watcher)
     for (const id of compacted) this.remove(id)
     for (const { ids, events, nextRevision } of pieces.values()) {
@@ -246,7 +249,7 @@ export class WatchHub {
     if (compacted.length > 0) taken.push({ type: 'compacted', ids: compacted, compactRevision: this.#store.compactRevision })
   }
 
-  /** The next events of history for an audience: up to the end, or to where enough was found or looked at. */
+  /** Reads a group's past events, starting at revision `from`, until the history ends or a size or scan limit is reached. */
   #piece(audience: Audience, from: number, budget: { changes: number }): Piece {
     const { keyspace } = this.#store
     const events: Event[] = []
@@ -270,7 +273,10 @@ export class WatchHub {
     return { events, nextRevision: this.#revision + 1, ids: [] }
   }
 
-  /** Takes back what was not taken yet. Gives the first revision of it, or infinity. */
+  /**
+   * Removes the watcher from the deliveries that have not been taken yet. Returns the first revision in them, or
+   * Infinity if there are none.
+   */
   #withdraw(id: string): number {
     let first = Number.POSITIVE_INFINITY
     for (const [at, delivery] of this.#ready.entries()) {
@@ -290,7 +296,7 @@ export class WatchHub {
     return audience
   }
 
-  /** Puts a watcher where its state says: synced, behind, in the future, or waiting for credit. */
+  /** Files a watcher as synced, behind, starting in the future, or waiting for credit. */
   #place(watcher: Watcher): void {
     this.#behind.delete(watcher)
     this.#future.delete(watcher)

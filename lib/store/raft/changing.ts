@@ -1,27 +1,42 @@
-// Changing: one membership change at a time, as etcd-io/raft has it: a change is decided by the members before it, and takes effect at each
-// member when that member applies it. A change is of one member (Raft thesis §4.1), or of several by way of a joint membership (Raft §6):
-// then there are two, one that leads into it, and one that leaves it, which whoever leads proposes by itself.
+// Proposes and applies membership changes, one at a time. As in etcd-io/raft, a change is committed by the membership
+// that precedes it, and takes effect on each member when that member applies it. A change affects one member (Raft
+// thesis §4.1), or several through joint consensus (Raft §6). Joint consensus takes two entries: one enters the joint
+// membership, and the leader automatically proposes another to leave it.
 //
-// Why that is safe. Let C0, C1, C2, ... be the memberships, and e1, e2, ... the changes between them.
-// 1. A leader proposes a change only once it has applied all before it and an entry of its own term is committed. So e(k+1) is in a log
-//    only if e(k) is committed; and whoever holds e(k+1) knows that: the append that brings it says so, and a log says so when a member
-//    starts (core.ts). It campaigns only once it has applied what it knows to be committed (election.ts). So whoever holds e(k+1) and
-//    counts votes or copies counts by C(k) or a later one.
-// 2. What decides in C(k) shares a member with what decides in C(k+1). One member more or less: two majorities do. From C to the joint
-//    membership of C and C': a joint decision has a majority of C. From there to C': it has a majority of C'. Nothing else is a step: while
-//    members are joint no other change is taken, so none leads from a joint membership to another one.
-// 3. Once e(k+1) is committed in a term, nobody who counts by C(k-1) or an earlier one wins a later term, or commits anything in an earlier one.
-//    Say it counts by C(k-1): it does not hold e(k+1), by 1. What committed e(k+1) decided in C(k), and shares a member with what would
-//    decide for this one, by 2. That member acknowledges nothing of an earlier term any more, and refuses its vote to whose log lacks what
-//    it holds (Raft §5.4.1); had it voted in a later term before, it would not have acknowledged e(k+1). For those further behind the
-//    same follows from e(k), which was committed before.
-// 4. So members that lead or campaign are never more than one change apart from whatever is decided later, and those decisions share a
-//    member: that is all that the proof of leader completeness asks of majorities (Raft §5.4.3).
-// The paper has a member use a membership as soon as it is in its log: there both majorities decide the entry that begins the joint
-// membership, and the new one alone the entry that ends it. Here it is the old one, and both; at any time the other decides the same.
-// What 1 asks for holds for leaving, too: a leader proposes it once it has applied the joint membership, and a new leader, which takes for
-// granted that its log holds a change, once it has applied all that it began with.
-// Not promised: that a joint membership is left while one of the two majorities is away. Until then no other change is possible.
+// To see why this is safe, let C(0), C(1), ... be the memberships, and let e(k) be the entry that changes C(k-1) into
+// C(k).
+//
+// 1. A member whose log contains e(k+1) counts votes and acknowledgements using C(k) or later. A leader proposes a
+//    change only after it has applied all earlier changes and committed an entry in its own term, so e(k+1) exists only
+//    if e(k) is committed. Every member that has e(k+1) knows this, from the append that carried it or, after a
+//    restart, from its log (`core.ts`). It does not campaign until it has applied the changes that it knows to be
+//    committed (`election.ts`).
+//
+// 2. Every quorum of C(k) overlaps every quorum of C(k+1). If they differ by one member, any two majorities overlap. A
+//    quorum of the joint membership of C and C' contains a majority of C, which covers entering it, and a majority of
+//    C', which covers leaving it. There are no other cases, because no other change is accepted while the membership is
+//    joint.
+//
+// 3. Once e(k+1) is committed in some term, a member M that uses C(k-1) or earlier can neither win a later term nor
+//    commit in an earlier one. Suppose that M uses C(k-1). By 1, M does not have e(k+1). By 2, any quorum for M
+//    includes a voter V from the quorum of C(k) that committed e(k+1). V no longer acknowledges entries from leaders of
+//    earlier terms, and it does not vote for M, whose log lacks e(k+1) (Raft §5.4.1). Nor can V have voted in a later
+//    term beforehand, or it would not have acknowledged e(k+1). If M is further behind, the same argument applies to
+//    e(k), which was committed earlier.
+//
+// 4. A successful leader or candidate is therefore never more than one change away from the membership that makes the
+//    next decision, so their quorums overlap. That is all that the proof of Leader Completeness requires of majorities
+//    (Raft §5.4.3).
+//
+// In the Raft paper, a member uses a membership as soon as it is in its log. There, entering the joint membership needs
+// both majorities, and leaving it needs only the new one. Here, entering needs only the old majority, and leaving needs
+// both. Otherwise the two schemes decide alike.
+//
+// Point 1 also holds for the entry that leaves a joint membership. A leader proposes it only after applying the joint
+// membership. A new leader assumes that its log contains a change, and first applies every entry that it started with.
+//
+// A joint membership cannot be left while either majority is unavailable, and until it is left no other change is
+// possible.
 
 import { assert } from '../../runtime/std/index.js'
 import type { Core } from './core.js'
@@ -41,20 +56,26 @@ import {
 import type { Entry } from './message.js'
 import { Progress } from './progress.js'
 
-/** In election timeouts. An attempt in vain lasts one, in which nothing is taken; in the next one it is. */
+/**
+ * The interval between leadership transfer attempts, in election timeouts. A failed attempt blocks proposals for one
+ * timeout, which leaves the second one free for them.
+ */
 const handOverEvery = 2
 
 export interface AppliedChange {
   readonly change: DecidedChange
-  readonly context: string // The proposer's.
+  readonly context: string // The context that the proposer attached to the change.
   readonly membership: Membership
-  /** Those that were members until now. */
+  /** The members that this change removed. */
   readonly gone: readonly string[]
 }
 
 const isPending = (core: Core): boolean => core.changeIndex > core.appliedIndex || !core.hasCommittedInTerm
 
-/** Why none can be proposed; undefined if it can. Of a leader. A joint membership is left before anything else changes. */
+/**
+ * Returns the reason why the leader cannot propose the change, or undefined if it can. A joint membership must be left
+ * before any other change.
+ */
 export function misfitOfProposal(core: Core, change: ProposedChange): ChangeMisfit | 'a change is pending' | undefined {
   if (isPending(core) || core.membership.outgoing !== undefined) return 'a change is pending'
   return misfitOfChange(core.membership, change)
@@ -65,7 +86,10 @@ export function proposeChange(core: Core, change: DecidedChange, context: string
   return core.changeIndex
 }
 
-/** One that needs no joint membership is made without (etcd's ConfChangeTransitionAuto). A demotion by itself would mean something else. */
+/**
+ * Turns a joint change of one member into a simple change (etcd's ConfChangeTransitionAuto). A demotion stays joint,
+ * because a simple demotion means that the member lost its data.
+ */
 export function simplest(change: ProposedChange): ProposedChange {
   if (change.kind !== 'joint') return change
   const [first, ...others] = change.changes
@@ -104,24 +128,26 @@ export function applyChange(core: Core, entry: Entry): AppliedChange {
 
 function follow(core: Core, change: DecidedChange): void {
   if (!core.isVoter) {
-    // Raft thesis §4.2.2: a leader that was removed leads until that is committed. The others must not need its vote to find out.
+    // A removed leader keeps leading until its removal is committed (Raft thesis §4.2.2). It sends the commit index
+    // before it steps down, so that the others do not need its vote to learn of the change.
     tellCommit(core)
     core.becomeFollower(core.term, null)
     return
   }
-  if (change.kind === 'demote') core.progress.delete(change.member) // It lost its past.
+  // The member has lost its data, so its recorded progress is invalid.
+  if (change.kind === 'demote') core.progress.delete(change.member)
   for (const member of core.progress.keys()) if (!isMember(core.membership, member)) core.progress.delete(member)
   for (const member of core.peers) {
     if (core.progress.has(member)) continue
     const progress = new Progress(member, core.log.lastIndex + 1)
-    progress.active = true // It has had no chance to be heard.
+    progress.active = true // A new member has had no chance to respond, so it counts as active for the next quorum check.
     core.progress.set(member, progress)
   }
-  // Those to come must have heard that they may campaign: a heartbeat says so.
+  // Delay any leadership transfer until a heartbeat has told the incoming voters that they may campaign.
   if (change.kind === 'joint') core.handOverTick = core.ticks + core.settings.heartbeatTicks + 1
   core.leaseUntilMs = 0
   if (core.transfer !== null && !core.membership.voters.includes(core.transfer.to)) core.transfer = null
-  // With a voter less there may be a majority already.
+  // With fewer voters, pending entries and reads may already have a majority.
   commitByCounting(core)
   confirmReads(core)
 }
@@ -130,7 +156,10 @@ export type Transferred =
   | { readonly accepted: true }
   | { readonly accepted: false; readonly reason: 'not leader' | 'is no voter' | 'leads already' | 'a transfer is under way' }
 
-/** Given up after an election timeout. Who votes only until a joint membership is left would have to step down at once. */
+/**
+ * Starts a transfer, which is abandoned after an election timeout. The target cannot be a voter that leaves with the
+ * joint membership, because it would have to step down immediately.
+ */
 export function transfer(core: Core, to: string): Transferred {
   if (core.role !== 'leader') return { accepted: false, reason: 'not leader' }
   if (to === core.id) return { accepted: false, reason: 'leads already' }

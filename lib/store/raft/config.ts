@@ -1,42 +1,60 @@
-// Config: who the members are, and every limit of a member, each with its unit.
+// Defines the configuration and limits of a Raft member.
 //
-// A tick is whatever the owner makes it; the defaults are chosen for 10 ms. So heartbeats go out every 50 ms, an idle follower
-// starts an election 400 to 600 ms after it last heard its leader, and a failed one is retried after 100 to 300 ms. The owner may
-// sleep through `quietTicks`, and call tick() for them when it is awake. Others it calls once per timer firing, and never catches up on
-// missed ones: a stalled thread would then depose a leader whose heartbeats are waiting in its own mailbox.
+// The application chooses the length of a tick, and the defaults assume 10 ms. Heartbeats then go out every 50 ms, a
+// follower starts an election 400 to 600 ms after it last heard from its leader, and a failed election is retried after
+// 100 to 300 ms.
+//
+// The application may sleep through `quietTicks` ticks and call `tick` for each when it wakes up. Otherwise it must
+// call `tick` once per timer event and never make up for missed ticks. If it did, a stalled thread would depose a
+// leader whose heartbeats are waiting in that thread's mailbox.
 
 import { assert } from '../../runtime/std/index.js'
 import { type Membership, membersOf } from './membership.js'
 
 export interface RaftLimits {
   readonly heartbeatTicks: number
-  readonly electionTicks: number // Also how long a follower stands by a leader it heard (the lease), and how long a leader lasts without a quorum.
-  readonly electionJitterTicks: number // A follower waits electionTicks plus less than this many.
-  readonly retryTicks: number // A candidate waits one to three times this before it tries again.
-  readonly hintJitterTicksMax: number // After peerDown(leader), a follower waits 0 to this many ticks.
-  readonly snapshotTicksMax: number // A snapshot not acknowledged within this time is taken for lost.
-  readonly appendBytesMax: number // Per append. A single larger entry is still sent, alone.
-  readonly inflightMessagesMax: number // Appends not yet acknowledged, per follower.
+  /**
+   * The election timeout. It is also how long a follower ignores candidates after hearing from its leader (the lease),
+   * and how long a leader lasts without a quorum.
+   */
+  readonly electionTicks: number
+  readonly electionJitterTicks: number // A follower's timeout is `electionTicks` plus a random number of ticks below this value.
+  readonly retryTicks: number // A candidate waits one to three times this long before it tries again.
+  /** When `peerDown` reports the leader, a follower campaigns after a random delay of at most this many ticks. */
+  readonly hintJitterTicksMax: number
+  readonly snapshotTicksMax: number // A snapshot that is not acknowledged within this time is considered lost.
+  readonly appendBytesMax: number // The size limit of an append message. A larger entry is sent in a message of its own.
+  readonly inflightMessagesMax: number // The maximum number of unacknowledged appends per follower.
   readonly inflightBytesMax: number
-  readonly uncommittedBytesMax: number // Proposals beyond this are refused; a proposal on an empty tail never is.
-  readonly committedBytesMax: number // Handed out by one ready(); at least one entry.
-  readonly readsMax: number // Reads waiting for their index.
-  readonly tailEntriesMax: number // Kept in memory below a snapshot for slow followers.
+  readonly uncommittedBytesMax: number // Proposals beyond this limit are rejected, unless there is no uncommitted data at all.
+  readonly committedBytesMax: number // The size limit of the committed entries in one `Ready`. A single entry may exceed it.
+  readonly readsMax: number // The maximum number of reads that wait for a read index.
+  readonly tailEntriesMax: number // How many entries before a snapshot stay in memory for slow followers.
   readonly tailBytesMax: number
-  readonly logBytesMin: number // A longer log forgets what all members hold, without waiting for a snapshot.
+  readonly logBytesMin: number // Above this size, the log drops the entries that all members have, without waiting for a snapshot.
 }
 
 /**
- * Reads by lease (Raft thesis §6.4.1): a leader that a majority answered does not ask it again for `leaseMs` from when it asked, since
- * whoever answered supports nobody else for an election timeout. Off unless given: unlike all else here it is safe only while clocks
- * are. `leaseMs` must be less than what electionTicks - 1 ticks take by any member's clock, and `nowMs` must go on while this
- * member is paused, at a speed that differs from theirs by less than that margin. All members must agree on the option. It costs: a dead
- * link to the leader is no longer a reason to vote, and one that starts votes for nobody for an election timeout.
+ * Enables lease-based reads (Raft thesis §6.4.1). Once a majority has acknowledged a heartbeat, the leader serves reads
+ * without confirmation until `leaseMs` after it sent that heartbeat. This works because those members vote for no other
+ * candidate for an election timeout.
+ *
+ * Lease reads are off by default because, unlike the rest of Raft, their safety depends on clocks:
+ * - `leaseMs` must be shorter than `electionTicks` - 1 ticks on every member's clock, by a margin that exceeds the
+ *   clock drift.
+ * - `nowMs` must keep advancing while this member is paused.
+ * - All members must agree on this option.
+ *
+ * The cost is slower failover. A broken link to the leader no longer allows an early election, and a restarted member
+ * does not vote for an election timeout.
  */
 export interface LeaseReads {
-  readonly nowMs: () => number // Monotonic.
+  readonly nowMs: () => number // This clock must be monotonic.
   readonly leaseMs: number
-  /** False while some clock is known to be wrong: then no lease is taken or used, and every read asks a majority. */
+  /**
+   * Returns false while some clock is known to be wrong. No lease is then acquired or used, and every read is confirmed
+   * by a majority.
+   */
   readonly clocksAgree?: () => boolean
 }
 
@@ -44,7 +62,7 @@ export interface RaftConfig extends Partial<RaftLimits> {
   readonly id: string
   /** The founding membership, which is the same on all members and never changes. Snapshots and the log apply later changes to it. */
   readonly membership: Membership
-  readonly random: () => number // Uniform in [0, 1).
+  readonly random: () => number // Returns a uniformly distributed number in [0, 1).
   readonly leaseReads?: LeaseReads | undefined
 }
 
@@ -61,7 +79,7 @@ export const defaultLimits: RaftLimits = {
   uncommittedBytesMax: 64 << 20,
   committedBytesMax: 8 << 20,
   readsMax: 65536,
-  tailEntriesMax: 5000, // As etcd keeps for followers that are slow.
+  tailEntriesMax: 5000, // etcd retains the same number of entries for slow followers.
   tailBytesMax: 64 << 20,
   logBytesMin: 256 << 10
 }
@@ -69,7 +87,7 @@ export const defaultLimits: RaftLimits = {
 export type RaftSettings = RaftConfig & RaftLimits
 
 export function settle(config: RaftConfig): RaftSettings {
-  // Not by two spreads: then no two members' settings would have the same shape for V8, and the code that reads them is slow for all.
+  // Two object spreads would give each member's settings a different hidden class in V8, which slows down all code that reads them.
   const settings: RaftSettings = Object.assign({}, defaultLimits, config)
   const members = membersOf(config.membership)
   assert(new Set(members).size === members.length, 'a member is listed once', { members })

@@ -1,7 +1,9 @@
-// Core: the state of one member and its transitions between roles. Election, follower and leader are functions on it; Raft (raft.ts)
-// is its face to the owner. Figure 2 of the Raft paper, with pre-vote and check-quorum as etcd-io/raft has them.
+// Holds the state of one Raft member and its transitions between roles. It follows Figure 2 of the Raft paper, with
+// pre-vote and check-quorum as in etcd-io/raft. The functions in `election.ts`, `follower.ts` and `leader.ts` operate
+// on this state, and `raft.ts` is the public interface.
 //
-// Where a message goes is decided here, once: `before` may leave while the disk still writes, `after` must not (Raft thesis §10.2.1).
+// `send` is the only place that decides whether a message may leave while the disk write is in progress or must wait
+// for it (Raft thesis §10.2.1).
 
 import { assert, unreachable } from '../../runtime/std/index.js'
 import { type RaftConfig, type RaftSettings, settle } from './config.js'
@@ -13,13 +15,16 @@ import { ForwardedReads, LeaderReads } from './read-index.js'
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
 
-/** A leader that hands over to `to`, for so many more ticks. */
+/** A leadership transfer in progress, with its target and the number of ticks until it is abandoned. */
 export interface Transfer {
   readonly to: string
   ticks: number
 }
 
-/** What a member finds on its disk when it starts. `entries` follow the snapshot without a gap; older ones are ignored. */
+/**
+ * The state that a member reads from disk at startup. `entries` must follow the snapshot without a gap. Entries that
+ * the snapshot covers are ignored.
+ */
 export interface Recovered {
   readonly hardState: HardState
   readonly entries: readonly Entry[]
@@ -27,7 +32,7 @@ export interface Recovered {
 }
 
 export interface ReadState {
-  readonly index: number // The reads may be answered once this is applied.
+  readonly index: number // The reads may be served once this index is applied.
   readonly contexts: readonly number[]
 }
 
@@ -38,9 +43,10 @@ export class Core {
   readonly id: string
   readonly settings: RaftSettings
   readonly log: RaftLog
-  membership: Membership // As of what the owner has applied.
-  peers: readonly string[] = [] // Members but this one.
-  readonly progress = new Map<string, Progress>() // A leader's; its own included.
+  membership: Membership // The membership as of the last applied entry.
+  peers: readonly string[] = [] // All members except this one.
+  /** The replication progress of every member, including this one. Only a leader tracks it. */
+  readonly progress = new Map<string, Progress>()
   readonly votes = new Map<string, boolean>()
   readonly reads = new LeaderReads()
   readonly forwards: ForwardedReads
@@ -54,19 +60,21 @@ export class Core {
   electionElapsed = 0
   heartbeatElapsed = 0
   timeoutTicks = 0
-  hintTicks = noTicks // To a hinted election; noTicks if none.
-  campaign = 0 // Names the votes asked for last.
+  hintTicks = noTicks // The ticks until the early election that follows a lost link to the leader, or `noTicks` if none is scheduled.
+  campaign = 0 // The random ID of the latest round of vote requests.
   uncommittedBytes = 0
-  appliedIndex: number // By the owner, for certain; log.applied is what it was handed.
-  changeIndex = 0 // A leader proposes no change before this index is applied.
+  /** The last index that the application has confirmed as applied. In contrast, `log.applied` is the last index handed to it. */
+  appliedIndex: number
+  changeIndex = 0 // A leader proposes no membership change until this index is applied.
   transfer: Transfer | null = null
-  handOverTick = 0 // When a leader that goes when a joint membership is left may hand over to one that stays.
+  handOverTick = 0 // The earliest tick at which a leader that a joint change removes may transfer leadership to a remaining voter.
   leaseUntilMs = 0
-  leaseBroken = false // A leader told somebody to force an election: nobody may count on a lease in this term any more.
-  heardTicks = 0 // When it last heard any leader, or started.
+  // Set once the leader has sent `timeoutNow`. That election bypasses the lease, so lease reads are unsafe for the rest of the term.
+  leaseBroken = false
+  heardTicks = 0 // The tick at which this member last heard from any leader, or at which it started.
   snapshotMeta: SnapshotMeta | null
-  held = 0 // Up to here every member had the log on its disk, when a leader last looked.
-  needsSnapshot = false // A member lacks entries that the log has forgotten and no snapshot covers.
+  held = 0 // Every member had the log on disk up to this index when a leader last checked.
+  needsSnapshot = false // Whether a follower needs entries that have been dropped from memory and that no snapshot covers yet.
   installing: Snapshot | null = null
   before: Message[] = []
   after: Message[] = []
@@ -83,12 +91,13 @@ export class Core {
     const base = snapshot ?? { index: 0, term: 0 }
     this.appliedIndex = Math.max(applied, base.index)
     this.log = new RaftLog(base, entries, Math.max(hardState.commit, committedByChange(entries)), this.appliedIndex)
-    // A torn save may hold entries and not the hard state that came with them. Nothing was promised in that term yet.
+    // A torn write can persist entries without the hard state that came with them. Adopting their term is safe, because
+    // no vote or acknowledgement was sent in it yet.
     const torn = this.log.lastTerm > hardState.term
     this.term = this.savedTerm = torn ? this.log.lastTerm : hardState.term
     this.vote = this.savedVote = torn ? null : hardState.vote
     this.forwards = new ForwardedReads(this.settings.random())
-    // Who never ran cannot have promised anything, nor can who was always alone.
+    // A member that has never run, or has never had peers, cannot be bound by a lease from before it started.
     const isAlone = this.peers.length === 0 && entries.every(({ kind }) => kind !== 'config')
     if (recovered === null || isAlone) this.heardTicks = -this.settings.electionTicks
     this.#reset(this.term)
@@ -117,8 +126,9 @@ export class Core {
   }
 
   /**
-   * A member that lately heard from a leader stands by it, so that one that did not cannot disturb it (Raft §6, thesis §9.6). Where
-   * reads rest on that it is a promise, which neither a lost link nor a higher term undoes, and not even a restart.
+   * Whether this member has heard from a leader recently. If so, it ignores vote requests, so that a disconnected
+   * member cannot disrupt the leader (Raft §6, thesis §9.6). With lease reads, safety depends on this, so the lease
+   * survives a lost link, a higher term and even a restart.
    */
   get isLeased(): boolean {
     const { electionTicks, leaseReads } = this.settings
@@ -137,7 +147,7 @@ export class Core {
         this.before.push(message)
         return
       case 'heartbeatResponse':
-        // Says only "still in this term"; it waits for the disk if the disk has not heard of the term.
+        // This response only confirms the term, so it waits for the disk only if the term is not saved yet.
         if (this.savedTerm === this.term) this.before.push(message)
         else this.after.push(message)
         return
@@ -148,7 +158,7 @@ export class Core {
         this.after.push(message)
         return
       case 'appendResponse': {
-        // Acknowledgements of one batch to one leader fold into the greatest: within a term they are cumulative.
+        // Acknowledgements are cumulative within a term, so consecutive ones to the same leader are merged into the highest.
         const last = this.after.at(-1)
         const folds =
           last?.type === 'appendResponse' && !last.rejected && !message.rejected && last.to === message.to && last.term === message.term
@@ -169,7 +179,7 @@ export class Core {
     if (!reelected) this.#loseReads()
   }
 
-  /** Changes neither term nor vote: a member that cannot win leaves no trace (Raft thesis §9.6). */
+  /** This changes neither the term nor the vote, so a member that cannot win does not disrupt the cluster (Raft thesis §9.6). */
   becomePreCandidate(): void {
     assert(this.role !== 'leader', 'a leader does not campaign')
     this.role = 'preCandidate'
@@ -195,7 +205,7 @@ export class Core {
     this.#reset(this.term)
     this.role = 'leader'
     this.leader = this.id
-    // The log may hold a change that is not decided yet; as etcd-io/raft, it is taken for granted that it does.
+    // The log may contain an uncommitted membership change. Like etcd-io/raft, we conservatively assume that it does.
     this.changeIndex = this.log.lastIndex
     for (const id of [this.id, ...this.peers]) this.progress.set(id, new Progress(id, this.log.lastIndex + 1))
     this.own.match = this.log.saved
@@ -205,7 +215,7 @@ export class Core {
       for (const entry of page) this.uncommittedBytes += entry.data.length
       index += page.length
     }
-    // An entry of its own term lets a leader learn what is committed (Raft §8).
+    // A new leader appends an empty entry. Committing it tells the leader which earlier entries are committed (Raft §8).
     this.appendOwn('normal', noData)
   }
 
@@ -238,12 +248,15 @@ export class Core {
     return { index: log.commit, term }
   }
 
-  /** Somebody, whoever it is, knows that entry to be committed, and so all before it: a log that has it has the same before it (Raft §5.3). */
+  /**
+   * Advances the commit index to an entry that another member knows to be committed. If our log has that entry, all
+   * earlier entries match too (Raft §5.3).
+   */
   learn({ index, term }: Decided): void {
     if (this.log.termAt(index) === term) this.commitTo(index)
   }
 
-  /** A leader may not read until it knows what former leaders committed (Raft §8). */
+  /** A leader must not serve reads until this is true, because only then does it know what earlier leaders committed (Raft §8). */
   get hasCommittedInTerm(): boolean {
     return this.log.termAt(this.log.commit) === this.term
   }
@@ -269,7 +282,7 @@ export class Core {
     this.timeoutTicks = electionTicks + Math.floor(random() * electionJitterTicks)
   }
 
-  /** A round of votes takes milliseconds, not an election timeout: a split one is retried soon. */
+  /** A round of voting takes milliseconds, so a split vote is retried well before a full election timeout. */
   #restartRetry(): void {
     const { retryTicks, random } = this.settings
     this.electionElapsed = 0
@@ -284,8 +297,11 @@ export class Core {
 }
 
 /**
- * A change is proposed only once the one before it is applied, so of those in a log all but the last are committed. A member that forgot
- * that, as a crash may have it, would count by a membership two changes old, and that need not share a member with the newest.
+ * Returns the index of the second-to-last membership change in the log, or 0. That entry must be committed, because a
+ * change is proposed only after the previous one is applied.
+ *
+ * A crash can lose the commit index. Without this bound, a member could use a membership that is two changes old, whose
+ * quorums need not overlap those of the newest.
  */
 function committedByChange(entries: readonly Entry[]): number {
   let last = 0

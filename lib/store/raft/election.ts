@@ -1,8 +1,12 @@
-// Election: pre-vote, vote, and the clocks that start them (Raft §5.2, §5.4.1, thesis §9.6).
+// Implements leader election, which consists of the election timer, the pre-vote and the vote (Raft §5.2, §5.4.1,
+// thesis §9.6).
 //
-// Guarantee: at most one vote a term, on disk before it is told; a candidate counts its own only once saved. A member that hears
-// its leader neither campaigns nor supports one that does, unless that leader wants it. Only voters campaign, and only their votes
-// count (while members are joint, those before and those to come, each by themselves); but any member gives its vote if asked: it may have been promoted and not know yet.
+// - A member casts at most one vote per term, and saves it to disk before sending it. A candidate wins only after its
+//   own vote is saved.
+// - A member that is in contact with its leader neither campaigns nor votes, except in a leadership transfer.
+// - Only voters campaign, and only their votes count. In a joint membership, the outgoing and incoming voters are
+//   counted separately.
+// - Learners also respond to vote requests, because they may have been promoted without knowing it yet.
 
 import type { Core } from './core.js'
 import { votersOf } from './membership.js'
@@ -18,23 +22,30 @@ export function tickElection(core: Core): void {
   const hinted = core.hintTicks >= 0 && core.hintTicks-- === 0
   if (!hinted && core.electionElapsed < core.timeoutTicks) return
   if (mayCampaign(core)) campaign(core)
-  else if (core.role === 'follower' && core.leader !== null && !core.isVoter) core.becomeFollower(core.term, null) // It only notes the silence.
+  // A non-voter cannot campaign, so it only forgets the unresponsive leader.
+  else if (core.role === 'follower' && core.leader !== null && !core.isVoter) core.becomeFollower(core.term, null)
 }
 
-/** See Raft.quietTicks. Who may not campaign though it is time tries with every tick. */
+/** Computes `quietTicks` for a non-leader. A member that has timed out but cannot campaign yet tries again on every tick. */
 export function quietElectionTicks({ timeoutTicks, electionElapsed, hintTicks, forwards, ticks }: Core): number {
   const toHint = hintTicks >= 0 ? hintTicks : Number.POSITIVE_INFINITY
   return Math.max(0, Math.min(timeoutTicks - electionElapsed - 1, toHint, forwards.deadline - ticks - 1))
 }
 
-/** The link to the leader is dead. Others may still hear it, so this is only a reason to ask, and to no longer stand by it. */
+/**
+ * Called when the link to the leader is lost. Other members may still reach the leader, so this only ends our lease and
+ * schedules an early pre-vote.
+ */
 export function hintElection(core: Core): void {
   if (core.role !== 'follower' || core.settings.leaseReads !== undefined) return
   core.becomeFollower(core.term, null)
   core.hintTicks = Math.floor(core.settings.random() * (core.settings.hintJitterTicksMax + 1))
 }
 
-/** See Raft.release. */
+/**
+ * Ends the lease of the leader of `term`, which is known to have stopped leading. Returns false if this member is in
+ * another term or is the leader.
+ */
 export function release(core: Core, term: number): boolean {
   if (core.term !== term || core.role === 'leader') return false
   core.heardTicks = core.ticks - core.settings.electionTicks
@@ -42,7 +53,10 @@ export function release(core: Core, term: number): boolean {
   return true
 }
 
-/** One that knows of a committed change and has not applied it would count by the wrong membership. */
+/**
+ * A member must not campaign while a committed membership change is unapplied, because it would count votes using the
+ * wrong membership.
+ */
 export function mayCampaign(core: Core): boolean {
   if (core.role === 'leader' || !core.isVoter || core.installing !== null) return false
   if (core.settings.leaseReads !== undefined && core.isLeased) return false
@@ -57,7 +71,7 @@ export function campaign(core: Core): void {
   count(core, core.id, true)
 }
 
-/** Its leader hands over to this member: no pre-vote, and others need not stand by that leader. */
+/** The leader is transferring leadership to this member. The election skips the pre-vote and overrides the other members' leases. */
 export function acceptTimeoutNow(core: Core): void {
   if (core.role === 'leader' || !core.isVoter || core.installing !== null) return
   if (knowsOfChange(core)) return
@@ -66,7 +80,7 @@ export function acceptTimeoutNow(core: Core): void {
   count(core, core.id, true)
 }
 
-/** To be called when the save that holds this member's vote is done. */
+/** Call this once the member's own vote has been saved to disk. */
 export function ownVoteSaved(core: Core): void {
   if (core.role === 'candidate' && core.savedTerm === core.term && core.savedVote === core.id) count(core, core.id, true)
 }
@@ -77,7 +91,7 @@ export function answerVote(core: Core, request: VoteRequest): void {
   const free = core.vote === request.from || (core.vote === null && core.leader === null) || (pre && request.term > core.term)
   const granted = free && core.log.isBehindOrEqual({ index: request.lastIndex, term: request.lastTerm })
   const type = pre ? 'preVoteResponse' : 'voteResponse'
-  // A granted pre-vote is about the term asked for; a refusal tells the term we are in.
+  // A granted pre-vote carries the requested term. A rejection carries our current term.
   const term = granted ? request.term : core.term
   core.send({ type, from: core.id, to: request.from, term, campaign: request.campaign, granted, ...decidedOf(core) })
   if (granted && !pre) {
@@ -86,13 +100,16 @@ export function answerVote(core: Core, request: VoteRequest): void {
   }
 }
 
-/** Where nobody was removed there is nobody whose vote is counted on in vain. */
+/**
+ * Returns the commit position to attach to a vote response, so that a candidate does not wait for the votes of removed
+ * members. It is omitted if no member was ever removed.
+ */
 export const decidedOf = (core: Core): { readonly decided?: Decided } =>
   core.membership.removed.length === 0 ? {} : { decided: core.decided }
 
 export function countVote(core: Core, response: VoteResponse): void {
   if (response.decided !== undefined) core.learn(response.decided)
-  if (knowsOfChange(core)) return // It asks again, once it has applied that: others may count by then.
+  if (knowsOfChange(core)) return // The set of voters may have changed. The member campaigns again after it has applied the change.
   const pre = response.type === 'preVoteResponse'
   if (core.role !== (pre ? 'preCandidate' : 'candidate') || response.campaign !== core.campaign) return
   if (pre && response.granted && response.term !== core.term + 1) return
@@ -106,7 +123,7 @@ function count(core: Core, from: string, granted: boolean): void {
   if (result === 'lost') core.becomeFollower(core.term, null)
   if (result !== 'won') return
   if (core.role === 'candidate') {
-    // Others may have made the majority while our own vote is still being written. The win waits for it.
+    // The other voters can form a majority while our own vote is still being written. We become leader only once it is saved.
     if (core.savedTerm === core.term && core.savedVote === core.id) core.becomeLeader()
     return
   }

@@ -1,13 +1,13 @@
-// Follower: what a member does with its leader's messages (Raft §5.3, §7).
+// Handles the messages that a follower receives from its leader (Raft §5.3, §7).
 //
-// Guarantee: an acknowledgement covers only what agrees with the leader's log and is on disk when it leaves; what is
-// committed is never undone.
+// A follower acknowledges only entries that match the leader's log, and only after they are on disk. It never discards
+// a committed entry.
 
 import { assert } from '../../runtime/std/index.js'
 import type { Core } from './core.js'
 import type { Append, Heartbeat, InstallSnapshot, ReadIndexResponse } from './message.js'
 
-/** A message of the leader of this very term: it ends any campaign and any doubt. */
+/** Called for a message from the leader of the current term. It ends any campaign and resets the election timer. */
 export function hearLeader(core: Core, leader: string): void {
   assert(core.role !== 'leader', 'a term has one leader', { term: core.term, leader })
   if (core.role !== 'follower' || core.leader !== leader) core.becomeFollower(core.term, leader)
@@ -23,7 +23,7 @@ export function acceptAppend(core: Core, append: Append): void {
   }
   const last = log.merge({ index: append.prevIndex, term: append.prevTerm }, append.entries)
   if (last === undefined) {
-    // The leader skips a whole term of ours at a time (Raft §5.3, the optimisation at its end).
+    // The hint lets the leader skip a whole term of conflicting entries at a time (the optimization at the end of Raft §5.3).
     const hint = log.agreementBefore(append.prevIndex, append.prevTerm)
     core.send({
       type: 'appendResponse',
@@ -52,11 +52,12 @@ export function acceptSnapshot(core: Core, { from, snapshot }: InstallSnapshot):
   const { log } = core
   const { meta } = snapshot
   if (meta.index > log.commit) {
-    // What we hold already need not be thrown away (Raft §7).
+    // If the log already contains the snapshot's last entry, keep the log and only advance the commit index (Raft §7).
     if (log.termAt(meta.index) === meta.term) log.commitTo(meta.index)
     else {
       log.restore(meta)
-      core.snapshotMeta = meta // Its membership holds once it is handed out, behind changes that are still being applied.
+      // The snapshot's membership takes effect with the next `Ready`, after any changes that are still being applied.
+      core.snapshotMeta = meta
       core.installing = snapshot
     }
   }
@@ -70,7 +71,7 @@ export function acceptReadIndex(core: Core, { batch, index }: ReadIndexResponse)
 
 export const hasToForward = (core: Core): boolean => core.forwards.hasWaiting && core.leader !== null && core.role === 'follower'
 
-/** All reads since the last ready travel as one. */
+/** Sends all reads since the last `Ready` to the leader as one request. */
 export function forwardReads(core: Core): void {
   if (!hasToForward(core) || core.leader === null) return
   const batch = core.forwards.send(core.ticks + core.settings.electionTicks)

@@ -1,15 +1,17 @@
-// Forgetting: which entries leave memory. The owner's disk keeps them until a snapshot covers them.
+// Decides which log entries are dropped from memory. They stay on disk until a snapshot covers them.
 //
-// An entry goes when a snapshot covers it, but for a tail for slow followers (Raft §7). It goes sooner when every member holds it, since then
-// no leader will have to send it. A member that comes later, or lost its past, is sent a snapshot, which the owner writes when it is needed.
-// Guarantee: only what was applied here is forgotten. Safety does not depend on `held` being true.
+// An entry is dropped once a snapshot covers it, except for a tail that is retained for slow followers (Raft §7). It is
+// dropped sooner if every member has it, because no leader will need to send it again. A member that joins later or
+// loses its data receives a snapshot, which the application writes on demand.
+//
+// Only entries that this member has applied are dropped, so safety does not depend on every member really having them.
 
 import { assert } from '../../runtime/std/index.js'
 import type { Core } from './core.js'
 import { membersOf } from './membership.js'
 import type { SnapshotMeta } from './message.js'
 
-/** To be called when a ready is done with. */
+/** Drops the entries that every member has. Call this after a `Ready` has been processed. */
 export function forgetHeld(core: Core): void {
   const { log } = core
   if (core.role === 'leader' && log.bytes > core.settings.logBytesMin) {
@@ -20,12 +22,13 @@ export function forgetHeld(core: Core): void {
   log.forget(Math.min(core.held, core.appliedIndex))
 }
 
-/** See Raft.compact. */
+/** Drops the entries that a durable snapshot covers. See `Raft.compact`. */
 export function forgetSnapshotted(core: Core, meta: SnapshotMeta): void {
   const { log, membership, settings, snapshotMeta } = core
   core.needsSnapshot = false
   if (snapshotMeta !== null && meta.index <= snapshotMeta.index) return
-  const isOfLog = meta.index < log.base.index || log.termAt(meta.index) === meta.term // The log may have gone on while it was written.
+  // The log may have been compacted past the snapshot while the snapshot was being written.
+  const isOfLog = meta.index < log.base.index || log.termAt(meta.index) === meta.term
   assert(isOfLog && meta.index <= log.applied, 'a snapshot is of what was applied', { index: meta.index })
   core.snapshotMeta = meta
   log.compact(meta.index, membersOf(membership).length > 1 ? settings.tailEntriesMax : 0, settings.tailBytesMax)

@@ -1,4 +1,4 @@
-// raft: a replicated log as a pure state machine. Imports std only.
+// This module implements the Raft replicated log as a pure state machine. It depends only on lib/runtime/std.
 
 export type { AppliedChange } from './changing.js'
 export { defaultLimits, type LeaseReads, type RaftConfig, type RaftLimits } from './config.js'

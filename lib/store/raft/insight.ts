@@ -1,17 +1,18 @@
-// Insight: what an onlooker needs to follow an election: the votes, the timeout, and the terms at the end of the log. Taking it changes nothing.
+// Reports what an observer needs to follow an election: the votes, the timeout, and the terms of the last log entries.
+// Reading these details has no side effects.
 
 import type { Core, Role } from './core.js'
 
 export interface Insight {
   readonly role: Role
   readonly vote: string | null
-  /** Who said yes to the campaign that it is in. */
+  /** The members that have granted their vote in the current campaign. */
   readonly supporters: readonly string[]
   readonly lastIndex: number
   readonly commit: number
   /** The terms of the last entries, oldest first. */
   readonly terms: readonly number[]
-  /** How long its election timeout is, and in how many ticks it campaigns. Undefined: it leads, or has no vote. */
+  /** The length of the election timeout, and the ticks until the member campaigns. This is undefined for a leader or a non-voter. */
   readonly timeout: { readonly ticks: number; readonly leftTicks: number } | undefined
 }
 

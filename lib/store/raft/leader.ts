@@ -1,9 +1,12 @@
-// Leader: replication, commitment, check-quorum and reads (Raft §5.3, §5.4.2, thesis §6.4, §10.2.1).
+// Implements the leader's duties, which are replication, commitment, check-quorum and reads (Raft §5.3, §5.4.2, thesis
+// §6.4, §10.2.1).
 //
-// Nothing is sent when something happens; it is sent by `flush`, once per ready, so that a batch of proposals and
-// acknowledgements costs each follower one append and at most one heartbeat.
-// Guarantee: an index is committed only when a majority of the voters, this member included only once saved, holds it on disk and its
-// term is the current one. While members are joint: a majority of the voters before, and one of those to come (Raft §6).
+// Proposals and acknowledgements only update state. `flush` sends the resulting messages once per `Ready`, so that a
+// whole batch costs each follower one append and at most one heartbeat.
+//
+// The commit index advances to an entry only if it is from the current term and a majority of the voters have it on
+// disk. The leader counts itself only after its own write is done. A joint membership needs a majority of both the
+// outgoing and the incoming voters (Raft §6).
 
 import { assert } from '../../runtime/std/index.js'
 import type { Core } from './core.js'
@@ -29,17 +32,17 @@ export function tickLeader(core: Core): void {
   if (++core.heartbeatElapsed < heartbeatTicks) return
   core.heartbeatElapsed = 0
   if (core.settings.leaseReads !== undefined && (core.hasCommittedInTerm || !core.reads.hasWaiting)) {
-    startRound(core) // A lease counts from when its round was asked for first.
+    startRound(core) // A lease is measured from the first heartbeat of its round, so renewing it takes a new round.
     confirmReads(core)
   }
   // Repeating the last round retries reads whose heartbeat was lost.
   heartbeat(core, core.reads.round)
 }
 
-/** See Raft.quietTicks. */
+/** Computes `quietTicks` for a leader. */
 export function quietLeaderTicks(core: Core): number {
   const { settings, peers, membership, transfer } = core
-  if (membership.outgoing !== undefined) return 0 // It is left as soon as it may be.
+  if (membership.outgoing !== undefined) return 0 // The leader checks on every tick whether it can leave the joint membership.
   if (peers.length === 0) return Number.POSITIVE_INFINITY
   let dueTicks = Math.min(settings.electionTicks - core.electionElapsed, settings.heartbeatTicks - core.heartbeatElapsed)
   if (transfer !== null) dueTicks = Math.min(dueTicks, transfer.ticks)
@@ -47,7 +50,10 @@ export function quietLeaderTicks(core: Core): number {
   return Math.max(0, dueTicks - 1)
 }
 
-/** A leader that hears no majority for an election timeout steps down: it may be deposed and not know (Raft §6.2 of the thesis). */
+/**
+ * A leader that has not heard from a majority for an election timeout steps down, because it may have been replaced
+ * without knowing (Raft thesis §6.2).
+ */
 function checkQuorum(core: Core): boolean {
   const { voters, outgoing } = core.membership
   const isQuorate = hearsMajority(core, voters) && (outgoing === undefined || hearsMajority(core, outgoing))
@@ -73,11 +79,13 @@ export function hearAppendResponse(core: Core, response: AppendResponse): void {
   }
   assert(response.index <= core.log.lastIndex, 'a follower acknowledges what its leader has', { index: response.index })
   const news = progress.acknowledge(response.index)
-  // The probe was answered, or the snapshot arrived: the logs agree up to match. What was old news in probe still says so.
+  // A successful probe or snapshot shows that the logs agree up to `match`. While probing, even a repeated
+  // acknowledgement of `match` shows this.
   if (progress.state === 'probe' && (news || progress.match === response.index)) progress.becomeReplicate()
   if (progress.state === 'snapshot') {
     if (progress.match >= core.log.base.index) progress.becomeReplicate()
-    else if (progress.match >= progress.snapshotIndex) progress.becomeProbe() // The log was compacted past it meanwhile.
+    // The log was compacted past the snapshot while the snapshot was in transit.
+    else if (progress.match >= progress.snapshotIndex) progress.becomeProbe()
   }
   if (news) commitByCounting(core)
   handOver(core)
@@ -89,14 +97,17 @@ export function hearHeartbeatResponse(core: Core, response: HeartbeatResponse): 
   progress.active = true
   progress.heardTicks = core.ticks
   progress.probeSent = false
-  // Something sent may be lost, or its acknowledgement.
+  // If the follower is behind, an append or its acknowledgement may have been lost.
   progress.recheck = progress.state === 'replicate' && progress.match < core.log.lastIndex
   if (response.round <= progress.round) return
   progress.round = response.round
   confirmReads(core)
 }
 
-/** Raft §5.4.2: replicas are counted only for an entry of the current term; what precedes it is committed with it. */
+/**
+ * Advances the commit index if a quorum allows it. Only an entry of the current term is committed by counting replicas,
+ * and earlier entries are committed with it (Raft §5.4.2).
+ */
 export function commitByCounting(core: Core): void {
   const index = reachedByQuorum(core, matchOf)
   const { commit } = core.log
@@ -104,7 +115,10 @@ export function commitByCounting(core: Core): void {
   core.commitTo(index)
 }
 
-/** The greatest value that a majority of the voters has reached; while members are joint, one of those before, too. */
+/**
+ * Returns the greatest value that a majority of the voters has reached. In a joint membership, a majority of the
+ * outgoing voters must have reached it too.
+ */
 function reachedByQuorum(core: Core, reachedBy: (core: Core, voter: string) => number): number {
   const { voters, outgoing } = core.membership
   const reached = reachedByMajority(voters.map(voter => reachedBy(core, voter)))
@@ -114,7 +128,7 @@ function reachedByQuorum(core: Core, reachedBy: (core: Core, voter: string) => n
 const matchOf = (core: Core, voter: string): number => (core.progress.get(voter) as Progress).match
 const roundOf = (core: Core, voter: string): number => (core.progress.get(voter) as Progress).round
 
-/** To be called when a save is done. */
+/** Call this once the leader's own entries have been saved to disk. */
 export function ownLogSaved(core: Core): void {
   if (core.role === 'leader' && core.own.acknowledge(core.log.saved)) commitByCounting(core)
 }
@@ -130,15 +144,16 @@ export function hearReadIndex(core: Core, { from, batch }: ReadIndexRequest): vo
 }
 
 /**
- * Who asks is heard as if it had answered a heartbeat: after its reads began it was in this term, and had voted in no later one. If it
- * and this member are a majority, nobody can have been elected before that whose writes these reads must see.
+ * Whether the leader and `other` form a quorum by themselves. A follower's read request is as good as a heartbeat
+ * response, because it shows that the follower was still in this term after its reads began. If the two form a quorum,
+ * no newer leader can have committed a write that those reads must see.
  */
 function areMajority(core: Core, other: string): boolean {
   const { voters, outgoing } = core.membership
   return verdict(new Map([core.id, other].map(id => [id, true])), voters, outgoing) === 'won'
 }
 
-/** Is there anything `flush` would send? */
+/** Whether `flush` would send anything. */
 export function hasToFlush(core: Core): boolean {
   if (core.role !== 'leader') return false
   if (core.reads.hasWaiting && core.hasCommittedInTerm) return true
@@ -176,7 +191,7 @@ function canSend(core: Core, progress: Progress): boolean {
   }
 }
 
-/** A follower has acknowledged entries it does not know to be committed. */
+/** Whether the follower has acknowledged entries that it does not yet know to be committed. */
 const hasNews = (core: Core, progress: Progress): boolean => Math.min(progress.match, core.log.commit) > progress.commitSent
 
 function append(core: Core, progress: Progress): void {
@@ -217,7 +232,8 @@ function append(core: Core, progress: Progress): void {
 function sendSnapshot(core: Core, progress: Progress): void {
   const meta = core.snapshotMeta
   if (!progress.active || meta === null || meta.index < core.log.base.index) {
-    // Not for one that may be dead, and not before the owner has written one: it is probed again once it answers a heartbeat.
+    // Send no snapshot if the follower may be dead or the application has not written a recent enough one. The follower
+    // is probed again after its next heartbeat response.
     core.needsSnapshot ||= progress.active
     progress.becomeProbe()
     progress.probeSent = true
@@ -227,7 +243,7 @@ function sendSnapshot(core: Core, progress: Progress): void {
   core.send({ type: 'snapshot', from: core.id, to: progress.id, term: core.term, snapshot: { meta } })
 }
 
-/** To all that can use it. */
+/** Sends the commit index to all followers, in heartbeats that need no response. */
 export function tellCommit(core: Core): void {
   heartbeat(core, 0)
 }
@@ -251,7 +267,7 @@ function startRound(core: Core): void {
   core.reads.start(core.log.commit, sentMs)
 }
 
-/** Raft thesis §6.4.1; see LeaseReads. */
+/** Whether the leader may serve reads without a heartbeat round. See `LeaseReads` and Raft thesis §6.4.1. */
 function hasLease(core: Core): boolean {
   const { leaseReads } = core.settings
   return leaseReads !== undefined && !core.leaseBroken && leaseReads.clocksAgree?.() !== false && leaseReads.nowMs() < core.leaseUntilMs
@@ -275,7 +291,7 @@ function answerReads(core: Core, index: number, requests: readonly ReadRequest[]
   if (contexts.length > 0) core.readStates.push({ index, contexts })
 }
 
-/** Raft thesis §3.10: once who is to lead has the whole log, it need not wait for an election timeout. */
+/** Tells the target of a leadership transfer to start an election, once it has the whole log (Raft thesis §3.10). */
 export function handOver(core: Core): void {
   const { transfer } = core
   if (transfer === null || matchOf(core, transfer.to) < core.log.lastIndex) return

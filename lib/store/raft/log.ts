@@ -1,14 +1,14 @@
-// RaftLog: the entries in memory, from just above `base` to the last, and four marks on them.
+// The in-memory Raft log. It holds the entries after `base`, and tracks indexes that satisfy these invariants:
+// - base <= handed out to be applied <= committed <= last
+// - base <= saved <= handed out to be saved <= last
 //
-//   base <= handed out to be applied <= commit <= last        base <= saved <= given to be saved <= last
-//
-// Guarantee: what is committed is never truncated or replaced; indexes have no gap; nothing here costs O(length) except a
-// conflict, a restored snapshot and a compaction. It does not know roles or members.
+// Committed entries are never truncated or replaced, and indexes have no gaps. Only conflicts, snapshot restores and
+// compactions take time proportional to the log's length. The log knows nothing about roles or members.
 
 import { assert } from '../../runtime/std/index.js'
 import type { Entry, SnapshotMeta } from './message.js'
 
-const entryOverheadBytes = 64 // Roughly what an entry costs on the wire and in memory beside its data.
+const entryOverheadBytes = 64 // The approximate size of an entry without its data, on the wire and in memory.
 export const entryBytes = (entry: Entry): number => entry.data.length + entryOverheadBytes
 
 export interface Position {
@@ -22,10 +22,10 @@ export class RaftLog {
   #entries: Entry[] = []
   #base: Position
   #commit: number
-  #applied: number // Handed out to be applied.
+  #applied: number // The last index that was handed to the application to be applied.
   #saved: number
-  #given: number // Given to be saved.
-  #saving: number // The part of `given` the save under way will make true.
+  #given: number // The last index that was handed to the application to be saved.
+  #saving: number // The last index that will be durable when the save in progress completes.
   #bytes = 0
 
   constructor(base: Position, entries: readonly Entry[], commit: number, applied: number) {
@@ -69,13 +69,16 @@ export class RaftLog {
     return this.#bytes
   }
 
-  /** Undefined below the base and above the last entry. */
+  /** Returns undefined for an index before the base or after the last entry. */
   termAt(index: number): number | undefined {
     if (index === this.#base.index) return this.#base.term
     return this.#entries[index - this.#base.index - 1]?.term
   }
 
-  /** Raft §5.4.1: a later last term wins, then the longer log. */
+  /**
+   * Whether a log that ends at `other` is at least as up to date as this one. The later last term wins, and then the
+   * longer log (Raft §5.4.1).
+   */
   isBehindOrEqual(other: Position): boolean {
     return other.term > this.lastTerm || (other.term === this.lastTerm && other.index >= this.lastIndex)
   }
@@ -84,7 +87,10 @@ export class RaftLog {
     this.#push(entry)
   }
 
-  /** Appends what is new after `prev`, dropping a conflicting tail. Returns the last index known to agree, undefined if `prev` does not. */
+  /**
+   * Appends the new entries after `prev`, truncating any that conflict. Returns the last index known to match the
+   * leader's log, or undefined if `prev` does not match.
+   */
   merge(prev: Position, entries: readonly Entry[]): number | undefined {
     if (this.termAt(prev.index) !== prev.term) return undefined
     for (const entry of entries) {
@@ -102,7 +108,10 @@ export class RaftLog {
     this.#commit = index
   }
 
-  /** The greatest index, at most `index`, whose term is at most `term`: where two logs that differ at `index` may still agree. */
+  /**
+   * Finds the last entry at or before `index` whose term is at most `term`. This is the latest point at which two logs
+   * that conflict at `index` can still match.
+   */
   agreementBefore(index: number, term: number): Position {
     let at = Math.min(index, this.lastIndex)
     for (; at > this.#base.index; at--) {
@@ -119,7 +128,7 @@ export class RaftLog {
     return false
   }
 
-  /** Entries from `index` on, at most `bytesMax` of them but at least one. */
+  /** Returns the entries from `index` to `last`, limited to `bytesMax`. The first entry is included even if it is larger. */
   page(index: number, bytesMax: number, last = this.lastIndex): Entry[] {
     const start = index - this.#base.index - 1
     const end = last - this.#base.index
@@ -153,7 +162,7 @@ export class RaftLog {
     return entries
   }
 
-  /** The snapshot replaces everything. */
+  /** Discards the whole log and restarts it at the snapshot. */
   restore(meta: SnapshotMeta): void {
     assert(meta.index > this.#commit, 'a snapshot only moves forward', { index: meta.index, commit: this.#commit })
     this.#entries = []
@@ -162,7 +171,7 @@ export class RaftLog {
     this.#commit = this.#applied = this.#saved = this.#given = this.#saving = meta.index
   }
 
-  /** Forgets entries covered by a snapshot at `index`, except a tail for slow followers. */
+  /** Drops the entries that a snapshot at `index` covers, except for a tail for slow followers. */
   compact(index: number, tailEntriesMax: number, tailBytesMax: number): void {
     assert(index <= this.#applied, 'a snapshot covers what was applied', { index, applied: this.#applied })
     let keep = index + 1
@@ -175,7 +184,7 @@ export class RaftLog {
     this.forget(keep - 1)
   }
 
-  /** Forgets the entries up to `index`, which were applied. */
+  /** Drops the entries up to and including `index`, which must have been applied. */
   forget(index: number): void {
     const dropped = index - this.#base.index
     if (dropped <= 0) return

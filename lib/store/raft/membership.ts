@@ -1,31 +1,37 @@
-// Membership: who takes part in a group, and the changes of it. One member at a time (Raft thesis §4.1): two majorities before
-// and after such a change always share a member. Or several at once, by way of a joint membership (Raft §6), in which whatever is
-// decided needs a majority of the voters before and one of those to come: so it shares a member with both. Pure data: it is in
-// snapshots and, as changes, in the log.
+// Defines the membership of a Raft group and the changes to it. Both are plain data. Snapshots store the membership,
+// and the log stores the changes.
 //
-// Guarantee: a member is a voter or a learner, never both; there is a voter; a name that was removed is never used again, since
-// whoever bore it may have voted and acknowledged under it. Who votes no more after a joint membership is a member until that is left.
+// A simple change affects one member, so any majorities before and after it overlap (Raft thesis §4.1). A joint change
+// affects several members and passes through a joint membership, in which every decision needs a majority of both the
+// outgoing and the incoming voters (Raft §6).
+//
+// - A member is either a voter or a learner, and there is always at least one voter.
+// - The name of a removed member is never reused, because it may have voted or acknowledged entries under that name.
+// - An outgoing voter remains a member until the joint membership is left.
 
 import { assert } from '../../runtime/std/index.js'
 
 export interface Membership {
-  /** While it is joint: those to come. */
+  /** In a joint membership, these are the incoming voters. */
   readonly voters: readonly string[]
-  /** Those before; it is joint. Who is none of the voters to come votes until it is left. Absent: it is not joint. */
+  /**
+   * The voters from before a joint change, who keep voting until the joint membership is left. This is present only
+   * while the membership is joint.
+   */
   readonly outgoing?: readonly string[]
   /** Outgoing voters that become learners when the joint membership ends, and not sooner (etcd's LearnersNext). */
   readonly learnersNext?: readonly string[]
-  /** They are sent the log, and neither vote nor count. */
+  /** Learners receive the log but do not count toward any quorum. */
   readonly learners: readonly string[]
-  /** Names of those that were members. */
+  /** The names of former members. */
   readonly removed: readonly string[]
   /** Learners that were voters and lost their data. They become voters again once they have caught up. */
   readonly returning?: readonly string[]
 }
 
 /**
- * `demote` by itself is for a voter that lost its past: whatever its leader knew of it is forgotten. Among the changes of a joint one it is
- * of a voter that lost nothing.
+ * As a simple change, `demote` is for a voter that has lost its data, and the leader resets its progress. Inside a
+ * joint change, it demotes a voter whose data is intact.
  */
 export type ChangeKind = 'addVoter' | 'addLearner' | 'promote' | 'demote' | 'remove'
 
@@ -34,13 +40,13 @@ export interface MembershipChange {
   readonly member: string
 }
 
-/** Several at once, each of another member. What it leads to is joint, until the leader has it left. */
+/** Changes several distinct members at once. The resulting membership is joint until the leader's `leave` change is applied. */
 export interface JointChange {
   readonly kind: 'joint'
   readonly changes: readonly MembershipChange[]
 }
 
-/** The end of a joint membership. A leader proposes it by itself (etcd's AutoLeave). */
+/** Ends a joint membership. The leader proposes it automatically (etcd's AutoLeave). */
 export interface LeavingChange {
   readonly kind: 'leave'
 }
@@ -63,9 +69,9 @@ export type ChangeMisfit =
   | 'is joint'
   | 'is not joint'
 
-/** Names that are kept; a group that needs more is a new group. */
+/** The maximum number of removed names that are remembered. To remove more members, create a new group. */
 export const removedMax = 10_000
-/** Per joint change. */
+/** The maximum number of members that one joint change can affect. */
 export const changesMax = 32
 
 export const foundedBy = (voters: readonly string[]): Membership => ({ voters, learners: [], removed: [] })
@@ -74,15 +80,15 @@ export const isVoterOf = ({ voters, outgoing }: Membership, id: string): boolean
 
 export const isMember = (membership: Membership, id: string): boolean => isVoterOf(membership, id) || membership.learners.includes(id)
 
-/** Whoever's vote counts, each once. */
+/** Returns the incoming and outgoing voters, without duplicates. */
 export function votersOf({ voters, outgoing }: Membership): readonly string[] {
   return outgoing === undefined ? voters : [...voters, ...outgoing.filter(member => !voters.includes(member))]
 }
 
-/** All of them, each once: voters, those on their way out, learners. */
+/** Returns the voters, outgoing voters and learners, without duplicates. */
 export const membersOf = (membership: Membership): readonly string[] => [...votersOf(membership), ...membership.learners]
 
-/** Why a change does not fit; undefined if it does. */
+/** Returns the reason why the change is invalid for this membership, or undefined if it is valid. */
 export function misfitOfChange(membership: Membership, change: DecidedChange): ChangeMisfit | undefined {
   const isJoint = membership.outgoing !== undefined
   if (change.kind === 'leave') return isJoint ? undefined : 'is not joint'
@@ -97,7 +103,7 @@ function misfitOfJoint(membership: Membership, { changes }: JointChange): Change
   const { voters, removed } = membership
   for (const { kind, member } of changes) {
     if (kind === 'demote' && !voters.includes(member)) return 'is no voter'
-    // That one voter at least is left is asked of all of them together.
+    // Whether a voter remains is checked below, for all the changes together.
     const misfit = misfitOfSingle(membership, { kind, member })
     if (misfit !== undefined && misfit !== 'is the only voter') return misfit
   }
@@ -127,7 +133,7 @@ function misfitOfSingle(membership: Membership, { kind, member }: MembershipChan
   }
 }
 
-/** A change that fits. The order of members is that of their coming. */
+/** Returns the membership that results from a change, which must be valid. Members are listed in the order in which they were added. */
 export function changedBy(membership: Membership, change: DecidedChange): Membership {
   const misfit = misfitOfChange(membership, change)
   assert(misfit === undefined, 'a change fits the membership it was proposed on', { change: JSON.stringify(change), misfit: misfit ?? '' })
@@ -141,7 +147,10 @@ export function changedBy(membership: Membership, change: DecidedChange): Member
   }
 }
 
-/** Whoever is a voter stays one until the joint membership is left. Learners are not counted, so they come and go at once. */
+/**
+ * Current voters keep their vote until the joint membership is left. Learners do not affect quorums, so they are added
+ * and removed immediately.
+ */
 function joinedBy(membership: Membership, changes: readonly MembershipChange[]): Membership {
   const of = (...kinds: ChangeKind[]): string[] => changes.filter(({ kind }) => kinds.includes(kind)).map(({ member }) => member)
   const [coming, going, next, learning] = [of('addVoter', 'promote'), of('remove'), of('demote'), of('addLearner')]
@@ -164,7 +173,7 @@ function left({ outgoing = [], learnersNext = [], ...membership }: Membership): 
   return { ...membership, learners: [...learners, ...learnersNext], removed: [...removed, ...gone] }
 }
 
-/** Lists that need not be there are not there if they are empty: a membership is compared and written as it is. */
+/** Omits empty optional lists. Memberships are compared and serialized directly, so they need a canonical form. */
 function tidy({ returning = [], learnersNext = [], ...membership }: Membership): Membership {
   return {
     ...membership,
@@ -201,12 +210,12 @@ const singleKinds: ReadonlySet<string> = new Set<ChangeKind>(['addVoter', 'addLe
 const single = ({ kind, member }: MembershipChange): MembershipChange => ({ kind, member })
 const several = ({ kind, changes }: JointChange): JointChange => ({ kind, changes: changes.map(single) })
 
-/** The bytes of a `config` entry. `context` is the proposer's own: it comes back when the change is applied. */
+/** Encodes the data of a `config` entry. `context` is opaque to Raft and is returned when the change is applied. */
 export function encodeChange(change: DecidedChange, context: string): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ ...plain(change), context }))
 }
 
-/** Without what does not belong to it, its fields in their order: these are bytes of a log. */
+/** Drops extra fields and fixes the field order, because the result is serialized into the log. */
 function plain(change: DecidedChange): DecidedChange {
   switch (change.kind) {
     case 'leave':

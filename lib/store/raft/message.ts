@@ -1,5 +1,6 @@
-// Message: everything members say to each other, and the records a member keeps on disk. Plain data: it crosses threads.
-// An entry's bytes are shared, never copied: whoever steps a message in gives its bytes away.
+// Defines the messages between Raft members and the records that a member stores on disk. They are plain data and can
+// be sent between threads. Entry data is never copied, so a caller that passes a message to `step` gives up ownership
+// of its bytes.
 
 import type { Membership } from './membership.js'
 
@@ -7,27 +8,27 @@ import type { Membership } from './membership.js'
 export type EntryKind = 'normal' | 'config'
 
 export interface Entry {
-  readonly index: number // From 1.
+  readonly index: number // Indexes start at 1.
   readonly term: number
   readonly kind: EntryKind
-  readonly data: Uint8Array // Empty in the entry a leader opens its term with.
+  readonly data: Uint8Array // This is empty in the entry that a leader appends at the start of its term.
 }
 
-/** What must survive a crash (Raft figure 2). `commit` is a convenience: a member may lose it without harm. */
+/** The state that must survive a crash (Raft Figure 2). `commit` is stored for convenience, and losing it is harmless. */
 export interface HardState {
   readonly term: number
   readonly vote: string | null
   readonly commit: number
 }
 
-/** The last entry a snapshot covers, and who the members were once it was applied. */
+/** The last entry that a snapshot covers, and the membership after that entry. */
 export interface SnapshotMeta {
   readonly index: number
   readonly term: number
   readonly membership: Membership
 }
 
-/** `data` is the owner's: the core never looks at it. Small states ride along; large ones are streamed by the owner. */
+/** `data` is opaque to Raft. A small snapshot is sent inline, and the application streams a large one separately. */
 export interface Snapshot {
   readonly meta: SnapshotMeta
   readonly data?: Uint8Array
@@ -40,13 +41,16 @@ interface Envelope {
 }
 
 /**
- * `preVote` asks "would you vote for me in `term`?" and changes nothing (Raft thesis §9.6); `vote` asks for the vote.
- * `campaign` is drawn at random and comes back in the response: a grant to a former life, whose log may have been longer
- * before it was lost, is not counted by this one.
+ * A `preVote` asks whether the receiver would vote for the sender in `term`, and changes no state (Raft thesis §9.6). A
+ * `vote` requests the actual vote.
+ *
+ * `campaign` is a random ID that the response echoes. It keeps a restarted candidate from counting a vote for its
+ * previous incarnation, whose log may have been longer.
  */
 export interface VoteRequest extends Envelope {
   readonly type: 'preVote' | 'vote'
-  readonly force?: true // Its leader wants it: who stands by that leader need not refuse (Raft thesis §4.2.3).
+  /** Set during a leadership transfer. The receiver may vote even if it has recently heard from the leader (Raft thesis §4.2.3). */
+  readonly force?: true
   readonly campaign: number
   readonly lastIndex: number
   readonly lastTerm: number
@@ -57,13 +61,13 @@ export interface VoteResponse extends Envelope {
   readonly campaign: number
   readonly granted: boolean
   /**
-   * The last entry known to be committed, if members were removed: whoever campaigns may not know yet, and count on votes of some that are
-   * gone by now.
+   * The last entry that the sender knows to be committed. It is sent only if members have been removed, because a
+   * candidate that does not know of a removal might wait for votes from members that no longer exist.
    */
   readonly decided?: Decided
 }
 
-/** An entry of which somebody knows that it is committed. */
+/** The index and term of an entry that is known to be committed. */
 export interface Decided {
   readonly index: number
   readonly term: number
@@ -75,11 +79,14 @@ export interface Append extends Envelope {
   readonly prevTerm: number
   readonly entries: readonly Entry[]
   readonly commit: number
-  /** Every member holds the log up to here on its disk (forgetting.ts). */
+  /** Every member has the log on disk up to this index (see `forgetting.ts`). */
   readonly held?: number
 }
 
-/** Accepted: the log agrees with the leader's up to `index`, on disk. Rejected: `index` is the append's prevIndex, and the hint says where to try next. */
+/**
+ * On success, the follower's log on disk matches the leader's up to `index`. On rejection, `index` is the append's
+ * `prevIndex`, and the hint tells the leader where to retry.
+ */
 export interface AppendResponse extends Envelope {
   readonly type: 'appendResponse'
   readonly index: number
@@ -88,7 +95,10 @@ export interface AppendResponse extends Envelope {
   readonly hintTerm: number
 }
 
-/** `commit` never exceeds what the follower has acknowledged. Round 0 is commit news and wants no answer. */
+/**
+ * `commit` never exceeds the index that the follower has acknowledged. A heartbeat with round 0 only announces the
+ * commit index and gets no response.
+ */
 export interface Heartbeat extends Envelope {
   readonly type: 'heartbeat'
   readonly commit: number
@@ -105,7 +115,7 @@ export interface InstallSnapshot extends Envelope {
   readonly snapshot: Snapshot
 }
 
-/** A follower's reads since its last ready, as one: `batch` names them between the two members. */
+/** Requests one read index for all of a follower's reads since its last `Ready`. `batch` matches the response to the request. */
 export interface ReadIndexRequest extends Envelope {
   readonly type: 'readIndex'
   readonly batch: number
@@ -117,7 +127,7 @@ export interface ReadIndexResponse extends Envelope {
   readonly index: number
 }
 
-/** A leader hands over: its follower has the whole log, and is to start an election at once (Raft thesis §3.10). */
+/** Tells the target of a leadership transfer, which has the whole log, to start an election immediately (Raft thesis §3.10). */
 export interface TimeoutNow extends Envelope {
   readonly type: 'timeoutNow'
 }

@@ -1,8 +1,9 @@
-// Progress: what a leader knows of one member.
+// Tracks the leader's view of one member's replication. The member is in one of three states:
+// - In `probe`, the leader does not know where the logs match, and sends one append at a time.
+// - In `replicate`, appends are pipelined, and `next` runs ahead of `match` by a bounded window.
+// - In `snapshot`, the member needs entries that were compacted, and gets no appends until it has the snapshot.
 //
-// probe: where the logs agree is not known; one append at a time. replicate: known; appends are pipelined, `next` running ahead of
-// `match` by a bounded window. snapshot: the member is behind the log's base; nothing is sent until it has the snapshot.
-// Guarantee: `match` only grows, and is on that member's disk.
+// `match` never decreases, and the entries up to it are on the member's disk.
 
 import { assert } from '../../runtime/std/index.js'
 
@@ -13,15 +14,16 @@ export class Progress {
   state: ProgressState = 'probe'
   match = 0
   next = 1
-  active = false // Heard since the last quorum check.
-  heardTicks: number | null = null // When it was heard last, in this term.
-  probeSent = false // probe: the one append is out.
-  recheck = false // replicate: something sent may be lost; an empty append asks.
+  active = false // Whether the member has responded since the last quorum check.
+  heardTicks: number | null = null // The tick of the member's last response, or null if it has not responded in this term.
+  probeSent = false // In the `probe` state, whether the single allowed append has been sent.
+  // In the `replicate` state, whether an append may have been lost. The leader then sends another, even an empty one, to find out.
+  recheck = false
   commitSent = 0
-  round = 0 // The greatest heartbeat round answered.
+  round = 0 // The highest heartbeat round that the member has acknowledged.
   snapshotIndex = 0
   snapshotTicks = 0
-  #ends: number[] = [] // Last index of each append in flight, and its bytes.
+  #ends: number[] = [] // The last index of each append in flight. `#sizes` holds the corresponding sizes.
   #sizes: number[] = []
   #bytes = 0
 
@@ -46,7 +48,7 @@ export class Progress {
     this.#bytes += bytes
   }
 
-  /** False when the acknowledgement is old news. */
+  /** Returns false if the acknowledgement does not advance `match`. */
   acknowledge(index: number): boolean {
     let freed = 0
     while (freed < this.#ends.length && (this.#ends[freed] as number) <= index) this.#bytes -= this.#sizes[freed++] as number
@@ -60,7 +62,10 @@ export class Progress {
     return true
   }
 
-  /** A rejection of an append after `rejected`; `agreement` is where to try. False when it is stale. */
+  /**
+   * Handles the rejection of an append whose `prevIndex` was `rejected`. `agreement` is the last index at which the
+   * logs may match. Returns false if the rejection is stale.
+   */
   reject(rejected: number, agreement: number): boolean {
     if (this.state === 'snapshot' || rejected <= this.match) return false
     if (this.state === 'replicate') {

@@ -1,9 +1,9 @@
-// Quorum: arithmetic of majorities. Only voters count, whoever else has said or done something. While members are joint (Raft §6) there
-// are two lists of voters, `outgoing` the one before: whatever is decided is decided by a majority of each, not by one of all of them.
+// Computes majorities and election results. Only voters count. In a joint membership (Raft §6), a decision needs
+// separate majorities of the incoming and the outgoing voters, not a majority of their union.
 
 export const majority = (members: number): number => Math.floor(members / 2) + 1
 
-/** The greatest value that a majority has reached. Reorders `values`, which are few. */
+/** Returns the greatest value that a majority has reached. It sorts `values` in place, by insertion sort because there are few. */
 export function reachedByMajority(values: number[]): number {
   for (let i = 1; i < values.length; i++) {
     const value = values[i] as number

@@ -1,30 +1,37 @@
-// Raft: one member of a replicated log, as a pure state machine. No clock, no chance, no I/O: the owner brings ticks, a
-// random source, messages and a disk.
+// One member of a Raft group, as a pure state machine without clocks, randomness or I/O. The application supplies the
+// ticks, the random source, the network and the disk.
 //
-// The contract, per batch of inputs:
+// The application passes in a batch of inputs by calling `step`, `tick`, `propose`, `readIndex` and `peerDown`, in any
+// order and number. Then, while `hasReady` returns true, it calls `ready` and processes the result:
 //
-//   step(message)* tick() propose(data)* readIndex(context)* peerDown(id)      in any order and number
-//   while (raft.hasReady()) {        (more than once: on a single member a save commits at once, and committed entries come in pages)
-//     const ready = raft.ready()
-//     1. send ready.messagesBeforeSave
-//     2. save, in this order and as one: ready.snapshot, ready.entries, ready.hardState; synced if ready.mustSync
-//     3. send ready.messagesAfterSave
-//     4. apply: ready.snapshot replaces the state machine, then ready.committed in order; of each config entry call applyChange(entry)
-//     5. answer ready.readStates whose index is applied; fail ready.readsLost (they did not happen)
-//     raft.saved()
-//   }
+// 1. Send `messagesBeforeSave`.
+// 2. Save `snapshot`, `entries` and `hardState`, in this order and as one write. Sync if `mustSync` is set.
+// 3. Send `messagesAfterSave`.
+// 4. Replace the state machine with `snapshot`, if present. Apply `committed` in order, and call `applyChange` for each
+//    config entry.
+// 5. Serve the `readStates` whose index is applied. Fail the `readsLost`, which were not executed.
+// 6. Call `saved`.
 //
-// - 1 may happen before, during or after 2; 3, 4 and 5 only after it. If saving fails the member must stop: nothing of 3 to 5
-//   may leave. Where effects are performed in recorded order, 2 to 5 may be recorded in one turn and saved() called in it.
-// - An entry to be saved replaces the saved one of that index and all after it. A snapshot replaces the whole saved log.
-// - Inputs may come between ready() and saved(); another ready() may not. What came is in the next ready().
-// - A crash before 2 is done may keep any beginning of (snapshot, entries one by one, hardState), as a torn log file does.
+// The loop can run several times, because committed entries come in pages, and because a save commits immediately in a
+// group of one.
 //
-// Guarantees, whatever the network does (Raft figure 3): election safety, leader append-only, log matching, leader completeness,
-// state machine safety. ready.committed has every committed index once per life, in order, without gap. A read whose state is
-// returned sees every write acknowledged before readIndex() was called.
-// Does not guarantee: delivery of proposals (a new leader may drop what was not committed: compare term and index), duplicate
-// suppression, recovery from a disk that forgot what was synced. With `leaseReads` a read is only as good as clocks are.
+// - Step 1 may happen before, during or after step 2. Steps 3 to 5 must wait for step 2. If the save fails, the member
+//   must stop without performing them.
+// - If effects are performed in the order in which they are recorded, steps 2 to 6 can all be done in one turn.
+// - Saving an entry replaces the saved entry at that index and all later ones. Saving a snapshot replaces the whole
+//   saved log.
+// - Inputs may arrive between `ready` and `saved`, and appear in the next `Ready`. A second call to `ready` is not
+//   allowed in between.
+// - A crash during step 2 may persist any prefix of the snapshot, the individual entries and the hard state, as with a
+//   torn log file.
+//
+// Whatever the network does, the properties in Figure 3 of the Raft paper hold: Election Safety, Leader Append-Only,
+// Log Matching, Leader Completeness and State Machine Safety. `committed` delivers each committed entry once per
+// incarnation, in order and without gaps. A read in `readStates` sees every write that was acknowledged before
+// `readIndex` was called. With `leaseReads`, that also depends on the clocks.
+//
+// A new leader may drop an uncommitted proposal, so check the term and index of committed entries. Raft does not
+// suppress duplicate proposals, and does not recover from a disk that loses synced data.
 
 import { assert } from '../../runtime/std/index.js'
 import {
@@ -54,7 +61,8 @@ export interface Ready {
   readonly hardState: HardState | null // Null if unchanged.
   readonly entries: readonly Entry[]
   readonly snapshot: Snapshot | null
-  readonly mustSync: boolean // False: nothing to save, or only a commit index, which may wait for the next sync or be left out.
+  /** This is false if there is nothing to save, or only a commit index, which may be saved later or not at all. */
+  readonly mustSync: boolean
   readonly messagesAfterSave: readonly Message[]
   readonly committed: readonly Entry[]
   readonly readStates: readonly ReadState[]
@@ -72,42 +80,48 @@ export type Proposed =
 export type ReadAccepted = { readonly accepted: true } | { readonly accepted: false; readonly reason: 'no leader' | 'too many reads' }
 
 const none: readonly never[] = []
-/** Most lists are empty most of the time: those stay with the core, which adds to them. */
+/** Most lists are usually empty. The core keeps using an empty list, so the application gets a shared constant in its place. */
 const handed = <V>(list: readonly V[]): readonly V[] => (list.length === 0 ? none : list)
 
 export class Raft {
   readonly #core: Core
   #saving: { hardState: HardState; applied: number; changes: number } | null = null
-  #commitGiven: number // With what is synced; a commit index alone may have been left out.
+  #commitGiven: number // The commit index of the last `Ready` that required a sync. The application may have skipped saving later ones.
 
-  /** `recovered` is null for a member that never ran. `applied`: what the owner's state machine already contains. */
+  /**
+   * `recovered` is null for a member that has never run. `applied` is the last index that the application's state
+   * machine already contains.
+   */
   constructor(config: RaftConfig, recovered: Recovered | null = null, applied = 0) {
     this.#core = new Core(config, recovered, applied)
     this.#commitGiven = recovered?.hardState.commit ?? 0
   }
 
-  /** One message from another member. Strays are dropped: see step.ts. */
+  /** Handles a message from another member. Misdirected messages are dropped (see `step.ts`). */
   step(message: Message): void {
     step(this.#core, message)
   }
 
-  /** See config.ts for how often. */
+  /** Advances the logical clock by one tick. `config.ts` explains how often to call this. */
   tick(): void {
     this.#core.ticks++
     if (this.#core.role === 'leader') tickLeader(this.#core)
     else tickElection(this.#core)
-    leaveIfJoint(this.#core) // A transfer may have been given up.
+    leaveIfJoint(this.#core) // This tick may have timed out a leadership transfer that was blocking the change.
   }
 
   /**
-   * So many ticks do nothing but count, if nothing else happens: until then nobody need be woken for them. Infinity: for a leader without
-   * followers none does.
+   * The number of upcoming ticks that only advance counters, unless other input arrives. The application can sleep
+   * through them. It is Infinity for a leader without followers.
    */
   get quietTicks(): number {
     return this.#core.role === 'leader' ? quietLeaderTicks(this.#core) : quietElectionTicks(this.#core)
   }
 
-  /** Accepted is not committed: the entry is safe when it comes back in `committed` with this index and term. Keeps `data`. */
+  /**
+   * Proposes an entry and takes ownership of `data`. An accepted proposal can still be lost. It is committed only when
+   * it appears in `committed` with the returned index and term.
+   */
   propose(data: Uint8Array): Proposed {
     const core = this.#core
     if (core.role !== 'leader') return { accepted: false, reason: 'not leader', leader: core.leader }
@@ -119,8 +133,9 @@ export class Raft {
   }
 
   /**
-   * One at a time: the next once this is applied, and if it was a joint one once that is left, which a leader sees to by itself, as another
-   * change without a context. `context` comes back from applyChange, wherever that is.
+   * Proposes a membership change. The previous change must have been applied, and a joint membership must have been
+   * left. The leader leaves it automatically, with a further change whose context is empty. `applyChange` returns
+   * `context` on every member.
    */
   proposeChange(wanted: ProposedChange, context = ''): Proposed {
     const core = this.#core
@@ -139,12 +154,15 @@ export class Raft {
     return applyChange(this.#core, entry)
   }
 
-  /** Has that voter lead: proposals stop until it does, or an election timeout has passed. */
+  /** Transfers leadership to a voter. Proposals are rejected until it takes over or an election timeout has passed. */
   transferLeadership(to: string): Transferred {
     return transfer(this.#core, to)
   }
 
-  /** Asks for a linearizable read; `context` comes back in `readStates` or `readsLost`. A follower asks its leader. */
+  /**
+   * Requests a linearizable read. `context` is later returned in `readStates` or `readsLost`. A follower forwards the
+   * request to its leader.
+   */
   readIndex(context: number): ReadAccepted {
     const core = this.#core
     if (core.leader === null || (core.role === 'follower' && !core.isMember)) return { accepted: false, reason: 'no leader' }
@@ -154,32 +172,37 @@ export class Raft {
     return { accepted: true }
   }
 
-  /** The transport lost its link to `id`. A hint: safety does not depend on its truth. */
+  /** Reports that the transport has lost its link to `id`. This is only a hint, and safety does not depend on its accuracy. */
   peerDown(id: string): void {
     const core = this.#core
     if (core.role === 'leader') {
       const progress = core.progress.get(id)
       if (progress === undefined || id === core.id) return
       progress.becomeProbe()
-      progress.next = Math.max(progress.next, core.held + 1) // A new leader knows no match yet, and would send a snapshot.
-      progress.probeSent = true // Until it answers a heartbeat.
+      // A new leader does not know the follower's `match` yet, and would otherwise send an unnecessary snapshot.
+      progress.next = Math.max(progress.next, core.held + 1)
+      progress.probeSent = true // Pause appends until the follower responds to a heartbeat.
     } else if (id === core.leader) hintElection(core)
   }
 
   /**
-   * Whoever led in that term does so no more, for certain: with leases for reads, which a lost link does not end, this member need not stand by it
-   * any longer. False: it stands by another by now.
+   * Ends this member's lease early. Call it only if the leader of `term` has definitely stopped leading. It is needed
+   * with lease reads, where a lost link does not end the lease. Returns false if this member is in another term or is
+   * the leader.
    */
   release(term: number): boolean {
     return release(this.#core, term)
   }
 
-  /** Whether it supports nobody else for now: it heard a leader lately, or may have before it started. */
+  /**
+   * Whether this member currently ignores vote requests, because it heard from a leader recently or may have done so
+   * before it restarted.
+   */
   get isBound(): boolean {
     return this.#core.isLeased
   }
 
-  /** A snapshot asked for in a message could not be delivered: try again with the next heartbeat that is answered. */
+  /** Reports that a snapshot could not be delivered to `id`. The leader tries again after the next heartbeat response. */
   snapshotFailed(id: string): void {
     const progress = this.#core.progress.get(id)
     if (progress?.state !== 'snapshot') return
@@ -187,7 +210,10 @@ export class Raft {
     progress.probeSent = true
   }
 
-  /** Starts an election now, if this is a voter. For tests and operators; the clocks do it otherwise. */
+  /**
+   * Starts an election immediately, if this member can campaign. This is for tests and operators. Normally the election
+   * timer does it.
+   */
   campaign(): void {
     if (mayCampaign(this.#core)) campaign(this.#core)
   }
@@ -218,8 +244,8 @@ export class Raft {
     const entries = core.log.takeUnsaved()
     const hardState = { term: core.term, vote: core.vote, commit: core.log.commit }
     const voteChanged = core.term !== core.savedTerm || core.vote !== core.savedVote
-    // A change that is known to be committed is on disk as such before anybody is told or acts on it: who is removed by it leaves for
-    // good, and a member that forgot would need its vote.
+    // A commit index that covers a membership change is synced before any message is sent or the change is applied. A
+    // removed member leaves permanently, so a member that forgot the commit in a crash could wait forever for its vote.
     const decided = core.log.hasChange(this.#commitGiven, core.log.commit)
     const mustSync = voteChanged || entries.length > 0 || core.installing !== null || decided
     const ready: Ready = {
@@ -245,7 +271,10 @@ export class Raft {
     return ready
   }
 
-  /** The last ready() is saved, and its committed entries are applied or will be before anything else is. */
+  /**
+   * Reports that the last `Ready` has been saved. Its committed entries must already be applied, or be applied before
+   * anything else.
+   */
   saved(): void {
     const core = this.#core
     assert(this.#saving !== null, 'a ready is saved once')
@@ -261,19 +290,22 @@ export class Raft {
     forgetHeld(core)
   }
 
-  /** The owner has a durable snapshot of its state, of which it asked for this meta then: forget the log below, but for a tail for followers. */
+  /**
+   * Reports that a snapshot is durable, and drops the entries that it covers, except for a tail for slow followers.
+   * `meta` is what `snapshotMeta` returned when the snapshot was taken.
+   */
   compact(meta: SnapshotMeta): void {
     forgetSnapshotted(this.#core, meta)
   }
 
-  /** The owner is to write a snapshot now, and to call compact(): a member waits for one. */
+  /** Whether a follower is waiting for a snapshot. If so, the application should write one and call `compact`. */
   get needsSnapshot(): boolean {
     return this.#core.needsSnapshot
   }
 
   /**
-   * What to call a snapshot of the owner's state as it is at this moment; `index` is that of the last entry it applied.
-   * A newer one may stand in for the one a message names.
+   * Returns the metadata for a snapshot of the application's current state, whose last applied entry is `index`. The
+   * application may send a newer snapshot than the one that a message specifies.
    */
   snapshotMeta(index = this.#core.log.applied): SnapshotMeta {
     const { log, membership } = this.#core
@@ -287,12 +319,12 @@ export class Raft {
     return this.#core.decided
   }
 
-  /** Somebody, whoever it is, knows that entry to be committed. */
+  /** Reports that another member knows this entry to be committed. */
   learn(decided: Decided): void {
     this.#core.learn(decided)
   }
 
-  /** As of what the owner has applied. */
+  /** The membership as of the last applied entry. */
   get membership(): Membership {
     return this.#core.membership
   }
@@ -326,13 +358,13 @@ export class Raft {
     return this.#core.log.commit
   }
 
-  /** The log from that index on, as far as it is in memory: at most `bytesMax` of it, but at least one entry. */
+  /** Returns the in-memory entries starting at `from`, limited to `bytesMax`. The first entry is included even if it is larger. */
   entries(from: number, bytesMax: number): readonly Entry[] {
     const { log } = this.#core
     return log.page(Math.max(from, log.base.index + 1), bytesMax)
   }
 
-  /** For an onlooker: with the terms of at most so many of the last entries. */
+  /** Returns the election state for an observer, including the terms of up to `entriesMax` of the last entries. */
   insight(entriesMax: number): Insight {
     return insightOf(this.#core, entriesMax)
   }

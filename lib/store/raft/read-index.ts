@@ -1,13 +1,16 @@
-// ReadIndex (Raft thesis §6.4): a read is linearizable once the state machine has applied the commit index of the moment the read
-// arrived, if the leader was still the leader after that moment. The proof is a heartbeat round answered by a majority; all reads
-// that arrived since the last round share the next one, and an answer to a later round answers the earlier ones. A follower that asks is
-// heard by that: of three members it and the leader are a majority, and there is no round (leader.ts).
+// Tracks reads for the ReadIndex protocol (Raft thesis §6.4). The leader notes its commit index after a read arrives,
+// and confirms that it is still the leader. The read is linearizable once the state machine has applied that index.
 //
-// LeaderReads keeps the rounds of a leader, ForwardedReads the batches a follower sent to it. Neither knows time or members.
+// The confirmation is a heartbeat round that a majority acknowledges. All reads since the last round share the next
+// one, and acknowledging a round also confirms earlier rounds. A follower's read request counts as its acknowledgement,
+// so a forwarded read needs no round in a group of three (`leader.ts`).
+//
+// `LeaderReads` holds a leader's rounds, and `ForwardedReads` holds the batches that a follower has sent to the leader.
+// Neither reads a clock or knows the membership.
 
 export interface ReadRequest {
   readonly from: string
-  readonly token: number // The owner's context if `from` is this member, else that member's batch.
+  readonly token: number // The application's context for a local read, or the batch ID for a forwarded one.
 }
 
 interface Round {
@@ -17,7 +20,7 @@ interface Round {
   readonly requests: readonly ReadRequest[]
 }
 
-const firstRound = 1 // With no reads in it: what the heartbeats of a leader without reads ask about.
+const firstRound = 1 // This round contains no reads. Heartbeats carry it until the leader starts another.
 
 export class LeaderReads {
   #waiting: ReadRequest[] = []
@@ -25,7 +28,7 @@ export class LeaderReads {
   #round = firstRound
   #count = 0
 
-  /** The last round started: what every heartbeat asks about. */
+  /** The most recently started round, which periodic heartbeats carry. */
   get round(): number {
     return this.#round
   }
@@ -43,14 +46,14 @@ export class LeaderReads {
     this.#count++
   }
 
-  /** Starts a round for all that wait. `index` is the commit index now. */
+  /** Starts a round for all waiting reads. `index` is the current commit index. */
   start(index: number, sentMs: number): void {
     this.#round++
     this.#rounds.push({ round: this.#round, index, sentMs, requests: this.#waiting })
     this.#waiting = []
   }
 
-  /** All that wait, to be answered without a round. */
+  /** Removes and returns the waiting reads, so that they can be served without a round. */
   take(): readonly ReadRequest[] {
     const taken = this.#waiting
     this.#waiting = []
@@ -58,7 +61,7 @@ export class LeaderReads {
     return taken
   }
 
-  /** The rounds a majority has answered, oldest first. */
+  /** Removes and returns the rounds up to `round`, oldest first. A majority must have acknowledged that round. */
   confirm(round: number): readonly Round[] {
     let done = 0
     while (done < this.#rounds.length && (this.#rounds[done] as Round).round <= round)
@@ -66,7 +69,7 @@ export class LeaderReads {
     return done === 0 ? [] : this.#rounds.splice(0, done)
   }
 
-  /** Forgets everything and returns what was asked. */
+  /** Resets the state and returns all pending reads. */
   drop(): readonly ReadRequest[] {
     const dropped = this.#rounds.flatMap(round => round.requests).concat(this.#waiting)
     this.#waiting = []
@@ -86,11 +89,11 @@ const batchSpan = 2 ** 48
 
 export class ForwardedReads {
   #waiting: number[] = []
-  readonly #sent = new Map<number, Batch>() // In order of deadline.
+  readonly #sent = new Map<number, Batch>() // The batches by ID, in deadline order.
   #batch: number
   #count = 0
 
-  /** Batches start at a place drawn at random: an answer to a former life must not answer this one. */
+  /** Batch IDs start at a random value, so that a response meant for a previous incarnation does not match a new batch. */
   constructor(random: number) {
     this.#batch = Math.floor(random * batchSpan)
   }

@@ -1,4 +1,4 @@
-// Status: what a member tells its owner of itself, and a leader of its followers.
+// Reports a Raft member's state to the application. A leader also reports the progress of its followers.
 
 import type { Core, Role } from './core.js'
 import type { Membership } from './membership.js'
@@ -12,7 +12,7 @@ export interface PeerStatus {
   readonly next: number
   readonly inflight: number
   readonly active: boolean
-  readonly silentTicks: number | null // Since it was heard last; null: not in this term.
+  readonly silentTicks: number | null // The ticks since the peer's last response, or null if it has not responded in this term.
 }
 
 export interface RaftStatus {
@@ -21,7 +21,7 @@ export interface RaftStatus {
   readonly term: number
   readonly vote: string | null
   readonly leader: string | null
-  readonly membership: Membership // As of what is applied.
+  readonly membership: Membership // The membership as of the last applied entry.
   readonly transferringTo: string | null
   readonly silentTicksMax: number // A member that is silent for longer may be dead.
   readonly commit: number
@@ -31,7 +31,7 @@ export interface RaftStatus {
   readonly lastIndex: number
   readonly logBytes: number
   readonly uncommittedBytes: number
-  readonly peers: readonly PeerStatus[] // Empty unless leader.
+  readonly peers: readonly PeerStatus[] // This is empty unless the member is the leader.
 }
 
 export function statusOf(core: Core): RaftStatus {

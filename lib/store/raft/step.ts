@@ -1,7 +1,7 @@
-// Step: one message meets one member: first the terms (Raft §5.1), then the message itself.
+// Handles an incoming Raft message. It first compares the terms (Raft §5.1), and then dispatches on the message type.
 //
-// Requests are heard from anybody: a leader or a candidate may be a member of which this one has not heard yet (Raft §6). Answers are
-// heard from those asked only.
+// Requests from leaders and candidates are accepted from any sender, because this member may not know yet that the
+// sender has joined (Raft §6). Responses are accepted only from known peers.
 
 import { unreachable } from '../../runtime/std/index.js'
 import type { Core } from './core.js'
@@ -35,11 +35,11 @@ function isAnswer({ type }: Message): boolean {
   }
 }
 
-/** False: the message is to be ignored. */
+/** Returns false if the message should be ignored. */
 function meetHigherTerm(core: Core, message: Message): boolean {
   switch (message.type) {
     case 'preVote':
-      return !core.isLeased // And do not take over a term nobody has begun.
+      return !core.isLeased // A pre-vote is for a term that has not started, so we do not adopt its term.
     case 'vote':
       if (core.isLeased && message.force !== true) return false
       core.becomeFollower(message.term, null)
@@ -66,10 +66,10 @@ function meetHigherTerm(core: Core, message: Message): boolean {
 }
 
 function meetLowerTerm(core: Core, message: Message): void {
-  // With check-quorum our own votes of a higher term were ignored by those who stand by this leader, so it must learn our term
-  // from an answer, or we are stuck outside (as etcd-io/raft).
+  // Respond to a stale leader so that it learns our term, as etcd-io/raft does. With check-quorum, its followers ignore
+  // our vote requests, so we could otherwise never rejoin the group.
   if (message.type === 'append' || message.type === 'heartbeat' || message.type === 'snapshot') acknowledge(core, message.from, 0)
-  // Tells a pre-candidate that is behind to catch up.
+  // Reject the pre-vote explicitly, so that the sender learns the current term.
   if (message.type === 'preVote') {
     const { from, campaign } = message
     core.send({ type: 'preVoteResponse', from: core.id, to: from, term: core.term, campaign, granted: false, ...decidedOf(core) })

@@ -1,4 +1,4 @@
-// storage: what the apiserver needs of a store.
+// This module defines the interface that the apiserver requires of a store.
 
 export { restoredText } from './restored.js'
 export type {

@@ -1,6 +1,8 @@
-// Restored: what is said when a store has lost revisions that it had told, as an etcd does that is put back to a backup.
+// Builds the error message for a store that has lost revisions that it had already reported, as happens when etcd is
+// restored from a backup.
 //
-// Caches, watches and controllers all rest on revisions that only grow. So the cluster refuses to go on until all of them start anew.
+// Caches, watches and controllers all assume that revisions only grow, so the cluster stops serving until they have all
+// been restarted.
 
 export const restoredText = (sign: string): string =>
   `etcd was restored or replaced under the running cluster (${sign}). Stop the cluster and start it again, so that it reads what etcd has now`

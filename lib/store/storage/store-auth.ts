@@ -1,34 +1,37 @@
-// StoreAuth: who asks the store, and what it knows of users and roles: etcd's auth.
+// Defines the store's messages for callers, users and roles, which follow etcd's auth model.
 //
-// A request without a caller is one of kabuki's own parts (the apiserver, say), and may do anything. One with a caller, even with an
-// empty one, comes from outside: while auth is on it must be a user's, by a token that `authenticate` gave, or, without
-// a token, by the name in its client certificate. While auth is off, who calls does not matter.
+// A request without a caller comes from a kabuki component, such as the apiserver, and has all permissions. A request
+// with a caller, even an empty one, is external. While auth is enabled, it must identify a user by a token from
+// `authenticate` or, if it has no token, by its client certificate. While auth is disabled, the caller is ignored.
 
-/** Empty: somebody who shows nothing. */
+/** The credentials of an external client. An empty object means an anonymous client. */
 export interface StoreCaller {
-  /** From `authenticate`. One that is not known is refused, whatever the certificate says. */
+  /** A token from `authenticate`. An unknown token is rejected even if the certificate is valid. */
   readonly token?: string | undefined
   /** The common name in a verified client certificate, which is used as the user name. */
   readonly commonName?: string | undefined
 }
 
-/** What every request may carry. */
+/** Any store request can identify its caller. */
 export interface StoreAsked {
   readonly caller?: StoreCaller | undefined
 }
 
 export type StoreAccess = 'read' | 'write' | 'readwrite'
 
-/** To a key, or to a range as in etcd: an `end` of one NUL has no upper end. */
+/** A permission for a key or a range. As in etcd, an `end` of one NUL means no upper bound. */
 export interface StorePermission {
   readonly access: StoreAccess
   readonly key: string
   readonly end?: string | undefined
 }
 
-/** What changes users and roles. Each but a grant of a role that is there already makes the auth revision grow by one; `enable` does not. */
+/**
+ * A change to users or roles. Each one increments the auth revision, except for `enable` and for granting a role that
+ * the user already has.
+ */
 export type StoreAuthChange =
-  /** Needs a user root with the role root. */
+  /** Requires a user named root who has the root role. */
   | { readonly type: 'enable' }
   | { readonly type: 'disable' }
   | { readonly type: 'addUser'; readonly name: string; readonly password?: string | undefined; readonly noPassword?: boolean | undefined }
@@ -41,9 +44,9 @@ export type StoreAuthChange =
   | { readonly type: 'grantPermission'; readonly role: string; readonly permission: StorePermission }
   | { readonly type: 'revokePermission'; readonly role: string; readonly key: string; readonly end?: string | undefined }
 
-/** Linearizable. */
+/** These queries are linearizable. */
 export type StoreAuthQuery =
-  /** For everybody. */
+  /** Allowed for every caller. */
   | { readonly type: 'status' }
   /** Allowed for the user itself and for root. */
   | { readonly type: 'user'; readonly name: string }
@@ -56,7 +59,7 @@ export type StoreAuthRequest = (StoreAuthChange | StoreAuthQuery) & StoreAsked
 
 export interface StoreAuthAnswer {
   readonly revision: number // The revision of the key space.
-  readonly authRevision: number // From 1 on.
+  readonly authRevision: number // The auth revision starts at 1.
   readonly isEnabled: boolean
   /** For a `users` query, in ascending order. */
   readonly users?: readonly string[] | undefined

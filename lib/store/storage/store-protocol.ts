@@ -1,46 +1,59 @@
-// StoreProtocol: what the replicated store accepts by message: etcd's KV, watch, lease and alarms.
+// Defines the messages that the replicated store accepts. They mirror etcd's KV, watch, lease and alarm APIs.
 //
-// Any member answers: one that does not lead passes on what only a leader may answer. A refusal has a code of
-// `refusalCodes` and as its detail etcd's own text where etcd has one. All are definite but `leader lost`: it may have happened.
-// Keys are binary strings, a character a byte. A lease's id is a positive safe integer. Its time is the store's own, monotonic
-// (`real`), never the cluster's clock, which can be advanced; see docs/reference/store.md.
+// Any member accepts requests, and a follower forwards those that only the leader can handle. A rejection has a code
+// from `refusalCodes`, and its detail is etcd's message if there is one. All rejections are definite except
+// `leader lost`, after which the request may have taken effect.
 //
-// Who asks may be said with each request (store-auth.ts). While auth is on, one from outside is refused with `user empty`,
-// `invalid auth token`, `permission denied`, or `auth revision old`: then users or roles changed under it, and it may be asked again.
+// Keys are binary strings with one byte per character. Lease IDs are positive safe integers. Leases expire by the
+// store's monotonic (`real`) clock, never by the cluster clock, which can be advanced (see docs/reference/store.md).
+//
+// Each request can identify its caller (`store-auth.ts`). While auth is enabled, an external request can be rejected
+// with `user empty`, `invalid auth token`, `permission denied` or `auth revision old`. The last one means that users or
+// roles changed in the meantime, and the request can be retried.
 
 import type { Ref, Stream } from '../../runtime/actor/index.js'
 import type { StoreAsked, StoreAuthAnswer, StoreAuthRequest, StoreCredentials, StoreToken } from './store-auth.js'
 
 export interface StoreProtocol extends StoreAuthProtocol {
-  /** Linearizable, unless asked to be serializable. */
+  /** The read is linearizable unless `serializable` is set. */
   range(query: StoreRange & StoreAsked): StoreRangeAnswer
   txn(txn: StoreTxn & StoreAsked): StoreTxnAnswer
-  /** Forgets what is older than that revision. */
+  /** Discards the history before the given revision. */
   compact(request: { readonly revision: number } & StoreAsked): { readonly revision: number }
-  /** The newest revision acknowledged to anyone before this was asked (linearizable; batched by the store). */
+  /**
+   * Returns the latest revision that was acknowledged to any client before this request. The read is linearizable, and
+   * the store batches concurrent requests.
+   */
   revision(): { readonly revision: number }
   /**
-   * Refused, or ended before any event, with `compacted` when the revisions since `startRevision` are gone. An item is one batch, in order
-   * of revision. Who may watch is decided when it begins, as in etcd; what is taken from its user later does not end it.
+   * Streams batches of events in revision order. If `startRevision` has been compacted, the watch fails with
+   * `compacted` before it sends any event. As in etcd, permissions are checked only at the start, so revoking them does
+   * not end the watch.
    */
   watch(watch: StoreWatch & StoreAsked): Stream<StoreWatchBatch>
   /**
-   * Every watch of that group on this member is sent a batch as soon as it has all its events, with a revision no older than this
-   * member's at this request. The number of them. As etcd's WatchProgressRequest.
+   * Corresponds to etcd's WatchProgressRequest. Each watch of the group on this member is sent a batch as soon as it
+   * has caught up, with at least the revision that the member has now. Returns the number of those watches.
    */
   requestProgress(request: { readonly group: string } & StoreAsked): { readonly watches: number }
 
-  /** `id` 0: the store chooses one. A time to live below the store's least is raised to it. `lease exists`, `lease ttl too large`. */
+  /**
+   * If `id` is 0, the store chooses one. A TTL below the store's minimum is raised to that minimum. Can fail with
+   * `lease exists` or `lease ttl too large`.
+   */
   grantLease(grant: { readonly id: number; readonly ttlSeconds: number } & StoreAsked): StoreLeaseGrant
-  /** Deletes its keys, all in one revision; its caller must be allowed to write each. `lease not found`. */
+  /** Deletes the lease and its keys in one revision. The caller needs write access to every key. Can fail with `lease not found`. */
   revokeLease(lease: { readonly id: number } & StoreAsked): { readonly revision: number }
-  /** The time to live that it has from now on; 0: there is no such lease, and never again will be unless it is granted again. */
+  /** Renews the lease and returns its TTL. A TTL of 0 means that the lease does not exist, and will not unless it is granted again. */
   keepAliveLease(lease: { readonly id: number } & StoreAsked): { readonly ttlSeconds: number; readonly revision: number }
   lease(query: { readonly id: number; readonly keys?: boolean } & StoreAsked): StoreLease
   leases(request?: StoreAsked): { readonly ids: readonly number[]; readonly revision: number }
 
   alarms(request: StoreAlarmRequest & StoreAsked): { readonly alarms: readonly StoreAlarm[]; readonly revision: number }
-  /** The hash of the state at that revision (0: the newest) on this member: members that compacted at the same agree (etcd's HashKV). */
+  /**
+   * Returns the hash of this member's state at a revision, or at the latest one for 0. Members with the same compaction
+   * revision return the same hash (etcd's HashKV).
+   */
   hash(at: { readonly revision: number } & StoreAsked): {
     readonly hash: number
     readonly revision: number
@@ -49,20 +62,20 @@ export interface StoreProtocol extends StoreAuthProtocol {
 }
 
 export interface StoreAuthProtocol {
-  /** Users and roles: changes them, or tells of them. */
+  /** Changes or queries users and roles. */
   auth(request: StoreAuthRequest): StoreAuthAnswer
   /**
-   * A token, good at every member that runs for as long as it is used now and then, and until its user's password is another or the user is
-   * gone. `auth failed`, `auth not enabled`, `no password user`.
+   * Returns a token that every running member accepts. It expires if it goes unused, if the user's password changes, or
+   * if the user is deleted. Can fail with `auth failed`, `auth not enabled` or `no password user`.
    */
   authenticate(credentials: StoreCredentials): StoreToken
 }
 
-/** What the apiserver needs of a storage, whichever it is. */
+/** The subset that the apiserver needs, which every storage backend implements. */
 export type StorageProtocol = Pick<StoreProtocol, 'range' | 'txn' | 'compact' | 'revision' | 'watch'>
 export type StoreRef = Ref<StorageProtocol>
 
-/** Stable words. A gateway maps them to the errors of gRPC. */
+/** These codes are stable. The etcd gateway maps them to gRPC errors. */
 export const refusalCodes = [
   'compacted',
   'future revision',
@@ -129,14 +142,17 @@ export type StoreSortTarget = 'key' | 'version' | 'create' | 'mod' | 'value'
 
 export interface StoreRange {
   readonly key: string
-  readonly end?: string | undefined // Exclusive. Absent: that key alone.
-  readonly revision?: number | undefined // Absent or 0: the newest.
+  readonly end?: string | undefined // The exclusive end of the range. If it is absent, only `key` is read.
+  readonly revision?: number | undefined // If this is 0 or absent, the latest revision is read.
   readonly limit?: number | undefined
-  /** The answer ends, with `more`, once its values take this much. A real etcd ignores it. */
+  /** Once the values reach this size, the response is cut off and `more` is set. An external etcd ignores this limit. */
   readonly bytesMax?: number | undefined
   readonly keysOnly?: boolean | undefined
   readonly countOnly?: boolean | undefined
-  /** Absent: by key, ascending. Only `sortTarget`: ascending, of what the limit left, as in etcd. */
+  /**
+   * The default is ascending by key. As in etcd, a `sortTarget` without an order sorts ascending, and only among the
+   * keys that the limit selected.
+   */
   readonly sortOrder?: StoreSortOrder | undefined
   readonly sortTarget?: StoreSortTarget | undefined
   /** These bounds filter the returned keys, but `count` still covers the whole range. 0 or absent means no bound. */
@@ -144,9 +160,12 @@ export interface StoreRange {
   readonly maxModRevision?: number | undefined
   readonly minCreateRevision?: number | undefined
   readonly maxCreateRevision?: number | undefined
-  /** Large values may come packed (lib/runtime/std/packed.ts), as the store keeps them. Else they are as they were. */
+  /**
+   * If this is set, large values may be returned in the packed form in which they are stored
+   * (lib/runtime/std/packed.ts). Otherwise they are unpacked.
+   */
   readonly packed?: boolean | undefined
-  readonly serializable?: boolean | undefined // Answered from this member's state, however old; but it never goes back.
+  readonly serializable?: boolean | undefined // Reads from this member's local state, which may be stale but never moves backward.
 }
 
 export interface StoreRangeAnswer {
@@ -156,7 +175,7 @@ export interface StoreRangeAnswer {
   readonly revision: number // The store's revision at the time of the response.
 }
 
-/** Over a range, it must hold for every key there is. */
+/** A compare on a range must hold for every key in the range. */
 export type StoreCompare = {
   readonly key: string
   readonly end?: string | undefined
@@ -170,9 +189,9 @@ export interface StorePut {
   readonly type: 'put'
   readonly key: string
   readonly value: Uint8Array
-  readonly lease?: number | undefined // 0 or absent: none.
+  readonly lease?: number | undefined // The lease ID. If it is 0 or absent, the key has no lease.
   readonly prevKv?: boolean | undefined
-  /** Keeps the value that the key has, which must exist; `value` must be empty. */
+  /** Keeps the key's current value. The key must exist, and `value` must be empty. */
   readonly ignoreValue?: boolean | undefined
   readonly ignoreLease?: boolean | undefined
 }
@@ -182,19 +201,22 @@ export interface StoreDelete {
   readonly end?: string | undefined
   readonly prevKv?: boolean | undefined
 }
-/** A transaction in a transaction: its compares are of the state before the outermost. */
+/** An operation in a transaction. The compares of a nested transaction see the state from before the outermost one. */
 export type StoreOp =
   | StorePut
   | StoreDelete
   | ({ readonly type: 'range' } & Omit<StoreRange, 'serializable'>)
   | ({ readonly type: 'txn' } & StoreTxn)
 
-/** At most `txnOpsMax` compares, and operations in each branch; of a nested one, less what those around it have. */
+/**
+ * A transaction can have at most `txnOpsMax` compares, and as many operations per branch. For a nested transaction, the
+ * enclosing ones count against that limit.
+ */
 export interface StoreTxn {
   readonly compares: readonly StoreCompare[]
   readonly success: readonly StoreOp[]
   readonly failure: readonly StoreOp[]
-  /** Its puts have packed values (lib/runtime/std/packed.ts). What it compares with, and is answered, is as it was. */
+  /** Whether the values of the puts are packed (lib/runtime/std/packed.ts). Compare operands and returned values are not packed. */
   readonly packed?: boolean | undefined
   /** The cluster needs this write to keep running: a full store accepts it if it is small (lib/store/member/kv/quota.ts). */
   readonly mayUseReserve?: boolean | undefined
@@ -204,7 +226,7 @@ export interface StoreTxnAnswer {
   readonly succeeded: boolean
   readonly revision: number // The store's revision afterwards. It is the modRevision of any keys written.
   readonly results: readonly StoreOpResult[]
-  /** The member that leads, if another one was asked: by its own hand a write takes two messages less. */
+  /** The leader's address, if the request went to another member. Writing directly to the leader saves two messages. */
   readonly leader?: string | undefined
 }
 
@@ -217,29 +239,32 @@ export type StoreOpResult =
 export interface StoreWatch {
   readonly key: string
   readonly end?: string | undefined
-  readonly startRevision: number // The first revision wanted; 0: from now on.
+  readonly startRevision: number // The first revision to deliver, or 0 to receive only future events.
   readonly prevKv?: boolean | undefined
   readonly noPut?: boolean | undefined
   readonly noDelete?: boolean | undefined
-  /** A batch without events now and then while there are none, as etcd's progress_notify. */
+  /** Requests periodic empty batches while there are no events, like etcd's progress_notify. */
   readonly progressNotify?: boolean | undefined
-  /** Large values may come packed, as of a range. */
+  /** If this is set, large values may be delivered packed, as in `StoreRange`. */
   readonly packed?: boolean | undefined
-  /** Once it has everything it may rest so long, and then gets at once what came meanwhile: under load its watcher is seldom woken. */
+  /**
+   * Once the watch has caught up, the store may hold new events for this long and then send them together. This wakes
+   * the watcher less often under load.
+   */
   readonly restMs?: number | undefined
-  /** For `requestProgress`; `client stream`, say. */
+  /** A name that `requestProgress` uses to select watches, such as all those of one client stream. */
   readonly group?: string | undefined
 }
 
 export interface StoreWatchBatch {
-  /** Every event up to this revision has been sent, in this batch or before: nothing at or before it is still to come. */
+  /** Every event up to and including this revision has been sent, in this batch or an earlier one. */
   readonly revision: number
-  readonly events: readonly StoreEvent[] // Empty: only progress.
+  readonly events: readonly StoreEvent[] // This is empty if the batch only reports progress.
 }
 
 export interface StoreEvent {
   readonly type: 'put' | 'delete'
-  readonly kv: StoreKeyValue // For a delete: the key and the revision of the deletion.
+  readonly kv: StoreKeyValue // For a delete, only the key and the revision of the deletion are set.
   readonly prev?: StoreKeyValue | undefined
 }
 
@@ -251,24 +276,24 @@ export interface StoreLeaseGrant {
 
 export interface StoreLease {
   readonly id: number
-  readonly grantedTtlSeconds: number // 0 if there is none.
-  /** Whole seconds until it ends unless it is kept alive; 0: its time is over, and it is being revoked; -1: there is none. */
+  readonly grantedTtlSeconds: number // This is 0 if the lease does not exist.
+  /** The whole seconds until the lease expires. This is 0 if it has expired and is being revoked, and -1 if it does not exist. */
   readonly remainingTtlSeconds: number
-  readonly keys: readonly string[] // Ascending; empty unless asked for.
+  readonly keys: readonly string[] // The attached keys in ascending order. This is empty unless they were requested.
   readonly revision: number
 }
 
 export type StoreAlarmType = 'noSpace' | 'corrupt'
 
-/** etcd's. */
+/** The names that etcd uses for the alarm types. */
 export const alarmNames: Readonly<Record<StoreAlarmType, string>> = { noSpace: 'NOSPACE', corrupt: 'CORRUPT' }
 
 export interface StoreAlarm {
-  readonly member: string // Its address; empty: it is not known which member is wrong.
+  readonly member: string // The member's address, or an empty string if the affected member is unknown.
   readonly alarm: StoreAlarmType
 }
 
-/** Without a member or an alarm: all. What is given back: those asked for, raised, or lowered. */
+/** An omitted `member` or `alarm` matches all. The response lists the alarms that were found, raised or cleared. */
 export interface StoreAlarmRequest {
   readonly action: 'get' | 'activate' | 'deactivate'
   readonly member?: string | undefined

@@ -1,24 +1,31 @@
-// The bytes of the log: what a segment, a batch and a record look like. Integers are little-endian; a u64 here is a safe integer.
+// Defines the on-disk format of the write-ahead log. Integers are little-endian, and every u64 is a safe integer.
 //
-// segment   header of 192 bytes, then batches, then zeros (segments are zero-filled ahead of their end)
-//   header  u64 magic, u32 version, u32 0, u64 sequence, u64 firstIndex, u64 number of its first batch, u32 chain before it,
-//           u8 length + 64 bytes cluster id, u8 length + 64 bytes member id (UTF-8), zeros, u32 CRC-32C, 3 bytes 0, end mark; its place, checksum and ids are the same in every version
-// batch     what one save wrote, at a multiple of 8 bytes
-//   header  u32 magic, u32 length of the records, u64 number, u32 chain (the body's checksum of the batch before),
-//           u32 CRC-32C of the body, u32 records, u32 CRC-32C of these 28 bytes, seeded with the segment and the offset
-//   body    records, zeros up to a multiple of 8 less one, end mark
-// record    u32 length of what follows the type, u8 type, then
-//   entry      u64 index, u64 term, data
-//   hardState  u64 term, u64 commit, u8 whether voted, vote (UTF-8)
-//   snapshot   u64 index, u64 term, fileName (UTF-8)
+// A segment has a 192-byte header, then batches, then zeros, because segments are zero-filled in advance. The header's
+// position, checksum and IDs are the same in every format version. The header contains:
+// - u64 magic, u32 version, u32 zero, u64 sequence, u64 first index, u64 first batch number, u32 chain
+// - the cluster ID and the member ID, each as a u8 length and 64 bytes of UTF-8
+// - zero padding, u32 CRC-32C, three zero bytes and the end mark
 //
-// Why so: the checksum seeded with its place means that a batch header found elsewhere (a value that holds a copy of a log)
-// is none. The end mark is never zero, so a batch cut short at any byte shows it. The chain means that a batch that was
-// swapped for another, or a segment that lost its last one, does not fit its successor.
+// A batch is the data of one save, and starts at a multiple of 8 bytes. It contains:
+// - u32 magic, u32 length of the records, u64 batch number, u32 chain, u32 CRC-32C of the body, u32 record count
+// - u32 CRC-32C of those 28 bytes, seeded with the segment's sequence and the batch's offset
+// - the body, which is the records, zero padding and the end mark, and ends at a multiple of 8 bytes
+//
+// A record has a u32 payload length, a u8 type and one of these payloads:
+// - entry: u64 index, u64 term, data
+// - hard state: u64 term, u64 commit, u8 flag for whether the member voted, vote (UTF-8)
+// - snapshot: u64 index, u64 term, file name (UTF-8)
+//
+// Seeding the checksum makes a batch header invalid at any other position, such as inside a value that holds a copy of
+// a log. The end mark is never zero, so truncation at any byte is detectable. The chain is the body checksum of the
+// previous batch, and reveals a replaced batch or a segment that lost its last batch.
 
 import { crc32c, utf8Text } from '../../runtime/std/index.js'
 
-/** 2: commands may have packed values (lib/runtime/std/packed.ts), which a program that does not know them would give out as they are. */
+/**
+ * Version 2 allows packed values in commands (lib/runtime/std/packed.ts). An older program would return them without
+ * unpacking them.
+ */
 export const formatVersion = 2
 export const sectorBytes = 512
 export const segmentHeaderBytes = 192
@@ -26,7 +33,7 @@ export const batchHeaderBytes = 32
 export const recordHeaderBytes = 5
 export const idBytesMax = 64
 export const batchBytesMax = 256 << 20
-/** A segment is left for the next once it is this long; a batch is never split over two. */
+/** A new segment is started once the current one reaches this size. A batch never spans two segments. */
 export const segmentBytesMax = 64 << 20
 
 export const segmentMagic = [0x4c425761, 0x314c4157] as const
@@ -50,17 +57,17 @@ export interface WalHardState {
   readonly vote: string | null
   readonly commit: number
 }
-/** Says that a snapshot of all entries up to `index` is durable in a file of its own. */
+/** A marker which records that a snapshot of all entries up to `index` is durable in a separate file. */
 export interface WalSnapshot {
   readonly index: number
   readonly term: number
   readonly fileName: string
 }
 export interface SegmentHeader extends WalIdentity {
-  /** Over `formatVersion`: nothing but the identity is as this program knows it. */
+  /** If this is greater than `formatVersion`, only the cluster and member IDs can be interpreted. */
   readonly version: number
   readonly sequence: number
-  /** The entry that was to come next when the segment was begun. */
+  /** The index of the next entry at the time when the segment was started. */
   readonly firstIndex: number
   readonly firstBatch: number
   readonly chain: number
@@ -80,13 +87,13 @@ export function setU64(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, Math.floor(value / 4294967296), true)
 }
 
-/** What exceeds a safe integer is given as infinity, which no check accepts. */
+/** Returns Infinity for a value beyond the safe integer range, so that it fails validation. */
 export function getU64(view: DataView, at: number): number {
   const high = view.getUint32(at + 4, true)
   return high > 0x1fffff ? Number.POSITIVE_INFINITY : high * 4294967296 + view.getUint32(at, true)
 }
 
-/** From a batch's start to its end, of which the last byte is the end mark. */
+/** Returns the total size of a batch, including its header, padding and end mark. */
 export const batchBytes = (recordsLength: number): number => (batchHeaderBytes + recordsLength + 8) & ~7
 
 export const placeSeed = (sequence: number, offset: number): number => (Math.imul(sequence, 0x9e3779b1) ^ offset) >>> 0
@@ -106,7 +113,7 @@ export function writeSegmentHeader(bytes: Uint8Array, header: Omit<SegmentHeader
   bytes[segmentHeaderBytes - 1] = endMark
 }
 
-/** Gives why the header cannot be accepted, as text. */
+/** Returns the header, or an error message if it is invalid. */
 export function readSegmentHeader(bytes: Uint8Array): SegmentHeader | string {
   if (bytes.length < segmentHeaderBytes) return 'the segment header is incomplete'
   const view = viewOf(bytes)
@@ -125,7 +132,7 @@ export function readSegmentHeader(bytes: Uint8Array): SegmentHeader | string {
   }
 }
 
-/** Whose segment that is, by its first bytes. Undefined: they do not say. */
+/** Reads the cluster ID from the first bytes of a segment. Returns undefined if they are not a valid header. */
 export function clusterIdOf(head: Uint8Array): string | undefined {
   const header = readSegmentHeader(head)
   return typeof header === 'string' ? undefined : header.clusterId
@@ -141,7 +148,7 @@ export function writeBatchHeader(view: DataView, bytes: Uint8Array, at: number, 
   view.setUint32(at + 28, crc32c(bytes, at, at + 28, seed), true)
 }
 
-/** Undefined where no batch header of this segment and offset is. */
+/** Returns undefined unless the bytes are a valid batch header for this segment and offset. */
 export function readBatchHeader(view: DataView, bytes: Uint8Array, at: number, sequence: number): BatchHeader | undefined {
   if (at + batchHeaderBytes > bytes.length || view.getUint32(at, true) !== batchMagic) return undefined
   if (view.getUint32(at + 28, true) !== crc32c(bytes, at, at + 28, placeSeed(sequence, at))) return undefined

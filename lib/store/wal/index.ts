@@ -1,4 +1,5 @@
-// wal: the bytes of the replicated log, written and read back. No I/O: the owner saves the bytes and reads the segments.
+// This module encodes and recovers Raft's write-ahead log (WAL). It performs no I/O. The caller writes the bytes and
+// reads the segments.
 
 export type { WalEntry, WalIdentity, WalSnapshot } from './format.js'
 export { clusterIdOf, sectorBytes, segmentHeaderBytes } from './format.js'

@@ -1,19 +1,20 @@
-// Recovery: what the bytes of a log amount to after a crash, and whether they can be trusted.
+// Reads the write-ahead log after a crash and decides whether it can be trusted. Segments are added one by one, so only
+// one is in memory at a time.
 //
-// Segments are given one by one, so that one of them is in memory at a time.
-// Assumed: one save at a time, each durable before the next begins; new segments are zeros; a crash during a save leaves each of
-// its 512-byte sectors written or not, in any combination, or all its bytes up to some byte.
-// Guaranteed:
-// - `clean` and `torn` give exactly the batches before the end, each whole and unchanged.
-// - `torn`: the save during which the member crashed is incomplete, and is dropped; nobody was told that it was durable.
-// - `foreign`: a segment, whole, is of another cluster, of another member or of a later program. Whatever else is wrong, there is
-//   nothing here that this member may cut or replace.
-// - `damaged`: something that was durable has changed. Every change of a batch that another batch or segment follows is found.
-//   In the last batch a change is found too, unless it looks like that crash: a whole sector (or what the batch has of it)
-//   or the end of the batch is zeros.
-//   A log that ends before the place up to which it is known to have been durable is damaged too.
-// Not guaranteed: that nothing was lost behind that place. Zeros there look like a log that ends earlier; no format can tell.
-// Checksums are of 32 bits, so chance forges one in 4 billion damages.
+// Recovery assumes that each save is durable before the next starts, and that new segments are zero-filled. A crash
+// during a save may persist any subset of its 512-byte sectors, or any prefix of its bytes. There are four verdicts:
+// - `clean`: every batch is returned, complete and unchanged.
+// - `torn`: the last save was interrupted, so it is dropped. It was never reported as durable. All earlier batches are
+//   returned, complete and unchanged.
+// - `foreign`: a valid segment belongs to another cluster or member, or has a newer format. This overrides all other
+//   verdicts, and the member must not truncate or replace anything.
+// - `damaged`: durable data has changed, or the log ends before the position that is known to have been durable.
+//
+// Corruption is detected in every batch that is followed by another batch or segment. It is also detected in the last
+// batch, unless it looks like a torn write, with zeros at the batch's end or throughout its part of a sector.
+//
+// Data loss beyond the known durable position can go undetected, because in any format zeros there look like a shorter
+// log. Checksums have 32 bits, so about one in 4 billion corruptions passes by chance.
 
 import { crc32c } from '../../runtime/std/index.js'
 import {
@@ -44,11 +45,14 @@ export interface WalPlace {
   readonly length: number
 }
 export interface WalRecovered {
-  /** After `torn`: cut segment `tail.sequence` to `tail.length`, zero-fill it again, and remove later segments, before appending. */
+  /**
+   * If the log is `torn`, the caller must repair it before appending. It truncates segment `tail.sequence` to
+   * `tail.length`, zero-fills it again, and removes later segments.
+   */
   readonly verdict: 'clean' | 'torn'
   readonly hardState: WalHardState | undefined
   readonly snapshot: WalSnapshot | undefined
-  /** Those after the snapshot, without gaps. */
+  /** The entries after the snapshot, without gaps. */
   readonly entries: readonly WalEntry[]
   readonly tail: WalTail
   readonly segments: readonly { readonly sequence: number; readonly firstIndex: number }[]
@@ -70,10 +74,10 @@ interface Scan {
   readonly replay: Replay
   readonly segments: { sequence: number; firstIndex: number }[]
   tail: WalTail
-  /** Where the last whole batch ends. The tail may lie in an empty segment behind it. */
+  /** The end of the last complete batch. The tail may be further on, in an empty segment. */
   reached?: WalPlace
 }
-/** Where the log ends: as it should, or torn. `otherwise`: the verdict if a later segment is not empty. */
+/** Describes how the log ends. `otherwise` returns the damage to report if a later segment turns out not to be empty. */
 interface End {
   readonly verdict: 'clean' | 'torn'
   readonly otherwise: (later: number) => WalDamaged
@@ -82,7 +86,7 @@ interface End {
 export class Recovery {
   readonly #identity: WalIdentity | undefined
   readonly #scan: Scan = { replay: new Replay(), segments: [], tail: { sequence: 1, length: 0, nextBatch: 1, chain: 0 } }
-  #next = 0 // The sequence that must come next; 0: any.
+  #next = 0 // The expected sequence number of the next segment, or 0 before the first one.
   #end: End | undefined
   #stop: WalDamaged | WalForeign | undefined
 
@@ -90,7 +94,7 @@ export class Recovery {
     this.#identity = identity
   }
 
-  /** Ascending by sequence. Nothing of its bytes is kept. */
+  /** Segments must be added in sequence order. No reference to `bytes` is retained. */
   add({ sequence, bytes }: WalSegment): void {
     const header = readSegmentHeader(bytes)
     const foreign = typeof header === 'string' ? undefined : foreignness(header, this.#identity)
@@ -99,7 +103,7 @@ export class Recovery {
     this.#scan.replay.detach(bytes)
   }
 
-  /** `durable`: the log is known to have reached that far. */
+  /** Returns the verdict. `durable` is a position up to which the log is known to have been synced. */
   finish(durable?: WalPlace): WalRecovered | WalDamaged | WalForeign {
     if (this.#stop !== undefined) return this.#stop
     const { replay, tail, reached } = this.#scan
@@ -125,8 +129,8 @@ export class Recovery {
     const empty = lastNonZero(bytes, 0) < 0
     if (this.#end !== undefined) return empty ? undefined : this.#end.otherwise(sequence)
     if (empty) {
-      // A segment made ahead of its time. What should follow it cannot have been written. The log goes on at the start of
-      // it: what precedes the last segment cannot be cut or appended to.
+      // This segment was preallocated, so all later ones must be empty too. Writing continues at its start, because
+      // only the last segment can be truncated or appended to.
       scan.tail = { ...scan.tail, sequence, length: 0 }
       const otherwise = (later: number): WalDamaged => damaged(sequence, 0, `the segment is empty and segment ${later} is not`)
       this.#end = { verdict: 'clean', otherwise }
@@ -168,13 +172,13 @@ function readSegment(scan: Scan, sequence: number, bytes: Uint8Array, header: Se
     withoutHeaderAlone(scan)
     return end
   }
-  // The first batch is lost as a whole, sectors and all, while the header of the same save is there.
+  // A header without any batch is a torn write, because the header and the first batch are saved together.
   const lost = scan.tail.length === segmentHeaderBytes
   withoutHeaderAlone(scan)
   return lost ? torn(sequence, segmentHeaderBytes, 'the segment has lost its batches') : undefined
 }
 
-/** The segment's header came with its first batch: without the batch, the segment begins anew. */
+/** A segment's header is written with its first batch, so a segment without a batch is rewritten from the start. */
 function withoutHeaderAlone(scan: Scan): void {
   if (scan.tail.length !== segmentHeaderBytes) return
   scan.tail = { ...scan.tail, length: 0 }
@@ -198,7 +202,7 @@ function misfitOf(scan: Scan, header: SegmentHeader, sequence: number): string |
   return header.chain === chain ? undefined : 'the segment does not continue the one before'
 }
 
-/** Reads the batch at the tail and moves the tail behind it. `last` is the segment's last byte that is not zero. */
+/** Reads the batch at the tail and advances the tail past it. `last` is the offset of the segment's last non-zero byte. */
 function readBatch(scan: Scan, view: DataView, bytes: Uint8Array, last: number): 'torn' | WalDamaged | undefined {
   const { sequence, length: at, nextBatch, chain } = scan.tail
   const header = readBatchHeader(view, bytes, at, sequence)
@@ -225,7 +229,7 @@ function accept(scan: Scan, bytes: Uint8Array, at: number, end: number, header: 
   return undefined
 }
 
-/** The header lies within the first sector: it is there, or that sector is zeros, or the write stopped within it. */
+/** The header fits in the first sector, so a torn write either left that sector zeroed or stopped inside the header. */
 function isTornSegmentHeader(bytes: Uint8Array): boolean {
   return bytes.length < segmentHeaderBytes || lastNonZero(bytes, 0) < segmentHeaderBytes || isZero(bytes, 0, sectorBytes)
 }
@@ -238,7 +242,7 @@ function isTornBody(bytes: Uint8Array, at: number, end: number): boolean {
   return end > bytes.length || bytes[end - 1] === 0 || hasLostSector(bytes, at, end)
 }
 
-/** Whether a sector, or what of it lies behind `start`, is zeros, among those that overlap `[start, end)`. */
+/** Whether any sector that overlaps `[start, end)` is all zeros, ignoring the bytes before `start`. */
 function hasLostSector(bytes: Uint8Array, start: number, end: number): boolean {
   for (let from = start; from < end; ) {
     const to = (Math.floor(from / sectorBytes) + 1) * sectorBytes
@@ -248,7 +252,7 @@ function hasLostSector(bytes: Uint8Array, start: number, end: number): boolean {
   return false
 }
 
-/** Whether a batch numbered `atLeast` or higher begins anywhere from `from` on. */
+/** Whether a batch numbered `atLeast` or higher starts at or after offset `from`. */
 function hasBatch(bytes: Uint8Array, from: number, sequence: number, atLeast: number): boolean {
   const view = viewOf(bytes)
   for (let at = from; at + batchHeaderBytes <= bytes.length; at += 8) {

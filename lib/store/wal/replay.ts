@@ -1,4 +1,4 @@
-// Replay: what the records of a log, in their order, amount to.
+// Replays the records of the write-ahead log in order, to rebuild the hard state, the latest snapshot marker and the entries.
 
 import { releasableBytes, utf8Text } from '../../runtime/std/index.js'
 import { getU64, recordHeaderBytes, recordType, viewOf, type WalEntry, type WalHardState, type WalSnapshot } from './format.js'
@@ -13,7 +13,10 @@ export class Replay {
   /** Entries up to this index were not in the segments; a snapshot must cover them. */
   #missingUpTo = 0
 
-  /** Gives what is wrong with the records, if anything; the checksum was right, so this is a bug of whoever wrote them. */
+  /**
+   * Applies the records of a batch, and returns an error message if they are invalid. The checksum has already been
+   * verified, so an error means a bug in the writer.
+   */
   batch(bytes: Uint8Array, start: number, end: number, records: number): string | undefined {
     const view = viewOf(bytes)
     let at = start
@@ -50,7 +53,7 @@ export class Replay {
     })
   }
 
-  /** To be asked once all batches are in. */
+  /** Call this after the last batch. It returns an error message if entries are missing. */
   finish(): string | undefined {
     const base = this.snapshot?.index ?? 0
     const last = this.entries.at(-1)?.index ?? base
@@ -81,18 +84,19 @@ export class Replay {
     }
   }
 
-  /** Raft §5.3: an entry replaces the one of the same index and all that follow it. */
+  /** An entry replaces the entry with the same index and all that follow it (Raft §5.3). */
   #entry(entry: WalEntry): string | undefined {
     const base = this.snapshot?.index ?? 0
     if (entry.index <= base) return `entry ${entry.index} is written after a snapshot that covers it`
     const first = this.entries[0]?.index ?? base + 1
     const last = first + this.entries.length - 1
     if (entry.index > last + 1) {
-      // The segments before were removed; the snapshot that allowed it is marked further on.
+      // The earlier segments were removed. The marker of the snapshot that covers them comes later in the log.
       this.entries = [entry]
       this.#missingUpTo = entry.index - 1
     } else if (entry.index < first) {
-      // It replaces entries of segments that were removed, and all that was read so far: what is missing ends before it.
+      // This entry overwrites one from a removed segment, and with it everything read so far. Only the entries before
+      // it are still missing.
       this.entries = [entry]
       this.#missingUpTo = entry.index - 1
     } else {
@@ -102,7 +106,7 @@ export class Replay {
     return undefined
   }
 
-  /** Raft §7: what the snapshot covers goes; what follows stays if the snapshot is of the same log. */
+  /** Discards the entries that the snapshot covers. Later entries are retained unless the log conflicts with the snapshot (Raft §7). */
   #marker(snapshot: WalSnapshot): void {
     if (this.snapshot !== undefined && snapshot.index < this.snapshot.index) return
     this.snapshot = snapshot

@@ -1,8 +1,10 @@
-// WalWriter: turns what Raft wants saved into the bytes of one save. It knows where in which segment they go and touches no disk.
+// Encodes the state that Raft needs saved, and tracks the segment and offset where the bytes belong. It performs no
+// I/O.
 //
-// Guarantee: the bytes of one `encode` are one batch, which `recover` gives back whole or not at all. Every segment begins with
-// the hard state and the last snapshot marker, so that older segments can be removed.
-// Not guaranteed: anything, if a save is begun before the one before it is durable, or if a failed save is followed by another.
+// Each call to `encode` produces one batch, which recovery returns completely or not at all. Every segment starts with
+// the hard state and the latest snapshot marker, so that older segments can be removed.
+//
+// These guarantees hold only if each save is durable before the next starts, and no save follows a failed one.
 
 import { assert, crc32c } from '../../runtime/std/index.js'
 import {
@@ -25,19 +27,25 @@ import {
   writeSegmentHeader
 } from './format.js'
 
-/** A hard state that commits entries or a snapshot belongs in their batch or a later one: recovery checks it. */
+/**
+ * The contents of one save. A commit index must not be saved in an earlier batch than the entries or snapshot that it
+ * covers. Recovery checks this.
+ */
 export interface WalBatch {
   readonly entries?: readonly WalEntry[]
   readonly hardState?: WalHardState | undefined
   readonly snapshot?: WalSnapshot | undefined
 }
-/** To be appended to segment `sequence`, whose length is `offset` so far (0: a new segment), in one write and one sync. */
+/**
+ * The bytes to append to segment `sequence`, in one write and one sync. `offset` is the segment's current length, which
+ * is 0 for a new segment.
+ */
 export interface WalSave {
   readonly sequence: number
   readonly offset: number
   readonly bytes: Uint8Array
 }
-/** Where a log ends, and what a writer must know to go on from there. Given by `recover`. */
+/** The end of a log, with the state that a writer needs to continue from there. Recovery returns it. */
 export interface WalTail {
   readonly sequence: number
   readonly length: number
@@ -62,7 +70,7 @@ export class WalWriter {
   #snapshot: WalSnapshot | undefined
   #vote = { text: '', bytes: nothing }
 
-  /** For a new log, `emptyTail` and no state; otherwise what `recover` gave. */
+  /** For a new log, omit `tail` and `state`. Otherwise pass the results of recovery. */
   constructor(options: WalWriterOptions, tail: WalTail = emptyTail, state: WalBatch = {}) {
     this.#options = options
     this.#tail = tail
@@ -117,7 +125,10 @@ export class WalWriter {
   }
 }
 
-/** The segments that hold nothing needed once a snapshot up to `snapshotIndex` is durable and marked. Ascending by sequence. */
+/**
+ * Returns the segments that can be deleted once a snapshot at `snapshotIndex` is durable and its marker is saved.
+ * `segments` must be in sequence order.
+ */
 export function removableSegments(segments: readonly { sequence: number; firstIndex: number }[], snapshotIndex: number): number[] {
   let kept = segments.length - 1
   while (kept > 0 && (segments[kept] as { firstIndex: number }).firstIndex > snapshotIndex + 1) kept--
@@ -133,7 +144,10 @@ function measure(batch: WalBatch, vote: Uint8Array, fileName: Uint8Array): numbe
   return length
 }
 
-/** The snapshot marker comes first: entries of the same batch follow it in the log (Raft §7, a follower that got a snapshot). */
+/**
+ * The snapshot marker is written first, because a follower can receive a snapshot and the entries after it in the same
+ * batch (Raft §7).
+ */
 function writeRecords(view: DataView, bytes: Uint8Array, start: number, batch: WalBatch, vote: Uint8Array, fileName: Uint8Array): number {
   let at = start
   let records = 0

@@ -6,7 +6,7 @@ import { join, sep } from 'node:path'
 import { cachedFolder } from '../cached-folder.js'
 import { goEdits, goFiles, goReleases } from './go-sources.js'
 
-/** What `go env` reports. */
+/** The values that `go env` reports. */
 export interface GoToolchain {
   readonly GOVERSION: string
   readonly GOROOT: string

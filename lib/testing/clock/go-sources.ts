@@ -2,7 +2,10 @@
 //
 // lib/cluster/control/follower.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
 
-/** The releases that upstream supports. The code below uses internals of the runtime, so test each new release before you add it. */
+/**
+ * The releases that the Go project supports. The code below uses internals of the Go runtime, so test each new release
+ * before you add it.
+ */
 export const goReleases = ['1.26', '1.27']
 
 export interface GoEdit {
@@ -24,7 +27,8 @@ export const goEdits: readonly GoEdit[] = [
   append('internal/poll/fd_unix.go', 'func (fd *FD) Read(p []byte) (int, error) {', countsTransfer),
   append('internal/poll/fd_unix.go', 'func (fd *FD) Write(p []byte) (int, error) {', countsTransfer),
   { file: 'net/http/client.go', old: 'resp, err = rt.RoundTrip(req)', replacement: 'resp, err = kabukiRoundTrip(rt, req)' },
-  // The API server checks and issues certificates in real time, and envtest's last only a week.
+  // TLS must use real time, because the API server issues and checks certificates in real time, and envtest's
+  // certificates are valid for only a week.
   { file: 'crypto/tls/common.go', old: 't = time.Now\n', replacement: 't = kabukiRealNow\n' },
   append('testing/testing.go', 'm.timer = time.AfterFunc(*timeout, func() {', 'if kabukiPostponed(m, deadline) { return }')
 ]

@@ -9,14 +9,14 @@ import { dueTimes, move, nowMs, real, replaceTimers } from './node-timers.js'
 
 const commandBytes = 32
 const duesMax = 512
-/** A request without a response after this long is a long poll, or lost. */
+/** A request that has no response after this long is assumed to be a long poll or lost, and stops counting as work. */
 const requestMsMax = 2_000
 /** The names that `process.getActiveResourcesInfo` gives to work in progress. */
 const work = /^(Immediate|FSReq|Get\w+InfoReq|ConnectWrap|CloseReq)/
 
 /** The real time at which each HTTP request without a response began. */
 const requests = new Map<unknown, number>()
-/** Each open connection, with its bytes at the last move and the time since when they have not changed. */
+/** For each open connection, its byte count when the clock was last moved, and the time since which that count has not changed. */
 const sockets = new Map<Socket, { bytes: number; sinceMs: number }>()
 let closedTransfers = 0
 
@@ -45,7 +45,10 @@ function isIdle(): boolean {
   return requests.size === 0 && !process.getActiveResourcesInfo().some(name => work.test(name))
 }
 
-/** `socket.setTimeout` uses an internal timer of Node, which cannot be moved. */
+/**
+ * Emits the socket timeouts that are due. `socket.setTimeout` uses an internal timer of Node, which does not follow the
+ * moved clock.
+ */
 function timeOutSockets(byMs: number): void {
   for (const [socket, seen] of sockets) {
     if (seen.bytes !== bytesOf(socket)) Object.assign(seen, { bytes: bytesOf(socket), sinceMs: nowMs() - byMs })
@@ -63,7 +66,7 @@ async function obey(command: Buffer): Promise<string> {
     timeOutSockets(byMs)
     return 'moved'
   }
-  // In two turns of the event loop, the program reads all that has arrived.
+  // Two turns of the event loop let the program read all data that has arrived.
   await nextTurn()
   await nextTurn()
   const now = nowMs()
@@ -72,7 +75,7 @@ async function obey(command: Buffer): Promise<string> {
   return ['idle', transfers(), Math.floor(now), ...dues.slice(0, duesMax).map(Math.ceil)].join(' ')
 }
 
-/** Resolves when the program has the cluster's time, or if no cluster listens. */
+/** Resolves once the program has received the cluster's time, or if no cluster listens on the socket. */
 function follow(path: string): Promise<void> {
   const cluster = connect(path)
   replaceTimers()

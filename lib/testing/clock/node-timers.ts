@@ -10,7 +10,7 @@ export const real = { setTimeout, clearTimeout, nowMs: performance.now.bind(perf
 
 const delayMsMax = 2 ** 31 - 1
 const pending = new Map<number, Timer>()
-let lastId = 2 ** 40 // Above the ids of Node's own timers.
+let lastId = 2 ** 40 // Our timer ids start above those of Node's own timers.
 let skippedMs = 0
 let aheadMs = 0
 
@@ -24,7 +24,7 @@ export function move(newAheadMs: number, byMs: number): void {
   if (byMs > 0) for (const timer of [...pending.values()].sort((a, b) => a.dueMs - b.dueMs)) timer.arm()
 }
 
-/** Has the methods of Node's `Timeout`. */
+/** A timer that follows the moved clock. It has the same methods as Node's `Timeout`. */
 class Timer {
   dueMs = 0
   readonly #id = ++lastId
@@ -37,7 +37,7 @@ class Timer {
 
   constructor(callback: (...args: unknown[]) => void, delay: unknown, args: unknown[], repeats: boolean) {
     if (typeof callback !== 'function') real.setTimeout(callback) // Throws Node's own error.
-    // The callback keeps its asynchronous context, although a move arms the timer again from another one.
+    // Binding preserves the callback's async context when moving the clock re-arms the timer from a different context.
     this.#callback = AsyncResource.bind(() => callback.apply(this, args))
     this.#delayMs = Number(delay) >= 1 && Number(delay) <= delayMsMax ? Number(delay) : 1
     this.#repeats = repeats

@@ -21,7 +21,7 @@ function head(name: string, bytes: number): Buffer {
   const octal = (value: number, digits: number): string => `${value.toString(8).padStart(digits, '0')}\0`
   block.write(name, 0)
   block.write(`${octal(0o755, 7)}${octal(0, 7)}${octal(0, 7)}${octal(bytes, 11)}${octal(0, 11)}`, 100)
-  block.write(' '.repeat(8), checksumAt) // The sum counts itself as spaces.
+  block.write(' '.repeat(8), checksumAt) // The checksum is computed with its own field filled with spaces.
   block.write('0', 156)
   block.write('ustar\x0000', 257)
   const sum = block.reduce((total, byte) => total + byte, 0)

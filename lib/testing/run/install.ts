@@ -23,7 +23,7 @@ interface Hook {
 }
 
 const rbac = 'rbac.authorization.k8s.io'
-const aggregationTimeoutMs = 5_000 // A selector may match no role at all.
+const aggregationTimeoutMs = 5_000 // The wait for an aggregated role's rules is limited, because its selector may match no role at all.
 
 /** Resolves to the group's roles once the CRDs are served. An error names the file and the object that the API rejected. */
 export async function install(
@@ -38,7 +38,8 @@ export async function install(
   const others = objects.filter(one => !isWebhook(one))
   await defineAll(client, others, address)
   const roles = grants && (await bind(client, grants, group))
-  await defineAll(client, objects.filter(isWebhook), address) // Last, because they reject requests until the program runs.
+  // Webhooks are installed last, because they reject requests until the program runs.
+  await defineAll(client, objects.filter(isWebhook), address)
   return roles
 }
 

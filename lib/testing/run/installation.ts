@@ -39,7 +39,7 @@ export interface InstallOptions {
 
 export interface Installation {
   readonly namespace: string
-  /** In the order in which they are applied. `source` names the option and the file. */
+  /** The objects to install, in the order in which they are applied. `source` names the option and the file. */
   readonly objects: readonly Sourced[]
   /** Undefined if the program runs as an administrator. */
   readonly grants: readonly Grant[] | undefined
@@ -60,7 +60,7 @@ const wanted = {
   webhooks: { kinds: webhookKinds, text: 'webhook configuration' }
 }
 const namespaceForm = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
-const configDepthMax = 4 // Enough for config/components/crd/bases/shops.yaml.
+const configDepthMax = 4 // This is deep enough for a path such as config/components/crd/bases/shops.yaml.
 
 /** Throws an Error that names the option and the file. */
 export function readInstallation(options: InstallOptions): Installation {
@@ -71,7 +71,7 @@ export function readInstallation(options: InstallOptions): Installation {
   const [crds, rbac] = [ofOption('crds'), ofOption('rbac')]
   const read = [...crds, ...rbac, ...ofOption('webhooks')]
   const project = projectAround([options.rbac ?? [], options.crds ?? []].flat())
-  // ENABLE_WEBHOOKS is how kubebuilder's main.go is told to serve none.
+  // ENABLE_WEBHOOKS=false tells kubebuilder's main.go not to serve webhooks.
   const mayHaveWebhooks = options.webhooks === undefined && options.env?.ENABLE_WEBHOOKS !== 'false'
   if (mayHaveWebhooks && !read.some(({ object }) => isOf(webhookKinds)(object)))
     read.push(...readOption('webhooks', project.webhooks, files))
@@ -104,7 +104,7 @@ function readOption(option: keyof typeof wanted, given: Manifests | undefined, k
   })
   for (const one of read) refuseMalformed(one)
   const { kinds, text } = wanted[option]
-  // No roles at all would be a program that may do nothing.
+  // An empty `rbac` list is also an error, because the program would have no permissions at all.
   if ((list.length > 0 || (option === 'rbac' && given !== undefined)) && !read.some(({ object }) => isOf(kinds)(object)))
     throw new Error(`${option}: there is no ${text} in ${list.filter(one => typeof one === 'string').join(', ') || 'the given objects'}`)
   return read
@@ -122,7 +122,7 @@ function refuseMalformed({ source, object }: Sourced): void {
   }
 }
 
-/** Where its manifests put the operator. */
+/** Returns the namespace in which the manifests place the operator. */
 function namespaceIn(objects: readonly KubernetesObject[]): string | undefined {
   const ofKinds = (kinds: readonly string[]) => objects.filter(isOf(kinds)).map(({ metadata }) => metadata.namespace)
   const ofSubjects = objects.flatMap(subjectsOf).map(({ namespace }) => namespace)
@@ -135,7 +135,7 @@ interface Project {
   readonly variables?: readonly string[]
 }
 
-/** What `make deploy` would add, if one of these paths lies in a kubebuilder project's `config`. */
+/** Returns the settings that `make deploy` would add, if one of the paths is inside a kubebuilder project's `config`. */
 function projectAround(given: readonly (string | KubernetesObject)[]): Project {
   const above = (path: string, left: number): readonly string[] => (left === 0 ? [] : [dirname(path), ...above(dirname(path), left - 1)])
   const folders = given.flatMap(one => (typeof one === 'string' ? above(resolve(one), configDepthMax) : []))

@@ -18,7 +18,7 @@ export const installedKinds: readonly string[] = [
 
 const namespacedKinds = ['ServiceAccount', 'ConfigMap', 'Secret', 'Service', 'Role', 'RoleBinding', ...workloadKinds]
 
-/** kubebuilder writes this where kustomize is to put the namespace. */
+/** kubebuilder writes this placeholder, which kustomize replaces with the real namespace. */
 export const namespacePlaceholder = 'system'
 
 export interface Subject {

@@ -11,7 +11,7 @@ import type { KubernetesObject } from '../client.js'
 import { type Customize, documentsOf } from '../manifest-files.js'
 import { installedKinds, isOf, moved, namespacePlaceholder, webhookKinds } from './kinds.js'
 
-/** All but the selectors are regular expressions. */
+/** Selects the objects that a patch applies to. All fields except the selectors are regular expressions. */
 interface Target {
   readonly group?: string
   readonly version?: string
@@ -62,7 +62,7 @@ function patchesOf(listed: string | Listed, folder: string): readonly { readonly
   })
 }
 
-/** A patch that chooses by labels or annotations is left out, since those that kustomize adds are not there. */
+/** A patch that selects by labels or annotations is skipped, because we do not add the labels and annotations that kustomize would. */
 function isTarget(object: KubernetesObject, target: Target): boolean {
   if (!isOf(installedKinds)(object) || (target.labelSelector ?? target.annotationSelector) !== undefined) return false
   const [version, group] = object.apiVersion.split('/').reverse()

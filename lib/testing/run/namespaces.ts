@@ -13,10 +13,10 @@ import { webhookFolder } from './webhook-relay.js'
 const toolPath = `${process.env.PATH ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`
 const tool = (name: string): string => executable(name, toolPath, '/') ?? name
 const probeTimeoutMs = 30_000
-/** Root needs no user namespace, and would lose rights to files by one. */
+/** We first try without a user namespace. Root does not need one, and would lose file permissions inside it. */
 const userFlags: readonly (readonly string[])[] = [[], ['--map-root-user']]
 
-/** The first of these command prefixes under which `true` runs on this machine. */
+/** Returns the first of these command prefixes under which `true` runs on this machine. */
 async function working(choices: readonly (readonly string[])[]): Promise<readonly string[] | undefined> {
   if (process.platform !== 'linux') return undefined
   for (const [program = '', ...words] of choices) {
@@ -28,7 +28,7 @@ async function working(choices: readonly (readonly string[])[]): Promise<readonl
 
 // The files --------------------------------------------------------------------------------------------
 
-/** Its arguments: the path of `mount`, pairs of source and mount point, `--`, and a command. */
+/** The script's arguments are the path of `mount`, pairs of source and mount point, `--`, and a command. */
 const mountScript = 'mount=$1; shift; while [ "$1" != -- ]; do "$mount" -n --rbind "$1" "$2" || exit; shift 2; done; shift; exec "$@"'
 
 /**
@@ -56,7 +56,10 @@ export async function asInPod(
   }
 }
 
-/** The words that follow those of `asInPod`, whose shell drops variables with names such as `log.level`. */
+/**
+ * Returns an `env` command to put after the prefix from `asInPod`. It restores variables with names such as
+ * `log.level`, which the shell in that prefix drops.
+ */
 export function restoring(env: Readonly<Record<string, string>>): readonly string[] {
   const dropped = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name))
   return dropped.length === 0 ? [] : [tool('env'), '--', ...dropped.map(([name, value]) => `${name}=${value}`)]
@@ -128,7 +131,7 @@ const outsideScript = `
     process.send(0)
   })`
 
-/** Creates a network with only the API in it, at its usual address. `connect` works only with `isCalled`. */
+/** Creates a network in which only the API is reachable, at its usual address. `connect` works only if `isCalled` is true. */
 export async function ownNetwork(apiPort: number, isCalled: boolean): Promise<Network> {
   const words = await isolatingWords()
   if (words === undefined) throw new Error('isolate: requires Linux, `unshare`, `nsenter`, `ip` and permission to create namespaces')
@@ -141,7 +144,7 @@ export async function ownNetwork(apiPort: number, isCalled: boolean): Promise<Ne
   try {
     const handed = firstMessage(inside).then(server => outside.send(0, server as Server, () => (server as Server).close()))
     await Promise.all([handed, firstMessage(outside)])
-    // A namespace lasts while somebody has it open, and can be entered by that file.
+    // An open file descriptor keeps a namespace alive, and lets `nsenter` enter it.
     const names = words.includes('--map-root-user') ? ['net', 'user'] : ['net']
     for (const name of names) held.push(openSync(`/proc/${inside.pid}/ns/${name}`, 'r'))
     const entering = names.map((name, at) => `--${name}=/proc/${process.pid}/fd/${held[at]}`)
@@ -156,14 +159,14 @@ export async function ownNetwork(apiPort: number, isCalled: boolean): Promise<Ne
   }
 }
 
-/** It ends when its channel to this process closes. */
+/** The child process exits when its IPC channel to this process closes. */
 function startScript(before: readonly string[], script: string, port: number): ChildProcess {
   const text = `const net = require('node:net'), port = ${port}; process.on('disconnect', () => process.exit()); ${script}`
   const [program = '', ...words] = [...before, process.execPath, '-e', text]
   return spawn(program, words, { detached: true, env: {}, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
 }
 
-/** Resolves to the socket that came with it. */
+/** Waits for the child's first message, and resolves to the socket attached to it. */
 const firstMessage = (child: ChildProcess): Promise<unknown> =>
   new Promise((resolve, reject) => {
     child.once('message', (_, socket) => resolve(socket)).on('error', reject)

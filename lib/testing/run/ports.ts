@@ -23,7 +23,7 @@ function familyOf(pid: number): readonly number[] {
 const namesIn = (folder: string): readonly string[] => orElse([], () => readdirSync(folder))
 const textOf = (path: string): string => orElse('', () => readFileSync(path, 'latin1'))
 
-/** A process may end at any moment, and its files with it. */
+/** Returns a fallback if the read fails. A process may exit at any moment, which removes its files in /proc. */
 function orElse<V>(absent: V, read: () => V): V {
   try {
     return read()

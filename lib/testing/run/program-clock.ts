@@ -14,7 +14,7 @@ export interface ClockHost {
 }
 
 const lookMs = 25
-/** A program connects before it runs its own code, so this is only for one that sends no request. */
+/** A program connects to the clock before its first request, so this timeout only matters for a program that sends no request. */
 const connectMsMax = 10_000
 
 /** The error's name is `ClockError`. */
@@ -41,7 +41,7 @@ export class ProgramClock {
     this.#socket = join(folder, 'clock')
   }
 
-  /** Unless the clock was asked for, a program that cannot get it keeps real time. */
+  /** If the clock is unavailable, the program uses real time. That is an error only if the user requested the clock. */
   async offer(group: string, relays: readonly number[]): Promise<void> {
     const { isWanted, ask } = this.#host
     if (isWanted === false) return

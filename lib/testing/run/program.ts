@@ -28,13 +28,13 @@ export const replicaOptionTypes: OptionTypes = { start: 'boolean', onExit: 'func
 /** A cluster's programs that are not stopped, each with the pids of the processes that relay its requests. */
 export type Programs = Map<Program, readonly number[]>
 
-/** What a program and its replicas share. */
+/** The configuration that a program and its replicas share. */
 export interface Template {
-  /** These and the values of `env` may contain placeholders. */
+  /** The program and its arguments. These and the values of `env` may contain placeholders. */
   readonly words: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string
-  /** Validates another command, and returns its words. */
+  /** Validates another command, and returns it with the program's path resolved. */
   wordsOf(command: readonly string[]): readonly string[]
   readonly group: string
   readonly namespace: string
@@ -46,7 +46,7 @@ export interface Template {
   readonly relay: WebhookRelay | undefined
   readonly programs: Programs
   readonly clock: ClockHost
-  /** A new user, the text of its kubeconfig, and with `inCluster` the files of its service account. */
+  /** Creates a user. Returns its name, the text of its kubeconfig and, with `inCluster`, the files of its service account. */
   identity(): Promise<{ readonly user: string; readonly kubeconfig: string; readonly login: Readonly<Record<string, string>> | undefined }>
   network(): Promise<Network>
   freeLeases(user: string): Promise<number>
@@ -54,7 +54,7 @@ export interface Template {
 
 const logLengthMax = 1 << 20
 const exitsMax = 1_000
-/** Some clients look only there. */
+/** Some clients ignore KUBECONFIG and only read this path under HOME. */
 const kubeconfigFile = '.kube/config'
 const placeholder = /\{(port|dir|kubeconfig|namespace)\}/g
 
@@ -88,11 +88,11 @@ export class Program {
   #isPaused = false
   #log = ''
   #exits: readonly Exit[] = []
-  /** The end of the queue in which starts and kills wait for each other. */
+  /** The tail of the promise chain that serializes starts and kills. */
   #turn: Promise<unknown> = Promise.resolve()
   #stopped: Promise<void> | undefined
 
-  /** Cleans up before it rejects. */
+  /** Creates a program. If that fails, it cleans up before it rejects. */
   static async of(template: Template, { start = true, onExit }: ReplicaOptions): Promise<Program> {
     const identity = await template.identity()
     const program = new Program(template, identity, onExit)
@@ -156,7 +156,8 @@ export class Program {
 
   /** Simulates a crash: sends SIGKILL and leaves the Leases in place. Resolves when the process has exited. */
   kill(): Promise<void> {
-    const killed = this.#kill() // At once: the caller may hold one of its requests.
+    // Kill immediately instead of waiting in the queue, because the caller may be holding one of the program's requests.
+    const killed = this.#kill()
     return this.#inTurn(() => killed.then(() => this.#kill()))
   }
 
@@ -282,7 +283,7 @@ export class Program {
     await this.#process?.ended
   }
 
-  /** As in a new container, the files of the last process are gone. */
+  /** Recreates the program's folder. As in a new container, the files of the previous process are gone. */
   #renewFolder(): void {
     rmSync(this.dir, { recursive: true, force: true })
     for (const [name, text] of Object.entries(this.#files)) {

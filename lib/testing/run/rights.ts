@@ -10,7 +10,7 @@ export interface Grant {
   readonly namespace?: string
 }
 
-/** kubebuilder writes these for the operator's users. */
+/** Matches the roles that kubebuilder generates for the operator's users. */
 const sampleName = /(^|[-_])(admin|editor|viewer)([-_]role)?$|metrics-reader$/
 
 /**

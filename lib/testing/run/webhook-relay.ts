@@ -24,8 +24,8 @@ export const webhookPortDefault = 9443
 export const webhookFolder = 'k8s-webhook-server'
 const retryMs = 50
 const handshakeTimeoutMs = 2_000
-const noteAfterMs = 5_000 // Before the 10 s that a call usually has.
-const waitMaxMs = 30_000 // No webhook may take longer.
+const noteAfterMs = 5_000 // We warn before the default webhook timeout of 10 s expires.
+const waitMaxMs = 30_000 // This is the maximum timeout that Kubernetes allows for a webhook.
 
 export class WebhookRelay {
   readonly backends = new Set<Backend>()
@@ -88,7 +88,7 @@ export class WebhookRelay {
     return undefined
   }
 
-  /** Resolves to the port if what listens there shows a certificate of this cluster. */
+  /** Resolves to the port if the server on it presents a certificate issued by this cluster. */
   async #verify(backend: Backend, port: number): Promise<number> {
     const socket = await backend.connect(port)
     if (socket === undefined) throw new Error('nobody listens')

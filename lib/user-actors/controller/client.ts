@@ -101,13 +101,16 @@ export class ControllerClient {
   }
 }
 
-/** Without a name the request would be for the whole collection. */
+/** Throws if the name is missing, because the request would then apply to the whole collection. */
 function nameIn({ namespaced }: Resource, named: Partial<Name> | undefined): { readonly namespace?: string; readonly name: string } {
   if (typeof named?.name !== 'string' || named.name === '') throw failure('BadRequest', 'the object needs a name')
   return { ...(namespaced && { namespace: named.namespace || 'default' }), name: named.name }
 }
 
-/** With its namespace and its owner. The garbage collector would delete an object whose owner is in another namespace. */
+/**
+ * Returns the object with its namespace and owner reference set. An owner in another namespace is rejected, because the
+ * garbage collector would delete the object.
+ */
 function placed({ namespaced }: Resource, object: KubernetesObject, options: NonNullable<Owned>): ApiObject {
   refuseOthers(options, 'owner')
   const owner = options.owner as ApiObject | undefined

@@ -7,7 +7,7 @@ const ruleFields = ['apiGroups', 'resources', 'verbs']
 const kindExample = "{ apiVersion: 'apps/v1', kind: 'Deployment' }"
 const ruleExample = "{ apiGroups: [''], resources: ['configmaps'], verbs: ['create'] }"
 
-/** Throws an Error that says what to write. */
+/** If the definition is invalid, throws an error that tells the user how to fix it. */
 export function checkedController(exported: unknown): Controller {
   const fault = faultOf(exported)
   if (fault !== undefined) throw new Error(fault)

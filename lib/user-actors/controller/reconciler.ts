@@ -13,13 +13,16 @@ import { ControllerClient, type Name } from './client.js'
 import { checkedController, isRecord } from './definition.js'
 
 const methods = ['get', 'list', 'create', 'apply', 'update', 'updateStatus', 'delete'] as const satisfies readonly (keyof Client)[]
-/** A read of the cache does not end the turn: a loop that waits for it to change would hold the thread for ever. */
+/**
+ * The limit on client calls in one `reconcile`. A cached read does not end the turn, so a loop that polls the cache
+ * would block the thread forever.
+ */
 const callsMax = 10_000
 const lineCharsMax = 1_000
 
 const waitRule = 'A controller can only wait with `yield* client.…`: to continue later, return { requeueAfterMs }'
 const flowRule = 'Write `*reconcile(ctx, request)`, and `yield*` before each call of the client'
-/** The rules that tell the actors of a system to use what a controller does not have. */
+/** Some rule messages recommend features that only the actors of a system have. These are their replacements for controllers. */
 const reworded: readonly (readonly [string, string])[] = [
   [rules.timers, waitRule],
   [rules.returns, waitRule],
@@ -28,7 +31,7 @@ const reworded: readonly (readonly [string, string])[] = [
   [rules.host, 'A controller can only access the API, through ctx.client']
 ]
 
-/** What the user's flow yields. The reconciler performs it, outside the user's code. */
+/** A client call, as yielded by the user's flow. The reconciler performs it outside the user's code. */
 class Call {
   readonly method: string
   readonly flow: () => Flow<unknown>
@@ -44,16 +47,19 @@ export class Reconciler {
   readonly #controller: Controller
   readonly #queue: WorkQueue
   readonly #context: Parameters<Controller['reconcile']>[0]
-  /** Calls that the user's code has made and not waited for yet. Without `yield*` nothing would be sent, and nobody would know. */
+  /**
+   * The client calls that the user's code has created but not yet waited for. A call that lacks `yield*` is never sent,
+   * which would otherwise go unnoticed.
+   */
   readonly #unsent = new Set<Call>()
 
-  /** `watched`: the resource of `for`, then those of `owns`. */
+  /** `watched` lists the resource of the controller's `for`, followed by the resources of its `owns`. */
   constructor(scope: ControllerScope, compiled: Compiled, watched: readonly Resource[]) {
     const log = (text: string): void => scope.ctx.log('log', { text: String(text).slice(0, lineCharsMax) })
     this.#scope = scope
     this.#instance = new Instance(compiled, log)
     this.#controller = checkedController(this.#instance.exported)
-    // With one worker, the cache shows each call what all calls before it wrote.
+    // With a single worker, each `reconcile` sees the writes of all earlier ones in the cache.
     this.#queue = scope.loop({ workers: 1, reconcile: key => this.#reconcile(key) })
     const informers = watched.map(resource => scope.informer({ resource }))
     for (const [at, informer] of informers.entries()) this.#follow(informer, at === 0 ? undefined : watched[0])
@@ -125,7 +131,7 @@ export class Reconciler {
   }
 }
 
-/** Performs the call. Returns how the user's flow goes on: with the answer, or with the failure thrown where it waits. */
+/** Performs a client call. Returns a function that resumes the user's flow with the result, or throws the error into it. */
 function* resumption(flow: Generator<unknown, unknown>, call: Call): Flow<() => IteratorResult<unknown, unknown>> {
   try {
     const value = yield* call.flow()
@@ -139,7 +145,7 @@ function* resumption(flow: Generator<unknown, unknown>, call: Call): Flow<() => 
 function requeueMsOf(who: string, result: unknown): number | undefined {
   if (result === undefined) return undefined
   const afterMs = isRecord(result) && Object.keys(result).length === 1 ? result.requeueAfterMs : undefined
-  // Without any wait it would be called again in the same turn, for ever.
+  // With a delay of zero, `reconcile` would be called again in the same turn, forever.
   if (typeof afterMs === 'number' && afterMs >= 1 && Number.isFinite(afterMs)) return afterMs
   throw new Error(`${who} returned an invalid result. Return nothing, or { requeueAfterMs } with a value of 1 or more.`)
 }

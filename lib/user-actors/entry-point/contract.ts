@@ -102,7 +102,10 @@ export interface Actor<Messages = object, Args = void, State = void, Timer exten
   readonly timers?: { readonly [Name in Timer]: (ctx: Context<State, Timer>, state: State) => void }
 }
 
-/** The facts that each actor shows, by address. An actor that is down or has shown nothing has `{}`. Arrays and objects are frozen. */
+/**
+ * The facts that each actor publishes with `ctx.show`, by address. An actor that is down or has published nothing has
+ * `{}`. Arrays and objects are frozen.
+ */
 export interface Facts {
   readonly [address: string]: { readonly [name: string]: any }
 }

@@ -14,7 +14,10 @@ export interface Controller {
   readonly for: Kind
   /** The kinds that the controller creates. When such an object changes or is deleted, `reconcile` is called for its `owner`. */
   readonly owns?: readonly Kind[]
-  /** Its permissions, as ClusterRole rules. It can always read the kinds in `for` and `owns`. Everything else is forbidden. */
+  /**
+   * The controller's permissions, as ClusterRole rules. It can always read the kinds in `for` and `owns`. Everything
+   * else is forbidden.
+   */
   readonly rules?: readonly {
     readonly apiGroups: readonly string[]
     readonly resources: readonly string[]
@@ -46,7 +49,7 @@ export interface ControllerContext {
 export interface Client {
   /** Returns undefined if the object does not exist. */
   get(kind: Kind, name: Name): Flow<KubernetesObject | undefined>
-  /** Lists all namespaces unless you give one. */
+  /** Lists objects in all namespaces unless you specify one. */
   list(kind: Kind, options?: { readonly namespace?: string | undefined; readonly labelSelector?: string }): Flow<KubernetesObject[]>
   /** `owner` becomes the new object's controller, so the object is deleted along with it. */
   create(object: KubernetesObject, options?: { readonly owner?: KubernetesObject }): Flow<KubernetesObject>
@@ -60,7 +63,7 @@ export interface Client {
   delete(object: KubernetesObject): Flow
 }
 
-/** `{ apiVersion: 'apps/v1', kind: 'Deployment' }`, built in or custom. */
+/** A built-in or custom kind, such as `{ apiVersion: 'apps/v1', kind: 'Deployment' }`. */
 export interface Kind {
   readonly apiVersion: string
   readonly kind: string

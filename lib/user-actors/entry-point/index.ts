@@ -50,7 +50,8 @@ export function* sleep(delayMs: number): Flow {
  */
 export function* until(condition: () => boolean, timeoutMs: number): Flow<boolean> {
   const result: boolean | (() => never) = yield { step: 'until', condition, timeoutMs }
-  return typeof result === 'function' ? result() : result // A function reports a broken rule, with the caller's line.
+  // To report a rule violation, the adapter passes a function that throws. Calling it here puts the user's line in the stack trace.
+  return typeof result === 'function' ? result() : result
 }
 
 /** Return this from a handler to fail the request definitely: the caller can rely on it having had no effect. */

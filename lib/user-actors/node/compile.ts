@@ -13,7 +13,7 @@ const fileBytesMax = 1 << 20
 const extensions = ['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs']
 const lineEnd = /[\n\u2028\u2029]/
 
-/** Messages name each file from the working directory. */
+/** Returns the text of the compiled module. Error messages give file paths relative to the working directory. */
 export function compile(file: string): string {
   const first = path.resolve(file)
   const kind = statSync(first, { throwIfNoEntry: false })
@@ -48,7 +48,7 @@ function read(file: string): string {
   }
 }
 
-/** Adds the files that are new to `paths`. */
+/** Maps each relative import to its index in `paths`, and appends the files that are not yet listed there. */
 function importsOf(importer: string, { imports }: Translated, paths: string[]): Record<string, number> {
   const places: Record<string, number> = {}
   for (const { name, line } of imports) {
@@ -66,7 +66,7 @@ function importsOf(importer: string, { imports }: Translated, paths: string[]): 
   return places
 }
 
-/** As TypeScript has it, `./a.js` means `a.ts` if that is there. As bundlers have it, the extension may be left out. */
+/** As in TypeScript, `./a.js` resolves to `a.ts` if that exists. As in bundlers, the extension may be omitted. */
 function resolved(file: string): string | undefined {
   const written = [...extensions, '.json'].includes(path.extname(file).toLowerCase()) ? [file.replace(/\.([cm]?)js$/, '.$1ts'), file] : []
   const completed = [file, path.join(file, 'index')].flatMap(stem => extensions.map(extension => stem + extension))

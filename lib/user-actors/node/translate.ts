@@ -1,5 +1,6 @@
-// Translates one user file into a function body. Sucrase strips the types and converts it to CommonJS. Acorn then finds its imports, its
-// variables, and the places for probes, which stop an endless turn in any thread without needing a clock.
+// Translates one user file into a function body. Sucrase strips the types and converts the file to CommonJS. Acorn then
+// finds its imports, its variables, and the positions at which to insert probes. Probes are calls that count steps, so
+// that an endless turn can be stopped in any thread without a clock.
 
 import { type AnyNode, type Program, parse } from 'acorn'
 import { transform } from 'sucrase'
@@ -9,12 +10,12 @@ export const probesName = '__kabuki'
 export interface Translated {
   readonly code: string
   readonly imports: readonly { readonly name: string; readonly line: number }[]
-  /** Declared at its top. */
+  /** The names of the file's top-level variables. */
   readonly variables: readonly string[]
 }
 
 export class SourceError extends Error {
-  /** 0: the whole file. */
+  /** This is 0 if the error applies to the whole file. */
   readonly line: number
 
   constructor(line: number, message: string) {
@@ -66,7 +67,7 @@ function refusalOf(node: AnyNode, isInFunction: boolean): string | undefined {
   return isAwait && !isInFunction ? 'await cannot be used: actors wait in flows, with yield*' : undefined
 }
 
-/** Texts to insert, each with its offset. */
+/** Returns the probe code to insert for a syntax node, as pairs of offset and text. */
 function probesFor(node: AnyNode): (readonly [number, string])[] {
   switch (node.type) {
     case 'ForStatement':

@@ -1,4 +1,4 @@
-// The limits of a search: which steps the system's list of faults allows, at which events, and for how long.
+// Defines the limits of a guided search: which actions the system's list of faults allows, at which kinds of event, and for how long.
 
 import { powerLossName } from '../../faults/index.js'
 import type { LoadedSystem, SimulateOptions } from '../index.js'
@@ -12,7 +12,7 @@ export interface Bounds {
   readonly hasEventually: boolean
 }
 
-/** A step needs all faults of one of its rows. */
+/** An action is allowed if the system enables all faults in at least one of the action's lists. */
 const needs: Readonly<Record<ActionName, readonly (readonly string[])[]>> = {
   kill: [['kill']],
   power: [['kill'], [powerLossName]],

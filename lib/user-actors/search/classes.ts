@@ -1,5 +1,9 @@
-// A class groups the events that are alike, such as "a server grants a vote". Its name has three lines: the kind of event; the actor's role
-// and the event's name; and the turn with an outline of the content. So a rule can name the first lines to aim more broadly.
+// An event class groups similar events, such as "a server grants a vote". The name of a class has three lines:
+// - the kind of event
+// - the actor's role and the event's name
+// - the turn and an outline of the content
+//
+// A search rule can therefore match more events by giving only the first lines.
 
 import type { ActorEvent, Fields } from '../steps/index.js'
 import { isWord } from './states.js'
@@ -24,7 +28,7 @@ export const followsChange = (name: string): boolean => name.endsWith(`${afterCh
 
 export const isLateSave = (name: string): boolean => name.startsWith('saving\n') && typeOf(name).endsWith(`${late}\n`)
 
-/** Keeps what tells apart the cases of a message: booleans, words, and whether lists are empty. */
+/** Reduces a value to the parts that distinguish the variants of a message: booleans, short words, and whether lists are empty. */
 function outlineOf(value: unknown, depth: number): string {
   if (typeof value === 'boolean' || value === null || isWord(value)) return String(value)
   if (typeof value !== 'object') return ''

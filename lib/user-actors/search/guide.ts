@@ -1,4 +1,4 @@
-// Follows a plan during one run: it chooses steps at events, and records the states that the run reaches.
+// Follows a search plan during one run. It chooses the faults to inject at each event, and records the states that the run reaches.
 
 import { type Facts, machineOf } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
@@ -15,7 +15,7 @@ interface EventClass {
   count: number
 }
 
-/** When a held message goes on. */
+/** Decides whether an event releases a held message. */
 type Release = (event: ActorEvent, of: EventClass) => boolean
 
 const forMsMax = 3_000
@@ -55,7 +55,7 @@ export class PlanGuide implements Guide {
     return classOf(event, this.#roles.get(event.address) as string)
   }
 
-  /** An actor that is down keeps its last facts, because they matter for what it does after its restart. */
+  /** An actor that is down keeps its last facts in the abstract state, because they affect what it does after its restart. */
   shown(address: string, facts: Facts | undefined): void {
     if (!this.#roles.has(address)) return
     this.#states.set(address, ' is up', facts !== undefined)
@@ -136,7 +136,7 @@ export class PlanGuide implements Guide {
     return keepsTime ? ({ ...drawn, forMs: step.forMs } as StepAction) : drawn
   }
 
-  /** The machines that a cut separates it from: its peers, everybody, or one. */
+  /** Chooses the machines to cut the actor off from: those of actors with the same role, all other machines, or a single one. */
   #sideOf({ address, peer }: ActorEvent): string[] {
     const machinesOf = (addresses: readonly string[]): string[] =>
       [...new Set(addresses.map(machineOf))].filter(one => one !== machineOf(address))

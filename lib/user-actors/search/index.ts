@@ -1,4 +1,4 @@
-// The guided search for failures of a user's system. It is pure: whoever drives it runs the plans.
+// The guided search for failures of a user's system. It does no I/O: it produces plans, and the caller runs them.
 
 export { type Bounds, boundsOf } from './bounds.js'
 export type { Plan, PlanResult } from './plan.js'

@@ -1,24 +1,27 @@
-// What the search asks of one run, and what the run reports back. Both are plain data, because they cross threads.
+// Defines the plan for one run of the search, and the result of that run. Both are plain data, because they cross threads.
 
 import type { Failure } from '../index.js'
 import type { ActionName, EventKind, Step } from '../steps/index.js'
 
-/** Events at the receiver of a held message. `overtaken` is a later message of its sender, and `rival` a message of anybody else. */
+/**
+ * The events at the receiver that can release a held message. `overtaken` is a later message from the same sender, and
+ * `rival` is a message from any other actor.
+ */
 export const releases = ['restart', 'overtaken', 'rival', 'next request', 'rare event'] as const
 
-/** Takes an action at the events whose class begins with `on`. */
+/** A rule injects a fault at the events whose class name starts with `on`. */
 export interface Rule {
   readonly on: string
   readonly action: ActionName
   readonly chance: number
-  /** The usual duration of its faults. A kill with 1 restarts at once. */
+  /** The typical duration of the rule's faults. After a kill with the value 1, the machine restarts immediately. */
   readonly forMs: number
   readonly timesMax: number
-  /** What ends a hold before its time. */
+  /** The event that releases a held message before its delay has passed. */
   readonly release: (typeof releases)[number] | undefined
 }
 
-/** A step of a failing run without its exact place, so that it can be tried in other runs. */
+/** A step of a failing run that targets an event class instead of one exact event, so that it can be tried in other runs. */
 export interface Aim {
   readonly on: string
   readonly step: Step
@@ -35,14 +38,14 @@ export interface Replay {
 }
 
 export interface Plan extends Replay {
-  /** Seeds the choice of further steps, which are taken from `fromUs` to `untilUs`. */
+  /** The seed for choosing additional steps, which are injected between `fromUs` and `untilUs`. */
   readonly choiceSeed: number
   readonly fromUs: number
   readonly untilUs: number
   readonly rules: readonly Rule[]
-  /** These are taken in order, each at one of the next events of its class. */
+  /** Steps to apply in order, each at one of the next events of its class. */
   readonly aims?: readonly Aim[]
-  /** Undefined if the run goes on to its regular end. */
+  /** The time at which to stop early, or undefined to run to the regular end. */
   readonly endUs: number | undefined
 }
 
@@ -55,6 +58,6 @@ export interface PlanResult {
   /** The hashes of the abstract states that the run reached. */
   readonly states: readonly number[]
   readonly classes: readonly (readonly [name: string, kind: EventKind, count: number])[]
-  /** The length of the last timer of each class. */
+  /** The delay of the most recent timer in each event class. */
   readonly timersMs: readonly number[]
 }

@@ -1,4 +1,5 @@
-// Chooses the runs of the search. Each has a new seed, one strategy, and a few rules that aim at events which earlier runs had.
+// Chooses the runs of the search. Each run has a new seed, one strategy, and a few rules that target events seen in
+// earlier runs.
 //
 // Guarantee: the plans depend only on the first seed and on the order of calls.
 
@@ -11,11 +12,17 @@ import { type Strategy, strategies, type ThemeName, themes } from './strategies.
 import { Targets } from './targets.js'
 import { weighted } from './weighted.js'
 
-/** The shares of runs that also have their seed's scheduled faults, that begin calmly, and that go on until `eventually` is checked. */
+/**
+ * These three constants are the fractions of runs that also get their seed's scheduled faults, that start with a period
+ * without faults, and that continue until `eventually` is checked.
+ */
 const scheduledShare = 0.05
 const calmStartShare = 0.1
 const wholeShare = 0.02
-/** These runs are like seeds. Without them, a bug that only `eventually` shows would wait for the seeds after the search. */
+/**
+ * The fraction of runs that are ordinary, unguided seeds. Without them, a bug that only `eventually` detects would not
+ * be found until the seeds that run after the search.
+ */
 const plainShare = 0.04
 const releasedShare = 0.4
 
@@ -23,7 +30,7 @@ const timersMax = 256
 const statesMax = 1_000_000
 
 export class Planner {
-  /** The states that runs have reached. */
+  /** The hashes of the abstract states that the runs have reached. */
   readonly states = new Set<number>()
   readonly #bounds: Bounds
   readonly #random: Random
@@ -47,7 +54,7 @@ export class Planner {
     const strategy = weighted(random, this.#strategies, ({ weight }) => weight) as Strategy
     const timeoutMs = this.#timeoutMs()
     const length = pick(random, strategy.lengths)
-    // Some systems do their interesting work late, so a calm start may take up most of the run.
+    // Some systems do their interesting work late, so the initial period without faults may take up most of the run.
     const fromMs = random() < calmStartShare ? 0.9 * forMs * random() ** 2 : 0
     const untilMs = Math.min(forMs, fromMs + length * timeoutMs)
     const tailMs = Math.min(settleMs, Math.min(1.5, length / 3) * timeoutMs)
@@ -71,7 +78,10 @@ export class Planner {
     if (this.states.size < statesMax) for (const state of states) this.states.add(state)
   }
 
-  /** The length of one of the system's longer timers. Faults and runs are measured in it, so the search suits fast and slow systems. */
+  /**
+   * Returns the delay of one of the system's longer timers. Fault and run durations are multiples of it, so the search
+   * suits both fast and slow systems.
+   */
   #timeoutMs(): number {
     const { forMs } = this.#bounds
     const lengths = this.#timersMs.length === 0 ? [forMs / 10] : Array.from({ length: 6 }, () => pick(this.#random, this.#timersMs))

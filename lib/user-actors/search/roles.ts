@@ -1,4 +1,5 @@
-// Actors that run the same code have the same role. The search treats them as interchangeable, so what it learns of one holds for all.
+// Actors that run the same code have the same role. The search treats them as interchangeable, so what it learns about
+// one applies to all.
 
 import { handlerKey, type LoadedSystem } from '../index.js'
 
@@ -17,7 +18,7 @@ export function rolesOf({ actors }: LoadedSystem): ReadonlyMap<string, string> {
 export interface UnusedHandlers {
   /** The actors that share the handlers. */
   readonly actors: readonly string[]
-  /** Such as `on.vote` or `timers.election`. */
+  /** The names of the handlers, such as `on.vote` or `timers.election`. */
   readonly handlers: readonly string[]
 }
 

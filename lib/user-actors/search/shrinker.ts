@@ -1,7 +1,7 @@
 // Looks for a run that violates the same invariant with fewer faults.
 //
-// Removing a step shifts every later event, so the remaining steps often miss. The shrinker therefore also aims them again, at events of
-// the same classes, in the same run or in another seed.
+// Removing a step shifts every later event, so the remaining steps often miss their events. The shrinker therefore also
+// retargets them at other events of the same classes, with the same seed or a new one.
 
 import { integerBelow, type Random, seededRandom } from '../../runtime/std/index.js'
 import type { Failure } from '../index.js'
@@ -14,7 +14,7 @@ export interface Failing extends Replay {
   readonly failure: Failure
 }
 
-/** It does not depend on the number of cores, so neither does the result. */
+/** The batch size is fixed, so that the result does not depend on the number of cores. */
 const batchSize = 16
 /** The shrinker gives up after this many runs without a smaller failure. */
 const patienceRuns = 640
@@ -31,7 +31,7 @@ const sizeOf = ({ strikes, steps }: Failing): number => strikes.length + steps.l
 
 const powerLossesOf = ({ steps }: Failing): number => steps.filter(({ action }) => action === 'power').length
 
-/** Fewer faults come first, then plain crashes, then an earlier failure. */
+/** Prefers the run with fewer faults, then the one with fewer power losses, then the one that fails earlier. */
 const isSimpler = (a: Failing, b: Failing): boolean =>
   (sizeOf(a) - sizeOf(b) || powerLossesOf(a) - powerLossesOf(b) || a.failure.atUs - b.failure.atUs) < 0
 

@@ -1,12 +1,14 @@
-// Reduces a moment of a run to an abstract state, so that a search can say how much it covered and whether it still finds something new.
+// Reduces a moment of a run to an abstract state, so that a search can measure its coverage and tell whether it still
+// finds new states.
 //
-// Terms, counters and logs grow forever, so their values are dropped. What remains is how each fact compares with the same fact of the other
-// actors, plus booleans and words such as "leader". Actors with the same role are interchangeable. A state covers two facts
-// of all actors: with all facts at once, nearly every moment would be new.
+// Terms, counters and logs grow forever, so their values are dropped. The abstraction keeps how each fact compares with
+// the same fact of the other actors, plus booleans and words such as "leader". Actors with the same role are
+// interchangeable. A state covers two facts of all actors, because with all facts at once nearly every moment would be
+// new.
 
 import type { Fields } from '../steps/index.js'
 
-/** Further facts and actors are ignored, because the work grows with the number of pairs. */
+/** Facts and actors beyond these limits are ignored, because the work grows with the number of pairs. */
 const columnsMax = 32
 const actorsMax = 24
 const peersMax = 7
@@ -25,11 +27,11 @@ function mixed(a: number, b: number): number {
   return Math.imul(hash ^ (hash >>> 15), 0xc2b2ae35) ^ (hash >>> 13)
 }
 
-/** One fact, across all actors. */
+/** The values of one fact across all actors. */
 interface Column {
   readonly key: number
   readonly values: unknown[]
-  /** What this fact adds to the hash of each actor. */
+  /** This fact's contribution to the hash of each actor. */
   readonly hashes: number[]
 }
 
@@ -60,7 +62,7 @@ export class States {
     this.#changed.clear()
   }
 
-  /** Objects are given as JSON text. */
+  /** Sets one fact of an actor. An object value must be passed as JSON text. */
   set(address: string, name: string, value: Fields[string]): void {
     const at = this.#addresses.indexOf(address)
     if (at < 0) return

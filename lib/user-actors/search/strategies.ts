@@ -1,17 +1,18 @@
-// The portfolio of the search. Each run follows one strategy, because faults of different kinds get in each other's way: a bug that needs
-// two precise crashes is rarely hit while half of the messages are lost (swarm testing: Groce et al., 2012).
+// Defines the strategies of the search. Each run follows one strategy, because faults of different kinds interfere with
+// each other. For example, a bug that needs two precise crashes is rarely triggered while half of the messages are lost
+// (swarm testing: Groce et al., 2012).
 
 import type { ActionName } from '../steps/index.js'
 
 export interface Theme {
   /** An action that is listed twice is twice as likely. */
   readonly actions: readonly ActionName[]
-  /** The number of rules, and the chance that a rule acts at an event, are drawn from these. */
+  /** The number of rules, and the probability that a rule fires at an event, are picked at random from these two lists. */
   readonly counts: readonly number[]
   readonly chances: readonly number[]
-  /** Whether a rule aims at one class of events, preferably at a rare one, or at all messages. */
+  /** Whether a rule targets any one class of events, preferably a rare class, or all messages. */
   readonly aim: 'class' | 'rare' | 'all'
-  /** A fault lasts from this many of the system's timeouts up to eight times as long. */
+  /** The minimum duration of a fault, as a multiple of the system's timeout. A fault lasts up to eight times this long. */
   readonly timeouts: number
 }
 
@@ -21,7 +22,7 @@ const low = [0.25, 0.45, 0.6]
 export const themes = {
   /** A crash with an immediate restart loses what was not saved, and disturbs little else. */
   restart: { actions: ['kill', 'power'], counts: [1, 2, 4], chances: high, aim: 'rare', timeouts: 0 },
-  /** One machine is away for long enough that the others act without it. */
+  /** One machine is unavailable for long enough that the others act without it. */
   outage: { actions: ['kill', 'power', 'cut', 'cut', 'pause'], counts: [2, 3, 4, 6], chances: high, aim: 'class', timeouts: 0.4 },
   message: { actions: ['drop', 'hold', 'hold', 'duplicate', 'repeat'], counts: [1, 2, 3], chances: high, aim: 'rare', timeouts: 0.4 },
   /** Lost and late messages make rounds and elections overlap. */
@@ -33,7 +34,10 @@ export type ThemeName = keyof typeof themes
 
 export interface Strategy {
   readonly themes: readonly ThemeName[]
-  /** For how many of the system's timeouts faults are injected. Races are likeliest at the start, where a run is also cheapest. */
+  /**
+   * The possible lengths of the fault period, as multiples of the system's timeout. Races are most likely near the
+   * start of a run, and short runs are also the cheapest.
+   */
   readonly lengths: readonly number[]
   readonly weight: number
 }

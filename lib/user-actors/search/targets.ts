@@ -1,4 +1,4 @@
-// Remembers the classes of events that runs have had, and chooses among them the targets of rules.
+// Records the event classes seen in earlier runs, and chooses among them the targets for new rules.
 
 import type { Random } from '../../runtime/std/index.js'
 import { type ActionName, type EventKind, isOfMessage } from '../steps/index.js'
@@ -11,15 +11,15 @@ interface Target {
   readonly on: string
   readonly kind: EventKind
   readonly weight: number
-  /** Whether the actor has something to lose at such an event, as far as its saves and facts tell. */
+  /** Whether the actor has changed its state at such an event, judging by its saves and facts. A crash could then lose that change. */
   hasChanged: boolean
   events: number
   runs: number
 }
 
-/** Most other moments are equivalent to one right after a send or a save. */
+/** Sends and saves weigh most, because a fault at most other moments is equivalent to one right after a send or a save. */
 const weights: Readonly<Record<EventKind, number>> = { send: 3, saved: 3, show: 1, timer: 1, start: 0.5, saving: 0.4, receive: 0.3 }
-/** A turn that sends before it saves is suspect. */
+/** A turn that sends before it saves is a likely source of bugs. */
 const lateSaveWeight = 6
 const targetsMax = 1_000
 
@@ -42,7 +42,10 @@ export class Targets {
     for (const target of heard) target.runs++
   }
 
-  /** Prefers classes that many runs have. With `prefersRare`, those should have it only a few times: a vote rather than a heartbeat. */
+  /**
+   * Prefers classes that occur in many runs. With `prefersRare`, it also prefers classes that occur only a few times
+   * per run, such as a vote rather than a heartbeat.
+   */
   choose(random: Random, action: ActionName, prefersRare: boolean): string | undefined {
     const fitting = [...this.#all.values()].filter(({ kind }) => actionsAt[kind].includes(action))
     const weightOf = ({ weight, events, runs, hasChanged }: Target): number => {

@@ -1,4 +1,4 @@
-// A random choice in proportion to weights.
+// Picks a random item, with a probability proportional to its weight.
 
 import type { Random } from '../../runtime/std/index.js'
 

@@ -1,4 +1,5 @@
-// Turns the effects of a user's actors into numbered events that steps can be aimed at. Ports, supervisors and cancellations have none.
+// Turns the effects of a user's actors into numbered events that steps can target. Ports, supervisors and cancellations
+// produce no events.
 
 import type { Envelope, Facts } from '../../runtime/actor/index.js'
 import type { SimThread } from '../../runtime/sim/index.js'
@@ -8,20 +9,23 @@ export type Fields = Readonly<Record<string, unknown>>
 
 export interface ActorEvent extends EventRef {
   readonly thread: SimThread
-  /** For a message: its other end. */
+  /** For a message, the address of the other actor. */
   readonly peer: string
-  /** A message's body, a fact's new value, the top-level fields that a save changes, a timer's length, or for a restart the facts before and after it. */
+  /**
+   * Depending on the kind of event, this is a message's body, a fact's new value, the top-level fields that a save
+   * changes, a timer's delay, or the facts before and after a restart.
+   */
   readonly value: unknown
-  /** The message or timer whose turn this is, or empty if the event begins a turn. */
+  /** The name of the message or timer that started the current turn. It is empty if this event starts a turn. */
   readonly turn: string
-  /** Whether the turn has sent a message before this event, and whether it has saved or shown something. */
+  /** Whether the turn has sent a message before this event, and whether it has saved state or changed a fact. */
   readonly hasSent: boolean
   readonly hasChanged: boolean
 }
 
 interface Memory {
   readonly counts: Record<EventKind, Map<string, number>>
-  /** The types of the requests that wait for a response, by their number. */
+  /** The message types of the requests that are waiting for a reply, by request id. */
   readonly asked: Map<number, string>
   turn: string
   hasSent: boolean
@@ -34,7 +38,7 @@ interface Memory {
 }
 
 export const responseSuffix = '-response'
-/** Requests that time out are never answered, so the oldest are forgotten. */
+/** A request that times out never gets a reply, so the oldest entries are evicted. */
 const askedMax = 10_000
 
 const newTurn = { turn: '', hasSent: false, hasChanged: false }
@@ -43,7 +47,7 @@ export class Events {
   readonly #actors = new Map<string, Memory>()
   readonly #decode: (record: Uint8Array) => unknown
 
-  /** `decode` reads the value out of what a save writes. */
+  /** `decode` extracts the saved value from a journal record. */
   constructor(addresses: readonly string[], decode: (record: Uint8Array) => unknown) {
     this.#decode = decode
     for (const address of addresses) {
@@ -81,7 +85,7 @@ export class Events {
   sent(envelope: Envelope, thread: SimThread): ActorEvent | undefined {
     const { kind, from, to, id, type, body } = envelope
     const name = this.#nameOf(envelope)
-    // The runtime responds for an actor that is down.
+    // The runtime sends failure replies on behalf of an actor that is down. These do not count as events.
     if (name === undefined || thread.dispatcher?.lives(from) !== true) return undefined
     if (kind === 'ask') {
       const { asked } = this.#actors.get(from) as Memory
@@ -114,7 +118,7 @@ export class Events {
     return this.#event(address, 'saved', '', thread, actor.changes)
   }
 
-  /** The first facts of a life mark its start. */
+  /** The first facts that an incarnation publishes produce a `start` event. */
   shown(address: string, facts: Facts, thread: SimThread): ActorEvent[] {
     const actor = this.#actors.get(address)
     if (actor === undefined) return []
@@ -128,7 +132,7 @@ export class Events {
     return changed.map(name => this.#event(address, 'show', name, thread, facts[name]))
   }
 
-  /** Sleeps and timeouts are named after their kind. */
+  /** Sleeps and request timeouts have no timer name, so their events are named `sleep` and `timeout`. */
   timerDue(thread: SimThread): ActorEvent | undefined {
     const { address = '', wait } = thread.dispatcher?.activities.firstWait() ?? {}
     if (wait === undefined || wait.kind === 'serve' || wait.delayMs === 0 || wait.atMs > thread.nowMs() || !this.#actors.has(address))
@@ -137,7 +141,7 @@ export class Events {
     return this.#event(address, 'timer', wait.name || (wait.kind === 'ask' ? 'timeout' : 'sleep'), thread, wait.delayMs)
   }
 
-  /** Objects are given as JSON text. */
+  /** Returns the fields that the actor saved last, with object values as JSON text. */
   savedOf(address: string): Fields {
     return this.#actors.get(address)?.saved ?? {}
   }

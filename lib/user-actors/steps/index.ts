@@ -1,4 +1,4 @@
-// Faults that are aimed at the events of a simulated system: their text form, and how they are performed and described.
+// Steps are faults that target specific events of a simulated system. This folder parses, performs and describes them.
 
 export type { ActorEvent, Events, Fields } from './events.js'
 export { type ActionName, type EventKind, isOfMessage, parseSteps, type Step, type StepAction, stepsRefusal, stepsText } from './step.js'

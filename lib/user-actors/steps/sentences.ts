@@ -8,7 +8,7 @@ import type { EventRef, Step } from './step.js'
 const valueLengthMax = 36
 const fieldsLengthMax = 70
 
-/** `nameOf` shortens an address. */
+/** `nameOf` returns the short display name for an address. */
 export function sentenceOf(step: Step, event: ActorEvent, nameOf: (address: string) => string): string {
   const machine = machineOf(event.address)
   const actor = nameOf(event.address)
@@ -40,7 +40,7 @@ export function sentenceOf(step: Step, event: ActorEvent, nameOf: (address: stri
 export const releaseSentence = ({ action }: Step, event: ActorEvent, nameOf: (address: string) => string): string =>
   `the ${action === 'repeat' ? 'copy of the' : 'held'} ${wordOf(event.name)} from ${nameOf(event.address)} goes on to ${nameOf(event.peer)}`
 
-/** Names the facts that the restart changed, because those are what the actor did not save. */
+/** Lists the facts that changed in the restart, because they show which state the actor did not save. */
 export function restartSentence({ address, value }: ActorEvent, nameOf: (address: string) => string): string {
   const [before, after] = value as readonly [Fields, Fields]
   const changes = Object.keys(after)
@@ -100,7 +100,7 @@ function fieldsText(value: unknown): string {
   return fitted(fields.join(' '), fieldsLengthMax)
 }
 
-/** A list usually grows at its end, so its last items are kept. */
+/** A long list is truncated at its start, because the newest items are usually at the end. */
 function valueText(value: unknown): string {
   const text = printableLine(typeof value === 'string' && /^[[{]|^null$/.test(value) ? value : JSON.stringify(value ?? null))
   if (text.length <= valueLengthMax) return text

@@ -1,14 +1,16 @@
-// A step is one fault that is aimed at one event of a run, such as "kill n2 right after its third save". This file has its text form, which
-// is used in `kabuki sim --steps` and in playground links, and needs no quoting in either:
+// A step is one fault that targets one event of a run, such as "kill n2 right after its third save". This file defines
+// its text form, which is used in `kabuki sim --steps` and in playground links, and needs no quoting in either:
 //
-//   kill:n2/raft@saved.3:1ms     cut:n1/raft@show.role.2:300ms:n2+n3     hold:n1/raft@send.vote.1:900ms:n3/raft@start.2
+// - `kill:n2/raft@saved.3:1ms`
+// - `cut:n1/raft@show.role.2:300ms:n2+n3`
+// - `hold:n1/raft@send.vote.1:900ms:n3/raft@start.2`
 
 import { percentDecoded } from '../../runtime/std/index.js'
 
 const eventKinds = ['start', 'receive', 'send', 'saving', 'saved', 'show', 'timer'] as const
 export type EventKind = (typeof eventKinds)[number]
 
-/** The nth event with this kind and name at an actor, counted from 1 over all of its lives. */
+/** Identifies the nth event with this kind and name at an actor, counted from 1 across all of the actor's incarnations. */
 export interface EventRef {
   readonly address: string
   readonly kind: EventKind
@@ -18,7 +20,7 @@ export interface EventRef {
 }
 
 export type StepAction =
-  /** `power` is a kill of which peers are not notified. */
+  /** `power` is a power loss. It is like `kill`, except that peers are not notified. */
   | { readonly action: 'kill' | 'power' | 'pause'; readonly forMs: number }
   | { readonly action: 'cut'; readonly forMs: number; readonly machines: readonly string[] }
   | { readonly action: 'drop' }
@@ -49,7 +51,7 @@ export function stepText(step: Step): string {
 
 export const stepsText = (steps: readonly Step[]): string => steps.map(stepText).join(',')
 
-/** Throws an error that names the step. */
+/** Throws an error that quotes the first invalid step. */
 export function parseSteps(text: string): Step[] {
   const texts = text === '' ? [] : text.split(',')
   if (texts.length > stepsMax) throw new Error(`a run can have at most ${stepsMax} steps`)
@@ -94,7 +96,7 @@ function parseRef(text: string): EventRef | undefined {
   return address === undefined || kind === undefined || name === undefined ? undefined : { address, kind, name, nth: Number(nth) }
 }
 
-/** Why these steps cannot belong to a system with those actors, or undefined if they can. */
+/** Returns an error message if the steps do not fit a system with these addresses, and undefined otherwise. */
 export function stepsRefusal(steps: readonly Step[], addresses: readonly string[]): string | undefined {
   for (const step of steps) {
     const named = [step.at.address, ...('until' in step && step.until !== undefined ? [step.until.address] : [])]

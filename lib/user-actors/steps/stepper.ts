@@ -1,6 +1,7 @@
-// Performs the steps of a run, each at its event, until all faults are healed. A guide may add more steps as the run goes on.
+// Performs each step of a run at its event, until all faults are healed. A guide may add more steps during the run.
 //
-// Guarantee: replaying the steps that were taken, without the guide, gives the same run. Without steps, the run is that of the seed.
+// Guarantee: replaying the performed steps without the guide gives the same run. Without any steps, the run is
+// identical to the seed's ordinary run.
 
 import type { SimulatedCluster } from '../../faults/sim/index.js'
 import { type Envelope, type Facts, type Failure, machineOf } from '../../runtime/actor/index.js'
@@ -11,9 +12,12 @@ import { type EventRef, isOfMessage, type Step, type StepAction, stepsMax } from
 import { type Change, type StoryLine, storyOf, type TakenStep } from './story.js'
 
 export interface Guide {
-  /** Is called at every event. Its result counts only if `isFree`. */
+  /** Called at every event to choose a step. The result is ignored unless `isFree` is true. */
   choose(event: ActorEvent, isFree: boolean): StepAction | undefined
-  /** Whether the message that it chose to hold at `held` is released by the event that `choose` saw last. */
+  /**
+   * Returns whether `event` releases the message that the guide chose to hold at `held`. `event` is the one most
+   * recently passed to `choose`.
+   */
   releases(held: ActorEvent, event: ActorEvent): boolean
   shown(address: string, facts: Facts | undefined): void
 }
@@ -55,7 +59,7 @@ export class Stepper implements Interceptor {
     })
   }
 
-  /** What happened up to that time. */
+  /** Describes the run up to the given time. */
   storyUntil(untilUs: number): StoryLine[] {
     return storyOf(this.taken, this.#changes, untilUs, this.#nameOf)
   }
@@ -110,7 +114,10 @@ export class Stepper implements Interceptor {
     return isSent
   }
 
-  /** A definite failure promises that the request never takes effect, but its other copy may. */
+  /**
+   * Makes the failure of a duplicated request indefinite. A definite failure guarantees that the request never takes
+   * effect, but the other copy still may.
+   */
   #inDoubtIfDuplicated(envelope: Envelope): Envelope {
     if (envelope.kind !== 'failure' || !this.#duplicated.has(requestKey(envelope.to, envelope))) return envelope
     return { ...envelope, body: { ...(envelope.body as Failure), definite: false } }
@@ -125,7 +132,7 @@ export class Stepper implements Interceptor {
     return this.#planned.find(({ at }) => isSame(at, event))
   }
 
-  /** Also releases the messages that wait for the event. */
+  /** Returns the step to perform at this event, if any. It also releases the held messages that wait for the event. */
   #stepAt(event: ActorEvent, planned: Step | undefined): Step | undefined {
     const canAct = !this.#isHealed && !event.thread.isHalted && this.taken.length < stepsMax
     const chosen = this.guide?.choose(event, canAct && planned === undefined)
@@ -161,7 +168,7 @@ export class Stepper implements Interceptor {
     else if (step.action === 'cut') inject({ action: 'cut', targets: [machine, step.machines.join(',')], forMs: step.forMs })
     else if (step.action === 'pause') world.timeline.call(thread.departUs(), () => inject({ action: 'pause', forMs: step.forMs }))
     else if ('forMs' in step) {
-      // After a message or a change of a fact, the rest of the turn still takes effect.
+      // If the kill follows a received message, a changed fact or a start, the rest of the turn still takes effect.
       thread.isHalted = event.kind !== 'receive' && event.kind !== 'show' && event.kind !== 'start'
       const { generation } = thread
       world.timeline.call(thread.departUs() + 1, () => {
@@ -182,7 +189,7 @@ export class Stepper implements Interceptor {
     )
   }
 
-  /** An actor that has its machine to itself goes by the machine's name. */
+  /** An actor that is alone on its machine is displayed under the machine's name. */
   readonly #nameOf = (address: string): string => {
     const machine = machineOf(address)
     return this.#addresses.some(other => other !== address && machineOf(other) === machine) ? address : machine

@@ -1,4 +1,4 @@
-// Tells a run as a list of sentences: its steps, what followed from them, and the last changes of the actors' facts.
+// Describes a run as a list of sentences that cover its steps, their consequences, and the last changes of the actors' facts.
 
 import type { ActorEvent } from './events.js'
 import { releaseSentence, restartSentence, sentenceOf, showSentence } from './sentences.js'
@@ -12,22 +12,22 @@ export interface TakenStep {
   releasedBy?: ActorEvent
 }
 
-/** A line of a run's story. */
+/** One line in the description of a run. */
 export interface StoryLine {
   readonly atUs: number
   readonly text: string
-  /** False for what follows from a step, such as a restart. */
+  /** This is false for a consequence of a step, such as a restart. */
   readonly isFault: boolean
 }
 
-/** A start, or a change of one fact. */
+/** The start of an actor, or a change of one of its facts. */
 export interface Change {
   readonly atUs: number
   readonly event: ActorEvent
 }
 
 const showsMax = 30
-/** An actor's changes within this time are told as one. */
+/** Consecutive changes of one actor within this time are merged into one line. */
 const togetherUs = 1_000
 
 export function storyOf(

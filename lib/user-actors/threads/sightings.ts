@@ -8,13 +8,13 @@ import { StringDecoder } from 'node:string_decoder'
 import { machineMs } from '../../runtime/threads/index.js'
 import type { RunEvent } from '../index.js'
 
-/** What the judge hears, and what only a person wants to know. */
+/** An event for the checker, or an event that is only displayed to the user. */
 export type Sighting =
   | RunEvent
   | ({ readonly atUs: number } & (
       | { readonly what: 'started'; readonly address: string }
       | { readonly what: 'logged'; readonly address: string; readonly text: string }
-      /** A fault as the command would name it. */
+      /** `text` is the fault in command-line syntax. */
       | { readonly what: 'fault'; readonly stage: 'begins' | 'over' | 'skipped'; readonly text: string }
     ))
 
@@ -22,14 +22,14 @@ type Untimed<One> = One extends unknown ? Omit<One, 'atUs'> : never
 
 export interface SightingsPlace {
   readonly file: string
-  /** When the run began, by the machine's monotonic clock. */
+  /** The start time of the run, on the machine's monotonic clock. */
   readonly beganMs: number
 }
 
 const pieceBytes = 1 << 20
 
 export class Sightings {
-  /** How much has been read. */
+  /** The number of bytes read from the file so far. */
   bytes = 0
   readonly #descriptor: number
   readonly #beganMs: number
@@ -43,7 +43,7 @@ export class Sightings {
     this.#beganMs = beganMs
   }
 
-  /** Never before what was read. */
+  /** The time since the run started. It is never earlier than the last event that was read. */
   get nowUs(): number {
     return Math.max(this.#lastUs, Math.round((machineMs() - this.#beganMs) * 1000))
   }
@@ -52,7 +52,10 @@ export class Sightings {
     writeSync(this.#descriptor, `${JSON.stringify({ ...sighting, atUs: this.nowUs })}\n`)
   }
 
-  /** The next piece; undefined: there is none yet. Times ascend: of two threads the later to look at the clock may be the first to write. */
+  /**
+   * Returns the next batch of events, or undefined if there are none yet. Timestamps are adjusted to be increasing,
+   * because a thread that reads the clock later than another may still write first.
+   */
   read(): Sighting[] | undefined {
     this.#piece ??= Buffer.allocUnsafe(pieceBytes)
     const length = readSync(this.#descriptor, this.#piece, 0, pieceBytes, this.bytes)

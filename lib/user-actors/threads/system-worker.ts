@@ -14,7 +14,10 @@ const { compiled, place, calls } = getEnvironmentData(workerOrderName) as Worker
 const sightings = new Sightings(place)
 const system = loadSystem(await importCompiled(compiled))
 
-/** What the judge is to hear goes as a line of the log: so it keeps its place after a save, and a turn that throws has not said it. */
+/**
+ * Reports for the checker are sent as log events. That way they stay ordered after an earlier save, and are discarded
+ * if the turn throws.
+ */
 const forJudge = 'report'
 
 const witness: Witness = {

@@ -20,19 +20,19 @@ import { type WorkerOrder, workerOrderName } from './worker-order.js'
 
 export interface ThreadsRunOptions {
   readonly system: LoadedSystem
-  /** Its text, which each thread evaluates for itself. */
+  /** The compiled source of the system, which each thread evaluates separately. */
   readonly compiled: string
-  /** The module that has the supervisor. */
+  /** The URL of the actor catalog module that provides the supervisor. */
   readonly rosterUrl: string
   readonly seed: number
-  /** Times count from when all actors have started. It ends with `heal --all`. */
+  /** The faults to inject, ending with `heal --all`. Times are relative to the moment when all actors have started. */
   readonly schedule: readonly { readonly atUs: number; readonly deed: Fault }[]
-  /** How long it goes on after that. */
+  /** How long the run continues after the end of the schedule. */
   readonly settleMs: number
-  /** Ends it early. */
+  /** Aborting this signal ends the run early. */
   readonly signal: AbortSignal
   readonly see: (sighting: Sighting) => void
-  /** Absent: nothing is traced. */
+  /** Receives the trace records. If this is omitted, the run is not traced. */
   readonly record?: ((record: TraceRecord) => void) | undefined
 }
 
@@ -41,21 +41,21 @@ export interface ThreadsRun {
   readonly endUs: number
   /** How many faults were injected. */
   readonly faults: number
-  /** Why it ended before its time, other than by a failure. */
+  /** The reason why the run ended early, if that was not a failure. */
   readonly cutShort?: string
 }
 
 const lookMs = 20
 const startMsMax = 60_000
-const sightingBytesMax = 256 << 20 // The judge keeps all operations.
-const recordsMax = 10_000 // At a time.
-const lastRecordsMs = 50 // The trace tells nothing of its last moments.
+const sightingBytesMax = 256 << 20 // The log is limited because the checker keeps all operations in memory.
+const recordsMax = 10_000
+const lastRecordsMs = 50 // The trace lags behind the run, so we wait this long for its last records.
 const outOfMemory = 'its machine has run out of memory; look for a state that only grows'
 
 export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsRun> {
   const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-run-'))
   const remove = (): void => rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 })
-  process.once('exit', remove) // A second Ctrl-C.
+  process.once('exit', remove) // This also cleans up when a second Ctrl-C exits the process immediately.
   const run = new Run(options, dataDir)
   try {
     return await run.play()
@@ -66,7 +66,7 @@ export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsR
   }
 }
 
-/** The runtime ends the whole thread of that address. One of the actors there is to blame. */
+/** Builds the exit reason for a hung thread. The runtime terminates all actors on the thread, so we look up which one was running. */
 function hungReasonOf({ addresses }: LoadedSystem, calls: SharedArrayBuffer, address: string): string {
   const machine = machineOf(address)
   const who = addresses.map((one, at) => (machineOf(one) === machine ? callOf(calls, at) : '')).find(Boolean)
@@ -104,7 +104,8 @@ class Run {
     })
     this.#injector = new Injector(this.#host)
     this.#injector.listen(({ type, record: { text } }) => type === 'ended' && this.#sightings.note({ what: 'fault', stage: 'over', text }))
-    // A thread tells of its own deaths, but not if it has no power, or is ended in the midst of a turn.
+    // A thread normally logs the exits of its own actors, but it cannot do so after a power loss or when it is
+    // terminated during a turn.
     runtime.facts.listenToEnds((address, reason) => {
       if (!system.actors.has(address)) return
       this.#sightings.note({ what: 'down', address, reason: reason === 'hung' ? hungReasonOf(system, calls, address) : reason })
@@ -152,7 +153,7 @@ class Run {
     }
   }
 
-  /** Answers when the last of it was; undefined: there was nothing new. */
+  /** Processes the next batch of logged events. Returns the time of the last one, or undefined if there were none. */
   #hear(): number | undefined {
     const sightings = this.#sightings.read()
     for (const one of sightings ?? []) {
@@ -171,7 +172,8 @@ class Run {
     const isHarm = kindOf(fault).mends !== true
     try {
       if (isHarm) {
-        await runSteps(this.#injector.aim(fault)) // It is told before all that comes of it, and only if it can be done.
+        // We resolve the targets first, so that the fault is logged before its effects, and only if it can be injected.
+        await runSteps(this.#injector.aim(fault))
         sightings.note({ what: 'fault', stage: 'begins', text })
         sightings.note({ what: 'struck' })
         this.#faults++

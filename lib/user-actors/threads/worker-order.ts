@@ -5,7 +5,7 @@ import type { SightingsPlace } from './sightings.js'
 export const workerOrderName = 'kabuki system'
 
 export interface WorkerOrder {
-  /** The text of the user's file, compiled. */
+  /** The compiled source of the user's file. */
   readonly compiled: string
   readonly place: SightingsPlace
   readonly calls: SharedArrayBuffer

@@ -9,11 +9,11 @@ import { keyEnd, keyPrefix } from '../store/client.js'
 export type AuthMember = Ref<StoreProtocol & StoreAuthProtocol>
 
 export const rootUser = 'root'
-/** Keys are of few prefixes, so that those who ask and those who take rights away meet. */
+/** There are only a few key prefixes, so that client requests often race with revocations of the same permission. */
 export const prefixes = ['a', 'b', 'c', 'd'].map(letter => `${keyPrefix}${letter}`)
 export const keysOfPrefix = 3
 
-/** The keys of a prefix, or of all. */
+/** Returns the key range of a prefix, or of all workload keys if the prefix is undefined. */
 export const rangeOfPrefix = (prefix: string | undefined): { readonly key: string; readonly end: string } =>
   prefix === undefined ? { key: keyPrefix, end: keyEnd } : { key: `${prefix}/`, end: `${prefix}0` }
 
@@ -38,14 +38,14 @@ export class AuthLog {
     return ++this.#last
   }
 
-  /** Somebody asks for it; whether it became so may be in doubt. */
+  /** Generates a password and remembers it before it is sent, because the outcome of the change may be indeterminate. */
   noteNewPassword(user: string): string {
     const password = `p${this.next()}`
     this.#passwords.set(user, [...(this.#passwords.get(user) ?? []), password])
     return password
   }
 
-  /** It was refused. */
+  /** Forgets a password after the request to set it was rejected. */
   takeBackPassword(user: string, password: string): void {
     this.#passwords.set(
       user,
@@ -55,7 +55,7 @@ export class AuthLog {
     )
   }
 
-  /** The newest first. */
+  /** Returns the passwords that the user may have, newest first. */
   passwordsOf(user: string): readonly string[] {
     return [...(this.#passwords.get(user) ?? [''])].reverse()
   }

@@ -40,7 +40,7 @@ export class AuthRun implements SideRun {
     this.#running = running
   }
 
-  /** Administrators and users by turns, so that the first few are of both. */
+  /** Starts users and administrators alternately, so that a run that is limited to the first few clients has both. */
   start(machine: string): Pending<void>[] {
     this.#runAlone('setup', session => setUp(session, this.#demand, this.#log, this.#fork()), setUpMs)
     const { administrators, clients, users, certificates, nobodies } = this.#demand
@@ -60,7 +60,7 @@ export class AuthRun implements SideRun {
     })
   }
 
-  /** Every member tells all that it knows of users and roles, and is to let in a token that one of them gave. */
+  /** Reads all users and roles from every member, and checks that every member accepts a token that one of them issued. */
   finish(): void {
     this.#runAlone('looker', session => this.#lookAtAll(session), lookMs)
     const session = this.#session('prover', rootUser, 'token')
@@ -103,7 +103,7 @@ export class AuthRun implements SideRun {
           this.#violations.push(violation(guarantees.authTokenEverywhere, `${member} rejects a token: ${last}`))
           return
         }
-        // One that comes back by a snapshot knows no token from before it.
+        // Log in again if needed, because a member that was restored from a snapshot does not know earlier tokens.
         for (let guess = tries; session.needsLogin; guess++) yield* session.logInWith(passwords[guess % passwords.length] as string)
         session.moveTo(member)
         const put = { type: 'put', key: `${prefixes[0]}/proof`, value: new TextEncoder().encode(session.value()) } as const
@@ -134,7 +134,7 @@ export class AuthRun implements SideRun {
   }
 }
 
-/** What may take rights from somebody. */
+/** The types of change that can take permissions away from a user. */
 const takes: readonly string[] = ['revokeRole', 'revokePermission', 'deleteRole', 'deleteUser', 'changePassword']
 const isKeys = ({ kind }: AuthOperation): boolean => kind === 'write' || kind === 'read' || kind === 'staleRead'
 

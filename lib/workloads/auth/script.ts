@@ -9,20 +9,20 @@ import type { Running } from '../store/client.js'
 import { type AuthLog, keysOfPrefix, prefixes, rangeOfPrefix, rootUser } from './log.js'
 import type { AuthSession } from './session.js'
 
-/** How often, one to another. */
+/** The relative weights of the operations that administrators perform. */
 export interface AuthMix {
   readonly role: number // Grant or revoke a user's role.
   readonly permission: number // Grant or revoke a role's permission.
   readonly password: number
-  readonly user: number // Deleted, and added again.
-  readonly roles: number // As users.
-  readonly switch: number // Auth off, and on again.
+  readonly user: number // Delete a user and add it again.
+  readonly roles: number // Delete a role and add it again.
+  readonly switch: number // Disable auth and enable it again.
   readonly query: number
 }
 
 export interface AuthDemand {
   readonly administrators: number
-  /** Who has a name; each is one client or more. */
+  /** The number of user accounts. Several clients can share one account. */
   readonly users: number
   readonly clients: number
   readonly roles: number
@@ -38,14 +38,17 @@ export const nameOfUser = (at: number): string => `u${at}`
 export const nameOfRole = (at: number): string => `r${at}`
 
 const encoder = new TextEncoder()
-const betweenMsMax = 300 // From a deletion to the next addition.
+const betweenMsMax = 300 // The longest delay between deleting a user or role and adding it again.
 const offMsMax = 800
 const setupTries = 200
 const grantShare = 0.6 // The fraction of permission changes that are grants.
 const meddleShare = 0.05 // The fraction of a user's requests that only root may make.
 const accesses: readonly StoreAccess[] = ['read', 'write', 'readwrite', 'readwrite']
 
-/** What there is when everybody begins: root, roles over a prefix each, users with a role or two; and auth on. */
+/**
+ * Creates root, roles that each cover one key prefix, and users with one or two roles, and then enables auth. Returns
+ * false if a change keeps failing.
+ */
 export function* setUp(session: AuthSession, { users, roles }: AuthDemand, log: AuthLog, random: Random): Flow<boolean> {
   const changes: StoreAuthChange[] = [
     { type: 'addUser', name: rootUser, password: log.noteNewPassword(rootUser) },
@@ -66,7 +69,8 @@ export function* setUp(session: AuthSession, { users, roles }: AuthDemand, log: 
     for (let isDone = false; !isDone; tries--) {
       if (tries === 0) return false
       const outcome = yield* session.change(change)
-      isDone = outcome.ok || outcome.error.code.endsWith('exists') // An answer was lost.
+      // An "exists" error means that an earlier attempt succeeded, but its response was lost.
+      isDone = outcome.ok || outcome.error.code.endsWith('exists')
     }
   }
   return true
@@ -156,7 +160,7 @@ export class AuthScript {
     if (!outcome.ok && outcome.error.definite) this.#log.takeBackPassword(name, password)
   }
 
-  /** Over a prefix, over a key of it, now and then over all. */
+  /** Returns a grant or revocation for a prefix, for a single key or, occasionally, for all keys. */
   #permission(role: string): StoreAuthChange {
     const chance = this.#random()
     const prefix = chance < 0.1 ? undefined : pick(this.#random, prefixes)
@@ -198,7 +202,7 @@ export class AuthScript {
     return this.#random() < 0.3 ? { type: 'delete', ...rangeOfPrefix(prefix) } : { type: 'delete', key }
   }
 
-  /** Reads here, writes there: both must be allowed, in whichever branch. */
+  /** Sends a transaction that compares one key and writes another. It needs the permissions for both branches, whichever one runs. */
   *#transact(prefix: string, key: string): Flow<unknown> {
     const other = this.#keyOf(this.#random() < 0.5 ? prefix : pick(this.#random, prefixes))
     const compares = [{ key, target: 'version', result: 'greater', operand: 0 } as const]
@@ -207,7 +211,7 @@ export class AuthScript {
     return yield* this.#session.txn({ compares, success: then, failure })
   }
 
-  /** Tries what is root's, and looks at itself and at others. */
+  /** Makes an ordinary user try to grant itself a role, which only root may do, or query its own or another user's auth data. */
   *#meddle(): Flow<unknown> {
     const { user } = this.#session
     const role = pick(this.#random, this.#roles)

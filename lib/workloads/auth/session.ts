@@ -8,7 +8,7 @@ import type { StoreAuthAnswer, StoreAuthChange, StoreAuthQuery, StoreCaller, Sto
 import type { Member, Recorder } from '../recorder.js'
 import { type AuthLog, type AuthMember, needsOf } from './log.js'
 
-/** How somebody shows who he is. `trusted`: a part of the store's own. */
+/** How a client authenticates. `trusted` is an internal component, which the store does not authenticate. */
 export type AuthWay = 'token' | 'certificate' | 'nothing' | 'trusted'
 
 const guessesMax = 3
@@ -33,7 +33,7 @@ export class AuthSession {
   #member: Member
   #token: { readonly token: string; readonly login: number } | undefined
   #count = 0
-  #wrong = 0 // Passwords, one after the other.
+  #wrong = 0 // The number of consecutive logins with a wrong password.
 
   constructor(who: { name: string; user: string; way: AuthWay }, plan: SessionPlan, random: Random, log: AuthLog, recorder: Recorder) {
     this.name = who.name
@@ -53,7 +53,7 @@ export class AuthSession {
     return this.#member
   }
 
-  /** A text of its own. */
+  /** Returns a unique value to write. */
   value(): string {
     return `${this.name} ${++this.#count}`
   }
@@ -65,7 +65,7 @@ export class AuthSession {
     if (this.#random() > sessionShare) this.#member = this.#anyMember()
   }
 
-  /** With the newest password that he heard of, mostly. */
+  /** Logs in, usually with the user's newest password. It tries older passwords after a failed login, and sometimes at random. */
   *logIn(): Flow<boolean> {
     const known = this.#log.passwordsOf(this.user)
     const guesses = known.slice(0, guessesMax)
@@ -99,7 +99,10 @@ export class AuthSession {
     )
   }
 
-  /** What somebody does who is to know what came of it: after a change in doubt he looks until he is told. */
+  /**
+   * Sends a change. If the outcome is indeterminate, it queries the affected state until a query succeeds, so that the
+   * history shows whether the change took effect.
+   */
   *changeForSure(change: StoreAuthChange): Flow<Outcome<StoreAuthAnswer>> {
     const outcome = yield* this.change(change)
     for (let looks = 0; !outcome.ok && !outcome.error.definite && looks < looksMax; looks++) {
@@ -145,7 +148,10 @@ export class AuthSession {
     )
   }
 
-  /** Who is told that his token is no good logs in again; who is not answered goes to another member. */
+  /**
+   * Runs a request and handles its failure. An invalid token forces a new login, and an unresponsive or leaderless
+   * member is replaced by a random one.
+   */
   *#asked<V>(asking: Flow<Outcome<V>>): Flow<Outcome<V>> {
     const outcome = yield* asking
     if (outcome.ok) return outcome
@@ -162,7 +168,7 @@ export class AuthSession {
     return { caller: this.#token === undefined ? {} : { token: this.#token.token } }
   }
 
-  /** The same, as a history tells it. */
+  /** The caller's identity as the history records it, with a login id instead of the token. */
   get #named(): { readonly caller?: AuthCaller } {
     if (this.#way === 'trusted') return {}
     if (this.#way === 'certificate') return { caller: { user: this.user } }

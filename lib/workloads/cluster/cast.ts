@@ -3,7 +3,7 @@
 import type { AnyActor } from '../../runtime/actor/index.js'
 import type { Handover } from '../../runtime/sim/index.js'
 
-/** What a user may choose of the cluster; the plan of the cast makes machines of it. */
+/** The size and settings of the cluster, from which its machines and actors are derived. */
 export interface ChaosShape {
   readonly nodes: number
   readonly stores: number
@@ -30,6 +30,6 @@ export interface ChaosMachine {
 export interface ClusterCast extends Handover {
   readonly supervisor: AnyActor
   readonly plan: (shape: ChaosShape) => readonly ChaosMachine[]
-  /** What the build generated, by name. */
+  /** The data files that the build generates, keyed by name. */
   readonly resources: ReadonlyMap<string, Uint8Array>
 }

@@ -1,4 +1,5 @@
-// The cluster guarantees that are neither about the API (lib/checkers/api) nor visible in the store's history (promises/).
+// Names the cluster guarantees that are checked neither on the API history (lib/checkers/api) nor on the store's
+// history (lib/workloads/cluster/invariants).
 
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import type { ClusterHistory } from './history.js'
@@ -16,7 +17,7 @@ export interface PodFacts {
   readonly podsMax: number
 }
 
-/** What the history says of pods. */
+/** Counts the taint-based evictions and the peak number of pods in the history. */
 export function podFacts(history: ClusterHistory): PodFacts {
   const evicted = new Set<string>()
   const alive = new Set<string>()

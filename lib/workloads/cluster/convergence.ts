@@ -1,4 +1,4 @@
-// A pure function that lists how the state that the API shows differs from the desired state.
+// Lists how the cluster state, as read from the API, differs from the desired state. The functions are pure.
 
 import type {
   Deployment,
@@ -25,12 +25,15 @@ export interface ClusterState {
   readonly services: readonly Service[]
   readonly slices: readonly EndpointSlice[]
   readonly endpoints: readonly Endpoints[]
-  /** Owners, and what users said belongs to them, in every namespace. */
+  /**
+   * The ConfigMaps that act as owners. `dependents` holds the objects, from all namespaces, whose owner references may
+   * point at them.
+   */
   readonly configMaps?: readonly ApiObject[]
   readonly dependents?: readonly ApiObject[]
 }
 
-/** Empty: everything has converged. */
+/** Returns a message for each difference from the desired state. An empty list means that the cluster has converged. */
 export function missingOf(state: ClusterState, nodes: number): string[] {
   return [
     ...nodesMissing(state, nodes),
@@ -50,7 +53,10 @@ const nameOf = ({ metadata }: ApiObject): string => metadata.name ?? ''
 const isOwnedBy = (object: ApiObject, owner: ApiObject): boolean =>
   object.metadata.ownerReferences?.some(({ uid, controller }) => controller === true && uid === owner.metadata.uid) === true
 
-/** Users have taints of their own, and a shortage is told for minutes after its end. */
+/**
+ * Matches the taints that must disappear once the faults end. It excludes users' own taints, and pressure taints, which
+ * remain for minutes after the pressure ends.
+ */
 const isOfFault = (taint: string): boolean => taint.startsWith('node.kubernetes.io/') && !taint.endsWith('-pressure')
 
 function nodesMissing({ nodes }: ClusterState, count: number): string[] {
@@ -92,7 +98,7 @@ function podsMissing({ pods, replicaSets, nodes, kept = [] }: ClusterState): str
   for (const pod of pods) {
     const name = nameOf(pod)
     if (!owners.some(owner => isOwnedBy(pod, owner))) missing.push(`pod ${name} has no owner`)
-    // Work that is over stays, to be looked at.
+    // The pods of finished Jobs are kept for inspection, so they need not be Ready.
     if (works.some(work => isOwnedBy(pod, work))) continue
     if (pod.metadata.deletionTimestamp !== undefined) missing.push(`pod ${name} is being deleted`)
     if (!isTrue(pod, 'Ready')) missing.push(`pod ${name} is not Ready: ${pod.status?.phase} on ${pod.spec.nodeName}`)

@@ -1,6 +1,8 @@
-// A client that defines kinds that controllers cannot list: they are deleted a moment later, or their conversion webhook is not running.
-// (Users keep their kinds for many seconds, so controllers can always list those.) It also leaves garbage at the end, because users seldom
-// delete an owner late in a run and a stalled garbage collector could go unnoticed.
+// A client that creates CRDs whose objects controllers cannot list, because the CRD is deleted a moment later or its
+// conversion webhook is not running. The CRDs of the simulated users live for many seconds, so they never cause this.
+//
+// At the end it creates an object whose owner does not exist. Users seldom delete an owner late in a run, so a stalled
+// garbage collector could otherwise go unnoticed.
 
 import { type ApiClient, isAlreadyExists, type Resource, resources } from '../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
@@ -10,7 +12,10 @@ import { lawResources } from './laws.js'
 
 const group = 'unreadable.kabuki.dev'
 const pauseMsMax = 1_000
-/** Controllers ask for a new kind a tenth of a second after its definition, and list it some milliseconds later. */
+/**
+ * Controllers discover a new kind 100 ms after its CRD is created, and list it a few milliseconds later. The deletion
+ * races with that.
+ */
 const lifeMs = { min: 80, max: 110 }
 const unconvertibleShare = 0.04
 const retryMs = 200
@@ -34,7 +39,7 @@ export function* clusterDefiner(client: ApiClient, namespace: string, random: Ra
   }
 }
 
-/** `isUnconvertible`: objects are stored as v1, and controllers prefer v2. */
+/** If `isUnconvertible` is set, objects are stored as v1 while controllers prefer v2, and the conversion webhook does not exist. */
 function definitionOf({ kind, plural }: Resource, isUnconvertible: boolean) {
   const schema = { openAPIV3Schema: { type: 'object' } }
   const versions = (isUnconvertible ? ['v1', 'v2'] : ['v1']).map(name => ({ name, served: true, storage: name === 'v1', schema }))

@@ -1,15 +1,15 @@
 // The events that a whole-cluster run may exercise.
 
-/** What runs should exercise; a workload that never does proves little. */
+/** The coverage events that runs count. A passing workload proves little if they never occur. */
 export const clusterEvents = [
   'election', // A store election after the first.
   'follower snapshot',
   'torn tail',
   'indefinite write', // A user's write with an unknown outcome.
-  'watch resumed', // By a user, from the last revision it was told.
-  'watch relisted', // Its revision was forgotten.
+  'watch resumed', // A client resumed a watch from the last revision that it received.
+  'watch relisted', // A client had to relist, because its revision had expired.
   'eviction', // A pod deleted because of its node's taints.
-  'controller failover', // A controller-manager began to lead that did not lead before, or a controller was started again.
+  'controller failover', // A new controller-manager became the leader, or a controller was restarted.
   'machine lost',
   'damaged log',
   'rejoin',

@@ -5,7 +5,7 @@ import { type Flow, sleep } from '../../runtime/actor/index.js'
 import { integerBelow, type Random } from '../../runtime/std/index.js'
 import type { Running } from '../store/client.js'
 
-/** `everyMs`: on average. */
+/** Evicts a random pod at random intervals until the run stops. */
 export function* clusterEvictor(client: ApiClient, namespace: string, everyMs: number, random: Random, running: Running): Flow<void> {
   while (!running.stopping) {
     yield* sleep('real', -Math.log(1 - random()) * everyMs)

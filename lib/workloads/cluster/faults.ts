@@ -1,11 +1,13 @@
-// Draws Kubernetes-specific faults from the seed, each of which finds its target by role. They run alongside the nemesis of
-// lib/runtime/sim, which knows machines and actors but not their roles, and they end when it heals.
+// Generates Kubernetes-specific faults from the seed. Each selects its target by role, such as the store leader. They
+// run alongside the nemesis of lib/runtime/sim, which knows machines and actors but not their roles, and they end when
+// the nemesis heals the cluster.
 
 import { chosen, type InjectionLog, inject, type World, type WorldChange } from '../../runtime/sim/index.js'
 import { forkSeed, integerBelow, type Random, seededRandom, unreachable } from '../../runtime/std/index.js'
 import type { ClusterRunPlan, JourneyTrouble } from './plan.js'
 
-const longDownMs = { min: 17_000, max: 28_000 } // Longer than a node's grace and its pods' toleration together.
+/** This exceeds the node grace period plus the pods' toleration time, so the pods get evicted. */
+const longDownMs = { min: 17_000, max: 28_000 }
 const shortDownMs = { min: 200, max: 6_000 }
 const longShare = 0.9
 
@@ -23,7 +25,7 @@ const endsOf: Partial<Record<JourneyTrouble, string>> = {
 }
 
 export class ClusterFaults {
-  /** The store's leader as far as it was heard. */
+  /** The address of the store member that most recently became the leader. */
   leader: string | undefined
   readonly #world: World
   readonly #plan: ClusterRunPlan
@@ -39,7 +41,10 @@ export class ClusterFaults {
     this.#log = log
   }
 
-  /** Every kind in its turn, in an order of the seed's, so that each of them comes early in some runs and late in others. */
+  /**
+   * Starts injecting faults. It cycles through the kinds in a random order, so that each kind comes early in some runs
+   * and late in others.
+   */
   start(): void {
     const { journeyEveryMs } = this.#plan
     const kinds = this.#shuffled(this.#plan.journey)
@@ -103,7 +108,7 @@ export class ClusterFaults {
     return of.map(() => left.splice(integerBelow(this.#random, left.length), 1)[0] as V)
   }
 
-  /** Who supervises it starts it again. */
+  /** Crashes a random matching actor or its thread. No recovery is scheduled, because the actor's supervisor restarts it. */
   #kill(random: Random, is: (address: string) => boolean): DrawnFaults {
     const actor = chosen(random, [...this.#world.addresses()].filter(is))
     const fault: WorldChange[] =

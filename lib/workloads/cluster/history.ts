@@ -15,13 +15,13 @@ const window = 4096
 
 interface Change {
   readonly revision: number
-  /** `configmaps/default/a`. */
+  /** The object's key, for example `configmaps/default/a`. */
   readonly key: string
-  /** The new state as it is stored, without its resource version; undefined of a deletion. */
+  /** The stored bytes of the object, without its resource version. It is undefined for a deletion. */
   readonly value: Uint8Array | undefined
 }
 
-/** As changes, with the object parsed. */
+/** A `Change` whose value has been parsed into an object. */
 interface ObjectChange<T extends ApiObject> {
   readonly key: string
   readonly revision: number
@@ -34,7 +34,7 @@ function parse<T extends ApiObject>(value: Uint8Array): T {
   return withoutNulls(JSON.parse(text) as T, text)
 }
 
-/** Where the apiserver stores what has no place of its own name. */
+/** Rewrites the storage prefixes of resources that the apiserver does not store directly under their own name. */
 const placed = new Map([
   ['services/specs/', 'services/'],
   ['services/endpoints/', 'endpoints/'],
@@ -51,7 +51,7 @@ function keyOf(stored: string): string {
 export class ClusterHistory {
   readonly #changes: Change[] = []
   revision = 0
-  readonly #objects = new Map<string, readonly ObjectChange<ApiObject>[]>() // A cache, by resource.
+  readonly #objects = new Map<string, readonly ObjectChange<ApiObject>[]>() // Caches the results of `objects`.
   readonly #stores: readonly StoreRef[]
   #at = 0
 
@@ -90,7 +90,7 @@ export class ClusterHistory {
     if (revision > this.revision) this.#changes.push({ revision, key: keyOf(key), value: type === 'delete' ? undefined : value })
   }
 
-  /** All that happened to a resource; to be asked for when nothing more happens. */
+  /** Returns all changes to a resource. The result is cached, so call this only after the run has ended. */
   objects<T extends ApiObject>(resource: string): readonly ObjectChange<T>[] {
     const known = this.#objects.get(resource) as readonly ObjectChange<T>[] | undefined
     if (known !== undefined) return known
@@ -100,7 +100,7 @@ export class ClusterHistory {
     return objects
   }
 
-  /** Its revision; 0: none of these resources has changed yet. */
+  /** Returns the revision of the last change to any of these resources, or 0 if none has changed yet. */
   lastChangeOf(resources: readonly string[]): number {
     return this.#changes.findLast(({ key }) => resources.some(resource => key.startsWith(`${resource}/`)))?.revision ?? 0
   }
@@ -117,7 +117,7 @@ export class ClusterHistory {
     return there
   }
 
-  /** What the API's promises are measured by. */
+  /** Yields the stored changes against which the API guarantees are checked. */
   *apiChanges(resources: Iterable<string>, recorder: ApiRecorder): Iterable<ApiChange> {
     for (const resource of resources) {
       for (const { key, revision, state } of this.objects(resource))

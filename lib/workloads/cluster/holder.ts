@@ -4,12 +4,12 @@
 import { type ApiClient, type ClientContext, Informer, type Resource } from '../../kubernetes/client/index.js'
 import { type ApiObject, objectKey } from '../../kubernetes/object/index.js'
 
-/** Revisions, by `namespace/name`. */
+/** The revision of each object, keyed by `namespace/name`. */
 export type Holdings = ReadonlyMap<string, number>
 
 export class Holder {
   readonly resource: Resource
-  /** What handlers were told that cannot follow what they were told before. */
+  /** Describes each handler call that was inconsistent with the previous call for the same object. */
   readonly wrong: string[] = []
   readonly #told = new Map<string, ApiObject>()
   #informer: Informer<ApiObject> | undefined
@@ -40,7 +40,7 @@ export class Holder {
     else this.#told.set(key, object)
   }
 
-  /** What it holds, or was told of by its handlers, that there is not; and the other way round. */
+  /** Lists how the informer's cache, and the objects delivered to its handlers, differ from the store. */
   differences(there: Holdings): string[] {
     const held = new Map([...(this.#informer?.store.values() ?? [])].map(object => [objectKey(object.metadata), revisionOf(object)]))
     const told = new Map([...this.#told].map(([key, object]) => [key, revisionOf(object)]))

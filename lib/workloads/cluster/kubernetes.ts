@@ -9,7 +9,7 @@ import { ClusterRun } from './run.js'
 
 export interface ClusterWorkload extends Workload {
   readonly cast: 'cluster'
-  /** A run as the seed says. The same seed gives the same run, while nothing in it is changed. */
+  /** Runs one seed. The same seed produces the same run, as long as the code and the options are unchanged. */
   run(seed: number, cast: ClusterCast, options?: RunOptions, listener?: RunListener): Run
 }
 

@@ -8,7 +8,7 @@ import type { ClusterHistory } from './history.js'
 
 const group = 'chaos.kabuki.dev'
 const counted = 'count/secrets'
-/** Gathers the rules of every role that has the label. */
+/** The ClusterRole that aggregates the rules of every role with the aggregation label. */
 const gatherer = 'view'
 const gatheredLabel = `rbac.authorization.k8s.io/aggregate-to-${gatherer}`
 
@@ -20,11 +20,11 @@ export const lawResources = {
 
 export interface KindOfUser {
   readonly resource: Resource
-  /** Its name. */
+  /** The name of the CustomResourceDefinition. */
   readonly definition: string
 }
 
-/** Each user defines a kind, and nobody else does anything to it: `gears0`. */
+/** Returns the custom kind of a user, such as `gears0`. Each user defines its own kind, which no other client touches. */
 export function kindOfUser(user: string): KindOfUser {
   const number = user.slice(user.lastIndexOf('-') + 1)
   const plural = `gears${number}`
@@ -47,7 +47,7 @@ export const roleOf = (number: number): object => ({
   rules: [{ apiGroups: [group], resources: [`gears${number}`], verbs: ['get'] }]
 })
 
-// What must hold -------------------------------------------------------------------------------------
+// Checks ---------------------------------------------------------------------------------------------
 
 interface Definition extends ApiObject {
   readonly status?: { readonly conditions?: readonly Condition[] }
@@ -64,13 +64,13 @@ export interface LawState {
   readonly definitions: readonly Definition[]
   readonly quotas: readonly Quota[]
   readonly roles: readonly Role[]
-  /** How many secrets the quotas' namespace has. */
+  /** The number of Secrets in the namespace of the quotas. */
   readonly secrets: number
-  /** Kinds of users: whether the API lists their objects, and how many the store has. */
+  /** For each user's custom kind, whether the API serves it and how many of its objects are stored. */
   readonly kinds: readonly { readonly definition: string; readonly isServed: boolean; readonly stored: number }[]
 }
 
-/** Empty: it has become what was asked for. */
+/** Returns a message for each CRD, quota or aggregated role that has not reached its desired state. */
 export function lawsMissing({ definitions, quotas, roles, secrets, kinds }: LawState): string[] {
   const missing: string[] = []
   for (const { metadata, status } of definitions) {
@@ -99,7 +99,10 @@ export function lawsMissing({ definitions, quotas, roles, secrets, kinds }: LawS
 
 export const withinQuota = 'what a quota counts is never created beyond what it allows'
 
-/** By the store's order: what is created is counted in the same transaction, so the quota has the revision of the creation. */
+/**
+ * Checks that no Secret was created in excess of a quota. A creation and its quota update are one transaction, so they
+ * have the same revision.
+ */
 export function checkQuotas(history: Pick<ClusterHistory, 'objects'>): readonly RunViolation[] {
   const creations = new Set<number>()
   const there = new Set<string>()

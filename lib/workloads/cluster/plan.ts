@@ -1,4 +1,4 @@
-// Derives the plan of a whole-cluster run from its seed: the cluster's size, the clients' requests and the faults.
+// Derives the configuration of a whole-cluster run from its seed: the cluster's size, the clients' requests and the faults.
 
 import type { Trouble } from '../../runtime/sim/index.js'
 import { pick, type Random, seededRandom } from '../../runtime/std/index.js'
@@ -9,7 +9,7 @@ import type { ChaosShape } from './cast.js'
 import { managedKinds } from './managed/index.js'
 import type { UserMix } from './user-mix.js'
 
-/** What a person does on the journey; each names its target by what it is. */
+/** The faults that a person would try by hand. Each selects its target by its role in the cluster. */
 export const journeyTroubles = [
   'killStoreLeader',
   'powerOffStoreLeader',
@@ -27,12 +27,12 @@ export interface ClusterRunPlan {
   readonly seed: number
   readonly shape: ChaosShape
   readonly users: number
-  readonly deploymentsMax: number // Per user.
+  readonly deploymentsMax: number // The limit applies to each user.
   readonly replicasMin: number
   readonly replicasMax: number
-  /** What users do, one to another. */
+  /** The relative weights of the users' operations. */
   readonly mix: UserMix
-  /** What users leave to controllers, by name. */
+  /** The names of the controller-managed kinds that users create (see `managedKinds`). */
   readonly kept: readonly string[]
   /** A user's average delay between a response and the next request. */
   readonly thinkMs: number
@@ -41,22 +41,22 @@ export interface ClusterRunPlan {
   readonly journeyEveryMs: number
   readonly troubles: readonly Trouble[]
   readonly troubleEveryMs: number
-  /** Machines whose disks may decay. A minority, or acknowledged writes are lost and rightly so. */
+  /** The machines whose disks may be corrupted. They must be a minority, or else acknowledged writes could legitimately be lost. */
   readonly corruptible: readonly string[]
-  /** From the start: faults end that long before the end, and then everything must converge. */
+  /** The length of the run. Faults stop `calmMs` before its end, and the cluster must then converge. */
   readonly forMs: number
   readonly calmMs: number
   /** How soon after the last fault everything must have converged. */
   readonly recoveryMs: number
-  /** To every actor of that name, or to the one at that address, beside what the cluster's plan says. */
+  /** Extra actor arguments, keyed by actor name or by address. They override the arguments from the cluster's topology. */
   readonly args: Readonly<Record<string, Readonly<Record<string, unknown>>>>
   readonly syncUs: number
-  /** So many machines with a store are left behind while the others recover; beginning with this one. */
+  /** The number of store machines that stay faulty while the majority recovers. `strandedFirst` is the index of the first of them. */
   readonly stranded: number
   readonly strandedFirst: number
-  /** Whether somebody holds objects by informers, as controllers do. */
+  /** Whether the run includes a client that caches objects with informers, as controllers do. */
   readonly holds: boolean
-  /** Whether somebody defines kinds that cannot be read. */
+  /** Whether the run includes a client that creates CRDs whose objects cannot be listed. */
   readonly defines: boolean
   /** The average interval between one evictor's evictions. 0 means no evictions. */
   readonly evictEveryMs: number
@@ -66,7 +66,10 @@ export interface ClusterRunPlan {
   readonly operationsMax: number
 }
 
-/** All but the decay of a disk end by themselves. Copies and overtaking are not of this list: no link between threads does that. */
+/**
+ * The faults of the generic nemesis. All except disk corruption end by themselves. Message duplication and reordering
+ * are left out, because links between threads never do either.
+ */
 export const clusterTroubles: readonly Trouble[] = [
   'crashThread',
   'pauseActor',
@@ -87,16 +90,16 @@ export const clusterTroubles: readonly Trouble[] = [
 
 export const clusterFaults: readonly string[] = [...journeyTroubles, ...clusterTroubles, strand]
 
-/** Without these, reads rest on leases as in the product. */
+/** These faults make lease reads unsafe. Runs without them use lease reads, as in production. */
 const clockTroubles: ReadonlySet<Trouble> = new Set(['drift', 'jump'])
 
 const onShare = 0.5
-const kindsMin = 2 // From each of the two lists.
+const kindsMin = 2 // At least this many component faults and this many nemesis faults are enabled.
 const workerShare = 0.5 // The fraction of runs with a long worker outage. Nothing else causes evictions.
-const strandShare = 0.4 // The fraction of runs, among those that can have a minority.
+const strandShare = 0.4 // The fraction of multi-member runs in which a minority of the stores heals last.
 const usersMost = 4
-const holdShare = 0.25 // The fraction of runs. A holder costs as much as two controllers.
-const defineShare = 0.3 // The fraction of runs.
+const holdShare = 0.25 // The fraction of runs with the informer client, which costs as much as two controllers.
+const defineShare = 0.3 // The fraction of runs with the client that creates unlistable CRDs.
 export const clusterForMs = 60_000
 
 function some<V>(random: Random, of: readonly V[]): V[] {
@@ -134,7 +137,8 @@ export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunP
     replicasMax: 5,
     mix: drawMix(random, seed),
     kept: managedKinds.map(({ name }) => name),
-    thinkMs: pick(random, [800, 1600, 3200]), // Many seeds of little load find more than few of much, for the same time.
+    // For the same CPU time, many lightly loaded seeds find more bugs than a few heavily loaded ones.
+    thinkMs: pick(random, [800, 1600, 3200]),
     timeoutMs: pick(random, [2_000, 10_000]),
     journey: faults === undefined ? journey : allowed(journeyTroubles, faults),
     journeyEveryMs: pick(random, [2_000, 4_000, 8_000]),
@@ -146,7 +150,7 @@ export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunP
     recoveryMs: 90_000,
     args: {
       store: {
-        // Limits far below those of use, so that what they lead to happens within seconds.
+        // These limits are far below the defaults, so that snapshots and log rotation happen within seconds.
         snapshots: { entriesMax: pick(random, [30, 100, 400]), bytesMax: pick(random, [262_144, 1 << 20]) },
         segmentBytesMax: pick(random, [16_384, 131_072, 1 << 20]),
         raft: { tailEntriesMax: pick(random, [5, 20, 100]) },
@@ -165,7 +169,10 @@ export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunP
   }
 }
 
-/** Clients beside the users. Each has a source of its own, so that a new one changes nothing else that a seed says. */
+/**
+ * Decides which clients run besides the users. Each uses its own random generator, so that adding one does not change
+ * the rest of a seed's configuration.
+ */
 const drawOthers = (seed: number): Pick<ClusterRunPlan, 'holds' | 'defines' | 'evictEveryMs'> => ({
   holds: seededRandom(seed ^ 0x486f6c64)() < holdShare,
   defines: seededRandom(seed ^ 0x44656669)() < defineShare,
@@ -187,7 +194,7 @@ function drawMix(random: Random, seed: number): UserMix {
     share: pick(random, [15, 30, 60]),
     list: pick(random, [0, 25, 50]),
     get: pick(random, [0, 20, 40]),
-    // Not of the same source: what else a seed says stays as it is.
+    // These weights use separate random generators, so that they do not affect the other values of a seed.
     dependent: pick(seededRandom(seed ^ 0x4f776e73), [0, 10, 40]),
     managed: pick(seededRandom(seed ^ 0x4b656570), [0, 10, 40]),
     ...drawLaws(seededRandom(seed ^ 0x4c617773))

@@ -35,12 +35,12 @@ const startLimitMs = 30_000
 const pollMs = 500
 const quietMs = 1_000
 const onItsWayMs = 100
-const catchUpMs = 10_000 // Whose stream was lost without a word notices by its silence.
-const holdersCatchUpMs = 30_000 // As the watchers, but an informer is more patient.
+const catchUpMs = 10_000 // The time that a watcher needs to notice a silently dropped stream and to catch up.
+const holdersCatchUpMs = 30_000 // Informers need longer to catch up than watchers, because their idle timeout is longer.
 const namespace = 'default'
 const elsewhere = 'kube-public'
 const watchSecondsMax = 15
-/** Whose every version is compared with what clients were told. */
+/** The resources whose stored versions are all compared with the responses that clients received. */
 const compared = ['configmaps', 'deployments', 'services', 'pods', 'customresourcedefinitions', 'resourcequotas', 'clusterroles']
 
 export class ClusterRun {
@@ -62,10 +62,11 @@ export class ClusterRun {
   readonly #leaders: LeaderFact[] = []
   readonly #violations: RunViolation[] = []
   readonly #counts = new Map<ClusterEventName, number>()
-  readonly #decayed = new Set<string>() // Machines.
-  #managers = 0 // How often one began to lead.
-  readonly #firstLives = new Map<string, number>() // By controller, the revision at which its first life ended; '': that of all.
-  readonly #inDoubt = new Map<string, number>() // Creations of pods, by replica set.
+  readonly #decayed = new Set<string>() // The machines whose disks a fault has corrupted.
+  #managers = 0 // How many times a controller-manager became the leader.
+  /** The revision at which each controller first ended. The key '' stands for a failover of the whole controller-manager. */
+  readonly #firstLives = new Map<string, number>()
+  readonly #inDoubt = new Map<string, number>() // The number of pod creations with an unknown outcome, per ReplicaSet.
 
   constructor(plan: ClusterRunPlan, cast: ClusterCast, listener: RunListener = {}) {
     this.#plan = plan
@@ -111,7 +112,7 @@ export class ClusterRun {
     })
   }
 
-  /** A supervisor for each machine, on a machine that no fault befalls: as the main thread. */
+  /** Starts the supervisor of one machine. It runs on the root machine, which stands for the main thread and gets no faults. */
   #start({ name, children }: ChaosMachine, cast: ClusterCast): void {
     const { args } = this.#plan
     const own = children.map(child => ({ ...child, args: { ...(child.args as object), ...args[child.actor], ...args[child.address] } }))
@@ -150,7 +151,7 @@ export class ClusterRun {
     return { result: { ...result, strikes }, history: undefined, api: this.#recorder, isQuiet: converged, compactsByItself: false }
   }
 
-  /** A change of the last moment, such as a Job's next try, is still on its way to the watchers: then the run goes on a little. */
+  /** Extends the run briefly if a last-moment change, such as a Job's retry, may not have reached the watchers yet. */
   #awaitTelling(told: number): void {
     const untilMs = this.#world.nowMs + quietMs
     for (let last = told; last !== this.#history.lastChangeOf(compared) && this.#world.nowMs < untilMs; ) {
@@ -159,12 +160,16 @@ export class ClusterRun {
     }
   }
 
-  /** Heals all but a minority of the stores, if the seed says so. The first machine is never left behind: it may be all there is of the rest. */
+  /**
+   * In some seeds, heals all but a minority of the stores, and checks that the cluster converges. The first machine is
+   * always healed, because it may run the only instance of the other control plane components.
+   */
   #healMajority(): boolean {
     const { stranded, strandedFirst, recoveryMs } = this.#plan
     const machines = this.#stores.slice(1).map(store => machineOf(store))
     const rest = [...machines.slice(strandedFirst - 1), ...machines.slice(0, strandedFirst - 1)]
-    // A store with a damaged log needs a majority beside itself (docs/reference/store.md): those are left behind first.
+    // Corrupted stores are the first to stay faulty, because they can recover only if the other members form a majority
+    // (docs/reference/store.md).
     const order = [...rest.filter(name => this.#decayed.has(name)), ...rest.filter(name => !this.#decayed.has(name))]
     if (stranded === 0 || this.#nemesis.heal(order.slice(0, stranded)).length === 0) return true
     this.#count('minority left behind')
@@ -220,7 +225,7 @@ export class ClusterRun {
     }
   }
 
-  // Who takes part -------------------------------------------------------------------------------------
+  // Clients --------------------------------------------------------------------------------------------
 
   #startUsers(): void {
     for (let at = 0; at < this.#plan.users; at++) {
@@ -265,7 +270,7 @@ export class ClusterRun {
     })
   }
 
-  /** Where users make budgets; two, since budgets are about those who want the same at once. */
+  /** Starts evictors if the users create PodDisruptionBudgets. There are two, because budgets must hold under concurrent evictions. */
   #startEvictors(): void {
     const { seed, evictEveryMs, mix } = this.#plan
     if (evictEveryMs === 0 || (mix.managed ?? 0) === 0) return
@@ -288,7 +293,7 @@ export class ClusterRun {
     return new ApiClient(ctx, { apiservers: this.#apiservers, attemptTimeoutMs: this.#plan.timeoutMs })
   }
 
-  // What happens ---------------------------------------------------------------------------------------
+  // Log events -----------------------------------------------------------------------------------------
 
   #heard({ atUs, address, event, fields }: LogRecord): void {
     switch (event) {
@@ -303,7 +308,8 @@ export class ClusterRun {
         return void this.#decayed.add(String(fields.machine))
       case 'log damaged':
       case 'snapshot damaged':
-        // Rejoining heals it, and would hide that a store harmed its own log.
+        // Damage without an injected corruption means that the store damaged its own files. Report it here, because a
+        // rejoin would repair and hide it.
         if (!this.#decayed.has(machineOf(address)))
           this.#violate(guarantees.noDamage, `${address} at ${atUs} us: ${JSON.stringify(fields)}`)
         return this.#count('damaged log')
@@ -341,7 +347,7 @@ export class ClusterRun {
 
   // Liveness -------------------------------------------------------------------------------------------
 
-  /** Runs until everything is as asked for; else a violation. */
+  /** Runs until the cluster reaches its desired state. Records a violation and returns false if that takes longer than `withinMs`. */
   #converge(what: string, withinMs: number, guarantee: string): boolean {
     const limitMs = this.#world.nowMs + withinMs
     for (;;) {
@@ -374,7 +380,7 @@ export class ClusterRun {
     for (const { wrong } of this.#holders) if (wrong.length > 0) this.#violate(clusterGuarantees.told, firstLines(wrong, 5).join('\n'))
   }
 
-  /** What members hold once they agree, or at the limit. */
+  /** Returns each store member's revision and hash, once all members agree or the time limit expires. */
   #states(): MemberState[] {
     const limitMs = this.#world.nowMs + 5_000
     for (;;) {

@@ -24,7 +24,7 @@ const wanted = {
   ...lawResources
 }
 
-/** A text: why it cannot be read. */
+/** Returns the cluster's state, or an error message if a list request fails. */
 export function* readState(
   client: ApiClient,
   namespace: string,

@@ -4,13 +4,13 @@ import type { ApiRecorder } from '../../checkers/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import type { ManagedKind } from './managed/index.js'
 
-/** Relative frequencies. */
+/** The default relative weights of a user's operations. */
 export const userMix = { deployment: 40, service: 20, own: 40, count: 45, share: 30, list: 25, get: 20 }
 type Rare = 'dependent' | 'gear' | 'quota' | 'role' | 'managed'
 export type Action = keyof typeof userMix | Rare
 export type UserMix = Readonly<Record<keyof typeof userMix, number>> & Readonly<Partial<Record<Rare, number>>>
 
-/** How many objects there are of each kind of config map. */
+/** The number of ConfigMaps in each group: private to one user, shared counters, and shared by all users. */
 export const ownConfigMaps = 4
 export const counters = 2
 export const shared = 6
@@ -25,6 +25,6 @@ export interface UserOptions {
   readonly replicasMax: number
   readonly mix?: UserMix
   readonly kept?: readonly ManagedKind[]
-  /** Another namespace, for what names owners that are not in its own. */
+  /** A second namespace, for dependents whose owner references point outside their own namespace. */
   readonly elsewhere?: string
 }

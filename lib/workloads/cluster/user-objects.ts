@@ -6,7 +6,7 @@ import type { Resource } from '../../kubernetes/client/index.js'
 import { apiVersionOf, type OwnerReference } from '../../kubernetes/object/index.js'
 
 export const images = ['nginx:1.27', 'nginx:1.28', 'nginx:1.29']
-/** Objects of two tiers, so that watches which select one of them see objects come and go. */
+/** Objects move between two values of this label, so that a watch that selects one value sees objects enter and leave. */
 export const tierLabel = 'chaos/tier'
 export const tiers = ['front', 'back']
 
@@ -22,7 +22,7 @@ const tolerations = ['not-ready', 'unreachable'].map(taint => ({
   tolerationSeconds: 5
 }))
 
-/** The object with the mark of the write that sends it. */
+/** Completes the object and adds an annotation that identifies the write that sends it. */
 export function marked(resource: Resource, at: Named, object: object, mark: string): object {
   const { metadata = {} } = object as { metadata?: object }
   const annotations = { [markAnnotation]: mark }
@@ -36,7 +36,7 @@ export function markedPatch(patch: object, mark: string): object {
 
 export const counterOf = (tally: number): object => ({ data: { [tallyField]: String(tally) } })
 
-/** The counter as it was read, one further; it goes only onto what was read. */
+/** Returns the counter incremented by one. The uid and resource version make the update conditional on the version that was read. */
 export const increasedOf = ({ uid, revision, tally }: ApiState): object => ({
   ...counterOf((tally ?? 0) + 1),
   metadata: { uid, resourceVersion: String(revision) }
@@ -54,7 +54,10 @@ export const deploymentOf = (app: string, replicas: number, image: string): obje
   spec: { replicas, selector: { matchLabels: { app } }, template: podTemplateOf(app, image) }
 })
 
-/** What a reference may have wrong. Of the last three nobody can say whether there is such an owner. */
+/**
+ * Overrides that make an owner reference invalid. The last three name a kind or version that is not served, so the
+ * garbage collector cannot tell whether the owner exists.
+ */
 export const referenceFaults: readonly Partial<OwnerReference>[] = [
   { name: 'nobody' },
   { uid: 'of-nobody' },
@@ -66,7 +69,7 @@ export const referenceFaults: readonly Partial<OwnerReference>[] = [
 
 export const ownedBy = (references: readonly OwnerReference[]): object => ({ metadata: { ownerReferences: references } })
 
-/** To a config map. */
+/** Returns an owner reference to a ConfigMap. */
 export const referenceTo = ({ key, uid }: ApiState, fault: Partial<OwnerReference> = {}): OwnerReference => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',

@@ -44,9 +44,10 @@ const merge = 'application/merge-patch+json'
 
 export class UserScript {
   readonly #options: UserOptions
-  readonly #known = new Map<string, ApiState>() // As far as this user was told; what it was told is gone is not in it.
-  readonly #following: (() => ApiCall)[] = [] // What the last answer leads to.
-  #listed = 0 // Revision of the last list.
+  /** The last state of each object that this user has seen. Objects that it knows to be deleted are removed. */
+  readonly #known = new Map<string, ApiState>()
+  readonly #following: (() => ApiCall)[] = [] // The requests that earlier responses call for, such as the next page of a list.
+  #listed = 0 // The highest revision that a list has returned.
   #dependents = 0
 
   constructor(options: UserOptions) {
@@ -58,7 +59,7 @@ export class UserScript {
   }
 
   next(): ApiCall {
-    // Pages go on while others write, and now and then this user does, too.
+    // Follow-ups are sometimes postponed, so that this user's own writes also fall between the pages of a list.
     const following = this.#random() < 0.7 ? this.#following.shift() : undefined
     if (following !== undefined) return following()
     const actions = Object.entries(this.#options.mix ?? userMix) as [Action, number][]
@@ -70,7 +71,7 @@ export class UserScript {
     return this.#act(action?.[0] ?? 'get')
   }
 
-  /** False: better wait a little. */
+  /** Records a response and queues any follow-up request. Returns false if the request failed, so that the caller can back off. */
   answered(call: ApiCall, result: Result<unknown>): boolean {
     const { operation, resource } = call
     const outcome = this.#options.recorder.end(operation, this.#outcomeOf(operation, resource, result))
@@ -84,10 +85,10 @@ export class UserScript {
     else if (outcome.kind === 'failed') {
       if (outcome.code === 404) {
         this.#known.delete(key)
-        // Where an object cannot be created, its kind may be gone.
+        // A 404 for a create may mean that the user's CRD has been deleted.
         if (operation.verb === 'create') this.#known.delete(this.#key(lawResources.definitions, kindOfUser(this.name).definition))
       }
-      // Who may read what is old does not learn from it what there is to write onto.
+      // After a conflict, use a consistent read. A stale read might not return the version that the next write needs.
       else if (outcome.code === 409) this.#following.unshift(() => this.#get(resource, key, ''))
     }
     return outcome.kind !== 'failed'
@@ -122,7 +123,7 @@ export class UserScript {
     }
   }
 
-  // What it does ---------------------------------------------------------------------------------------
+  // Operations -----------------------------------------------------------------------------------------
 
   #deployment(): ApiCall {
     const name = `${this.name}-${this.#below(this.#options.deploymentsMax)}`
@@ -137,7 +138,7 @@ export class UserScript {
     return this.#patch(resource, name, { spec: { template: { spec: { containers: [{ name: 'web', image }] } } } }, strategic)
   }
 
-  /** One of each kind that controllers keep. */
+  /** Creates, patches or deletes an object of a controller-managed kind. The user has at most one of each kind. */
   #managed(): ApiCall {
     const { resource, name: what, make, patch, isLeft } = this.#pick(this.#options.kept ?? managedKinds)
     const name = `${this.name}-${what}`
@@ -165,7 +166,7 @@ export class UserScript {
     return this.#patch(resource, name, { metadata: { labels: { at: String(this.#below(100)) } } })
   }
 
-  /** Config maps that nobody else writes: written, and read back. */
+  /** Writes or reads back a ConfigMap that only this user writes. */
   #own(): ApiCall {
     const resource = resources.configMaps
     const name = `${this.name}-${this.#below(ownConfigMaps)}`
@@ -174,7 +175,7 @@ export class UserScript {
     const chance = this.#random()
     if (chance < 0.3) return this.#get(resource, key, '')
     const known = this.#known.get(key)
-    // What a finalizer holds is marked when it is deleted, and goes when the finalizer does.
+    // Some objects get a finalizer. Deleting one only marks it as terminating, and a later patch removes the finalizer.
     const finalizers = this.#random() < 0.3 ? [finalizer] : []
     if (known === undefined) return this.#create(resource, name, { metadata: { labels: this.#tier(), finalizers }, data })
     if (known.deleting) return this.#patch(resource, name, { metadata: { finalizers: null } })
@@ -202,7 +203,7 @@ export class UserScript {
     return { operation, resource: resources.configMaps, method: 'PUT', path: this.#path(resources.configMaps, name), body }
   }
 
-  /** Config maps that everybody creates, moves from tier to tier, and deletes. */
+  /** Creates, relabels or deletes a ConfigMap that all users write. */
   #share(): ApiCall {
     const resource = resources.configMaps
     const name = `shared-${this.#below(shared)}`
@@ -213,7 +214,10 @@ export class UserScript {
     return this.#patch(resource, name, { metadata: { labels: this.#tier() } })
   }
 
-  /** What belongs to config maps of all, as its references say, rightly or not. Nobody but the garbage collector deletes it. */
+  /**
+   * Creates an object with valid or invalid owner references to the shared ConfigMaps. Only the garbage collector
+   * deletes such objects.
+   */
   #dependent(): ApiCall {
     const prefix = this.#key(resources.configMaps, 'shared-')
     const owners = [...this.#known.values()].filter(({ key }) => key.startsWith(prefix))
@@ -232,7 +236,7 @@ export class UserScript {
     return this.#create(resources.secrets, name, ownedBy(references), isElsewhere ? elsewhere : this.#options.namespace)
   }
 
-  /** Objects of a kind of its own, and now and then the kind. */
+  /** Writes an object of the user's custom kind, or occasionally deletes or recreates the CRD. */
   #gear(): ApiCall {
     const { resource, definition } = kindOfUser(this.name)
     const known = this.#known.has(this.#key(lawResources.definitions, definition))
@@ -245,7 +249,7 @@ export class UserScript {
     return chance < 0.25 ? this.#delete(resource, name, {}) : this.#patch(resource, name, body)
   }
 
-  /** One for all, of secrets, which users make for owners to have. */
+  /** Writes the ResourceQuota that all users share. It limits the Secrets that they create as dependents. */
   #quota(): ApiCall {
     const resource = lawResources.quotas
     const body = quotaOf(this.#below(quotaMost))
@@ -279,7 +283,7 @@ export class UserScript {
     return this.#get(resource, key, chance < 0.4 ? '' : chance < 0.6 || known === undefined ? '0' : String(known.revision))
   }
 
-  // How it is asked for --------------------------------------------------------------------------------
+  // Building requests ----------------------------------------------------------------------------------
 
   #create(resource: Resource, name: string, object: object, namespace = this.#options.namespace): ApiCall {
     const at: Named = resource.namespaced ? { name, namespace } : { name }
@@ -331,7 +335,7 @@ export class UserScript {
     return { operation, resource, method: 'GET', path: this.#path(resource) + query }
   }
 
-  // What it makes of answers ---------------------------------------------------------------------------
+  // Handling responses ---------------------------------------------------------------------------------
 
   #outcomeOf(operation: ApiOperation, resource: Resource, result: Result<unknown>): ApiOutcome {
     if (!result.ok) {
@@ -348,7 +352,7 @@ export class UserScript {
     const object = result.value as ApiObject
     const { uid = '', deletionTimestamp, finalizers = [] } = object.metadata
     if (operation.verb === 'delete') return { kind: deletionTimestamp === undefined ? 'gone' : 'marked', uid }
-    // Who takes the last finalizer of what is deleted is shown its last state.
+    // A patch that removes the last finalizer of a terminating object deletes it, although the response contains its final state.
     if (operation.verb === 'patch' && deletionTimestamp !== undefined && finalizers.length === 0) return { kind: 'gone', uid }
     return { kind: 'object', state: recorder.stateOf(resource.plural, object) }
   }

@@ -7,7 +7,7 @@ import type { Running } from '../store/client.js'
 import type { ClusterRunPlan } from './plan.js'
 import type { UserScript } from './user-script.js'
 
-const pauseMs = 50 // After a failure.
+const pauseMs = 50 // The delay after a failed request.
 
 export function* clusterUser(
   script: UserScript,
@@ -18,7 +18,7 @@ export function* clusterUser(
 ): Flow<void> {
   while (!running.stopping) {
     yield* sleep('real', -Math.log(1 - random()) * thinkMs)
-    // A thought may outlast the run, and a write in its last moment would reach no watcher.
+    // Check again, because the run may have started to stop during the sleep. A write at the very end would not reach the watchers.
     if (running.stopping || --running.operationsLeft < 0) return
     const call = script.next()
     const { method, path, body, contentType } = call

@@ -18,12 +18,12 @@ import { integerBelow, type Random } from '../../runtime/std/index.js'
 export interface WatchScriptOptions {
   readonly client: string
   readonly resource: Resource
-  /** Undefined: all of them. */
+  /** The namespace to watch, or undefined for all namespaces. */
   readonly namespace: string | undefined
   readonly selector?: ApiSelector | undefined
   readonly random: Random
   readonly recorder: ApiRecorder
-  /** Watches end after up to this long, with a bookmark. */
+  /** The upper bound of each watch's random `timeoutSeconds`. A watch that times out ends with a bookmark. */
   readonly timeoutSecondsMax: number
 }
 
@@ -43,20 +43,20 @@ export class WatchScript {
   relisted = 0
   bookmarks = 0
   readonly #options: WatchScriptOptions
-  #operation: ApiOperation | undefined // A list under way.
-  #streamed: Map<string, ApiState> | undefined // What a watch tells of the state it began with.
+  #operation: ApiOperation | undefined // The list request that is in flight.
+  #streamed: Map<string, ApiState> | undefined // The objects that a streaming list has delivered so far.
   #session: ApiWatchSession | undefined
   #watch: ApiWatch | undefined
   #known = new Map<string, ApiState>()
   #revision = 0
-  #goesOn = false // The next thing told is the first after a watch that ended.
+  #goesOn = false // True from the end of a watch until the first event of the next one.
   #bookmark: Place | undefined
 
   constructor(options: WatchScriptOptions) {
     this.#options = options
   }
 
-  /** Up to where it was told everything. */
+  /** The revision up to which the client has received all changes. */
   get revision(): number {
     return this.#session === undefined ? 0 : this.#revision
   }
@@ -94,7 +94,7 @@ export class WatchScript {
     this.#start(Number(list.metadata.resourceVersion), new Map(states.map(state => [state.key, state])))
   }
 
-  /** One event of a watch. False: the server has ended it by an error. */
+  /** Handles one watch event. Returns false if the server ended the watch with an error. */
   told({ type, object }: WatchEvent<ApiObject>): boolean {
     const { recorder, resource } = this.#options
     if (type === 'ERROR') {
@@ -118,7 +118,7 @@ export class WatchScript {
     return true
   }
 
-  /** The stream is over; undefined: without an error. */
+  /** Handles the end of a watch stream. `error` is undefined if the stream closed normally. */
   ended(error: ApiError | undefined): void {
     if (this.#streamed !== undefined && this.#operation !== undefined) {
       this.#streamed = undefined
@@ -126,7 +126,8 @@ export class WatchScript {
       return
     }
     if (this.#watch !== undefined && this.#watch.ended === undefined) this.#watch.ended = error?.reason ?? 'closed'
-    if (this.#watch?.events.length === 0) this.#session?.watches.pop() // It says nothing, and there may be many of them.
+    // Drop watches without events from the history. They add no information, and there may be many.
+    if (this.#watch?.events.length === 0) this.#session?.watches.pop()
     this.#watch = undefined
     this.#goesOn = true
     if (error !== undefined && isExpired(error)) this.#session = undefined
@@ -139,7 +140,7 @@ export class WatchScript {
       if (metadata.annotations?.[initialEnd] !== 'true') return
       const known = this.#streamed
       this.#streamed = undefined
-      // In the order in which a list would show them: that of their keys.
+      // Sort the objects by key, as a regular list does.
       const states = [...known.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
       recorder.end(this.#operation as ApiOperation, { kind: 'list', revision, states, more: false })
       this.#start(revision, known)

@@ -17,7 +17,7 @@ export function* clusterWatcher(script: WatchScript, client: ApiClient): Flow<vo
   }
 }
 
-/** What ended it, if that was an error. */
+/** Runs one watch until it ends. Returns the error that ended it, if any. */
 function* watch(script: WatchScript, client: ApiClient, path: string): Flow<ApiError | undefined> {
   const opened = yield* client.watchAt(path, openTimeoutMs)
   if (!opened.ok) return opened.error

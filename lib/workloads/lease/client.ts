@@ -21,9 +21,12 @@ export interface LeaseDemand {
   /** The share of steps in which a client waits for the last moment to renew. */
   readonly lastMoment: number
   readonly checkpointEveryMs: number
-  /** Clients that only look, mostly at the leases granted last, and stay where they are answered: they see what a deposed leader tells. */
+  /**
+   * The number of clients that own no leases, and mostly query the newest ones. They stay with a member while it
+   * responds, so they can catch stale responses from a deposed leader.
+   */
   readonly onlookers: number
-  /** The share of steps that use anybody's lease. */
+  /** The fraction of steps that use a recent lease of any client. */
   readonly meddle: number
 }
 
@@ -33,20 +36,20 @@ interface Held {
   readonly isNeglected: boolean
   stepsLeft: number
   keys: number
-  /** On the client's clock. */
+  /** The time at which the client expects the lease to expire. */
   endsUs: number
 }
 
 const keyPrefix = 'l/'
-const keyEnd = '~' // After every digit.
+const keyEnd = '~' // This character sorts after every digit.
 const encoder = new TextEncoder()
 const sharedMax = 20
 const stepsMax = 40
-const afterwards = 4 // Steps with a lease that is gone.
+const afterwards = 4 // How many more steps a client keeps using a lease that was revoked or has expired.
 const pauseMs = 20
 const aroundMs = 100
 
-/** What all of them know of each other, and what they saw. */
+/** Holds the lease ids and the recorded operations, which all lease clients share. */
 export class LeaseLog {
   readonly operations: LeaseOperation[] = []
   readonly ids: number[] = []
@@ -116,7 +119,7 @@ export class LeaseClient {
     }
   }
 
-  /** Everything there is to know of each lease, once all is over. */
+  /** Queries every lease and its keys at the end of the run. */
   *lookAtAll(): Flow<void> {
     for (const id of this.#log.ids) {
       yield* this.#look(id)
@@ -133,7 +136,7 @@ export class LeaseClient {
     )
     const isNeglected = this.#random() < this.#demand.neglect
     if (!outcome.ok) return undefined
-    const granted = outcome.value.ttlSeconds // The store may give more than was asked for.
+    const granted = outcome.value.ttlSeconds // The store may grant a longer TTL than requested.
     return { id, ttlSeconds: granted, isNeglected, stepsLeft: stepsMax, keys: 0, endsUs: this.#log.nowUs + granted * 1e6 }
   }
 
@@ -152,14 +155,14 @@ export class LeaseClient {
     if (outcome.ok && outcome.value.ttlSeconds === 0) held.stepsLeft = Math.min(held.stepsLeft, afterwards)
   }
 
-  /** Until some time before the lease ends, or about when it does: what comes then meets its revocation, or comes just in time. */
+  /** Sleeps until shortly before or around the lease's expiry, so that the next renewal races with its revocation. */
   *#waitForEnd({ endsUs }: Held): Flow<void> {
     const leftMs = (endsUs - this.#log.nowUs) / 1000
     const ms = this.#random() < 0.5 ? leftMs * (0.5 + this.#random() / 2) : leftMs + (this.#random() - 0.3) * aroundMs
     if (ms > 0) yield* sleep('real', ms)
   }
 
-  /** With a lease of anybody's. */
+  /** Queries or renews a recent lease, which may belong to another client. */
   *#meddle(): Flow<void> {
     const id = pick(this.#random, this.#log.ids.slice(-sharedMax))
     const chance = this.#random()

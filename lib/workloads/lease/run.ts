@@ -9,10 +9,10 @@ import type { StorePlan } from '../store/plan.js'
 import type { SideRun, SideVerdict } from '../store/side-run.js'
 import { LeaseClient, type LeaseDemand, LeaseLog } from './client.js'
 
-/** A faulty clock goes at most so much faster (lib/runtime/sim/nemesis.ts). */
+/** The highest rate at which a drifting clock can run (see lib/runtime/sim/nemesis.ts). */
 const rateMax = 1.2001
 const lookMs = 60_000
-const lingerMs = 5_000 // What was in doubt has happened by then, or never will.
+const lingerMs = 5_000 // After this time, an indeterminate operation has either taken effect or never will.
 
 export class LeaseRun implements SideRun {
   readonly isPartial = true
@@ -44,7 +44,7 @@ export class LeaseRun implements SideRun {
     return clients
   }
 
-  /** Waits until every lease must be gone, and has a look at all of them. */
+  /** Waits until every lease must have expired, and then queries all of them. */
   finish(): void {
     const ttlMs = this.#demand.ttlSecondsMax * 1000
     this.#world.run(this.#world.nowMs + lingerMs + ttlMs + leaseEndsWithinUs / 1000 + 1000)

@@ -7,15 +7,15 @@ import type { Member, Recorder } from '../recorder.js'
 import type { StoreMix, StorePlan } from './plan.js'
 
 export const keyPrefix = 'k/'
-export const keyEnd = 'k0' // The key after all that begin with the prefix.
-const pauseMs = 20 // After a failure.
+export const keyEnd = 'k0' // The first key that sorts after all keys with the prefix.
+const pauseMs = 20 // The delay after a failed request.
 const sessionShare = 0.95 // The fraction of requests that go to the same member as before.
 const keysMax = 6 // Keys per nested transaction, before duplicates are removed.
 const depthMax = 2
 const sortTargets = ['key', 'version', 'create', 'mod', 'value'] as const
 const sortOrders = ['none', 'ascend', 'descend'] as const
 const alarmMsMax = 3_000
-const agoMax = 60 // Revisions that an old range or a compaction looks back.
+const agoMax = 60 // How many revisions back a historical read or a compaction can go.
 
 /** The mix for read-only clients. */
 export const readerMix: StoreMix = {
@@ -36,19 +36,19 @@ export const readerMix: StoreMix = {
 
 export interface Running {
   stopping: boolean
-  /** Shared by all clients. */
+  /** The number of operations that all clients together may still send. */
   operationsLeft: number
 }
 
 export interface StoreRunning extends Running {
-  /** Raised by clients so far, or perhaps. */
+  /** The number of alarms that clients have tried to raise so far. */
   alarms: number
 }
 
-/** Settings from the run's plan, plus the client's own. */
+/** The settings of the run that a client needs, plus the client's own. */
 export type ClientPlan = Pick<StorePlan, 'members' | 'keys' | 'valueBytesMax' | 'timeoutMs'> & {
   readonly mix: StoreMix
-  /** Between an answer and the next request, on average. */
+  /** The average delay between a response and the next request. */
   readonly thinkMs: number
 }
 
@@ -62,7 +62,8 @@ export class StoreClient {
   readonly #running: StoreRunning
   readonly #kinds: readonly (readonly [keyof StoreMix, number])[]
   readonly #weightSum: number
-  readonly #known = new Map<string, StoreKeyValue>() // As last read: what a compare-and-swap compares with.
+  /** The last value that was read for each key. Compare-and-swap uses it as the expected value. */
+  readonly #known = new Map<string, StoreKeyValue>()
   #member: Member
   #revision = 1
   #count = 0
@@ -138,7 +139,10 @@ export class StoreClient {
     }
   }
 
-  /** Alarms are part of what members agree on: who forgets one does what the others refuse. */
+  /**
+   * Raises an alarm and clears it later. Alarms are replicated state, so a member that lost one would apply writes that
+   * the others reject.
+   */
   *#alarm(): Flow<Outcome<{ readonly revision: number }>> {
     const { timeoutMs, members } = this.#plan
     const alarm = pick(this.#random, ['noSpace', 'noSpace', 'corrupt'] as const)
@@ -166,7 +170,7 @@ export class StoreClient {
     return outcome
   }
 
-  /** Keys of a transaction are distinct: etcd refuses to change one twice. */
+  /** Sends a transaction on several keys. The keys are distinct, because etcd rejects a transaction that changes a key twice. */
   *#multi(): Flow<Outcome<{ readonly revision: number }>> {
     const keys = this.#keys(4)
     const compares = this.#compares(keys)
@@ -189,8 +193,11 @@ export class StoreClient {
   }
 
   /**
-   * Its own part of the keys, then a transaction on the rest, in both branches: etcd refuses to change a key twice, however deep. Who
-   * compares in it may look at what those around it have just changed, and must not see it; what reads afterwards sees all.
+   * Builds a transaction in which each branch changes some of the keys and nests a transaction on the rest. etcd
+   * rejects two changes to one key at any depth.
+   *
+   * A nested compare may refer to a key that an outer transaction has just changed, and must not see that change. A
+   * later range must see all changes.
    */
   #nest(keys: readonly string[], compared: readonly string[], depth: number): StoreTxn {
     const branch = (): StoreOp[] => {
@@ -207,12 +214,12 @@ export class StoreClient {
     return Array.from({ length: integerBelow(this.#random, 3) }, () => this.#compare(pick(this.#random, keys)))
   }
 
-  /** Distinct ones, one at least. */
+  /** Returns between one and `most` distinct random keys. */
   #keys(most: number): string[] {
     return [...new Set(Array.from({ length: 1 + integerBelow(this.#random, most) }, () => this.#key()))]
   }
 
-  /** Most hold if nobody else was there since this client looked. */
+  /** Returns a random compare. Most of them succeed if no other client has written the key since this client read it. */
   #compare(key: string): StoreCompare {
     const known = this.#known.get(key)
     const chance = this.#random()
@@ -256,7 +263,10 @@ export class StoreClient {
     )
   }
 
-  /** Not always all of it: without an order a limit comes before what is sorted, and with bounds after. */
+  /**
+   * Returns a random subset of the sort and filter options, because they interact. Without a sort order, the limit
+   * applies before sorting. With revision bounds, it applies afterwards.
+   */
   #order(): Omit<StoreRange, 'key'> {
     const given = (share: number): boolean => this.#random() < share
     return Object.assign(

@@ -6,22 +6,22 @@ import type { StorePlan } from './plan.js'
 import type { StoreWatcher } from './watcher.js'
 
 export const storeEvents = [
-  'election', // Beyond the first.
+  'election', // An election after the first one.
   'follower snapshot',
   'torn tail',
   'indefinite write',
   'doubt resolved', // An indefinite write that took effect.
   'compare held',
   'compare failed',
-  'several keys written', // By one transaction.
-  'nested transaction', // That happened.
+  'several keys written', // One transaction wrote more than one key.
+  'nested transaction', // A nested transaction was executed.
   'sorted range',
-  'alarm raised', // By a client.
+  'alarm raised', // A client tried to raise an alarm.
   'watch resumed',
   'watch compacted',
-  'watch failed', // Ended, but not by who watched.
-  'watch roamed', // Went on at another member of its own will.
-  'watch slow', // Did not read for a while.
+  'watch failed', // A watch ended without the client closing it.
+  'watch roamed', // A watcher voluntarily moved to another member.
+  'watch slow', // A watcher stopped reading for a while.
   'damaged log',
   'rejoin',
   'member added',
@@ -29,7 +29,7 @@ export const storeEvents = [
   'member removed',
   'member demoted',
   'membership joint',
-  'members replaced', // Several at once: the joint membership is left.
+  'members replaced', // The store left a joint configuration, which completes a change of several members.
   'election while joint',
   'leadership moved',
   'full disk',
@@ -39,23 +39,23 @@ export const storeEvents = [
   'compaction',
   'lease renewed',
   'lease renewed after failover',
-  'lease revoked', // By a client.
+  'lease revoked', // A client revoked a lease.
   'lease expired',
   'lease told gone',
   'lease checkpointed',
-  'leases taken over', // By a new leader.
-  'auth changed', // By a change that was acknowledged.
-  'auth change in doubt resolved', // That took effect.
+  'leases taken over', // A new leader took over the existing leases.
+  'auth changed', // An auth change was acknowledged.
+  'auth change in doubt resolved', // An indeterminate auth change took effect.
   'auth turned off',
   'password changed',
   'denied write',
   'denied read',
   'denied administration',
-  'rights taken while used', // Taken while a request about keys was under way.
-  'rights looked up too early', // They changed before the request was applied.
-  'token forgotten', // By a member that started again, or ended.
+  'rights taken while used', // Permissions were revoked while a key request was in flight.
+  'rights looked up too early', // Permissions changed after a request was authorized, but before it was applied.
+  'token forgotten', // A token was rejected, because the member had restarted or the token was no longer valid.
   'wrong password',
-  'nobody refused', // Who showed nothing.
+  'nobody refused', // A request without credentials was rejected.
   'minority left behind',
   '1 member',
   '3 members',

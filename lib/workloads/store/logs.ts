@@ -7,7 +7,7 @@ import type { StoreMemberProtocol } from '../../store/member/index.js'
 
 const everyMs = 400
 const timeoutMs = 300
-const againEntries = 4 // Told before, and told again: parts of two logs are to overlap.
+const againEntries = 4 // Each sample repeats this many earlier entries, so that samples of different logs overlap and can be compared.
 
 export class StoreLogs {
   readonly facts: LogFact[] = []

@@ -1,8 +1,8 @@
 // Changes the store's membership while clients use it, and tracks the current members.
 //
-// Like an administrator, it sends one request at a time, often one that the store must reject. In some runs it also replaces several
-// members at once, and retries until that succeeds or times out. It learns the membership from what members report; the one that is later
-// in the log is newer.
+// Like an administrator, it sends one request at a time, often one that the store must reject. In some runs it also
+// replaces several members at once, and retries until that succeeds or times out. It learns the membership from the
+// members' log events, and uses the one with the highest Raft index.
 
 import { ask, type Flow, type Ref, sleep } from '../../runtime/actor/index.js'
 import type { LogRecord } from '../../runtime/sim/index.js'
@@ -17,9 +17,9 @@ type Wish = 'addLearner' | 'addVoter' | 'promote' | 'remove' | 'move'
 
 const timeoutMs = 1500
 const sparesMax = 6
-const replacedSparesMax = 14 // Where several are replaced at once.
+const replacedSparesMax = 14 // The limit on new members when several are replaced at once.
 const votersMax = 5
-const patienceMs = 4_000 // For one replacement.
+const patienceMs = 4_000 // How long one replacement is retried.
 const askAgainMs = 50
 const decidedTriesMax = 100
 
@@ -29,23 +29,26 @@ export interface MoverOptions {
   readonly random: Random
   /** The fraction of requests that replace several members at once, and a separate random source for them. */
   readonly replacing: { readonly share: number; readonly random: Random }
-  /** A disk may decay: with fewer voters than three a member cannot be healed (docs/reference/store.md). */
+  /**
+   * The minimum number of voters. If disks can be corrupted, a member needs at least three voters to recover
+   * (docs/reference/store.md).
+   */
   readonly votersMin: number
-  /** That member's store is to run from now on. */
+  /** Starts the store actor of a newly added member. */
   readonly start: (address: string) => void
 }
 
 export class MemberMover {
-  /** Everybody that ever was a member: whom clients ask. Grows. */
+  /** All past and present members. Clients send their requests to any of them. The list only grows. */
   readonly known: string[]
   readonly removals = new Removals()
-  /** Those that have stopped for good. */
+  /** The removed members that have stopped permanently. */
   readonly gone = new Set<string>()
   moved = 0
   isStopping = false
   voters: readonly string[]
   learners: readonly string[] = []
-  /** They vote until a joint membership is left. */
+  /** The voters of the old configuration. They still vote until the store leaves the joint configuration. */
   outgoing: readonly string[] = []
   readonly #options: MoverOptions
   #index = 0
@@ -59,7 +62,7 @@ export class MemberMover {
     this.#at = options.founders[0] as string
   }
 
-  /** What a member says of itself. */
+  /** Updates the tracked membership from a member's log event. */
   heard(record: LogRecord): void {
     const { address, event, fields } = record
     if (event === 'removed') this.gone.add(address)
@@ -94,7 +97,7 @@ export class MemberMover {
     if (replacing.share > 0) yield* this.#awaitDecided()
   }
 
-  /** What is in the log by now, a change of members too: once an entry that changes nothing is decided behind it. */
+  /** Commits a no-op entry, which guarantees that all earlier entries, including membership changes, are committed. */
   *#awaitDecided(): Flow<void> {
     for (let tries = 0; tries < decidedTriesMax; tries++) {
       const answer = yield* ask(this.#at as Member, timeoutMs, 'alarms', { action: 'deactivate', member: 'nobody' })
@@ -104,7 +107,7 @@ export class MemberMover {
     }
   }
 
-  /** False if it was not seen to be done. */
+  /** Replaces several members at once. Returns false if the replacement was not confirmed in time. */
   *#replace(): Flow<boolean> {
     const { random } = this.#options.replacing
     const wish = this.#drawReplacement()
@@ -117,12 +120,15 @@ export class MemberMover {
       if (!answer.ok) this.#at = pick(random, this.members)
       yield* sleep('real', askAgainMs)
     }
-    // What is in doubt may change who votes yet.
+    // Wait, because an indeterminate replacement may still change the voters.
     if (isDoubtful) yield* sleep('real', 2 * timeoutMs)
     return false
   }
 
-  /** Learners come first, then new ones; any of the voters go. Mostly as many as come. */
+  /**
+   * Picks the members to add, preferring existing learners, and random voters to remove. The most likely choice keeps
+   * the number of voters.
+   */
   #drawReplacement(): { add: string[]; remove: string[] } | undefined {
     const { votersMin, founders, replacing } = this.#options
     const { random } = replacing
@@ -163,7 +169,7 @@ export class MemberMover {
         const address = `control-${founders.length + this.#added}/store`
         const answer = yield* ask(to, timeoutMs, 'addMember', { address, isLearner: wish === 'addLearner' })
         if (answer.ok) this.#begin(address)
-        // An address that may have been taken is asked for no more.
+        // Never reuse an address that may have been added.
         if (answer.ok || !answer.error.definite || this.known.includes(address)) this.#added++
         return answer.ok
       }
@@ -174,7 +180,7 @@ export class MemberMover {
       case 'remove': {
         const may = this.voters.length > votersMin ? this.members : this.learners
         const answer = yield* ask(to, timeoutMs, 'removeMember', { address: pick(random, may) })
-        // What is in doubt may shrink the store yet: nothing more is removed before that is seen.
+        // An indeterminate removal may still take effect, so wait before removing another member.
         if (!answer.ok && !answer.error.definite) yield* sleep('real', 2 * timeoutMs)
         return answer.ok
       }

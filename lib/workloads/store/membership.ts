@@ -33,7 +33,7 @@ export const membership = storeWorkload({
     perSecond: pick(random, [100, 200]),
     movesEveryMs: pick(random, [100, 300, 800]),
     leaseReads: random() < 0.3,
-    replaceShare: pick(random, [0, 0, 0.2, 0.7]) // Last, so that a seed that draws none is what it was before there were any.
+    replaceShare: pick(random, [0, 0, 0.2, 0.7]) // This value is generated last, so that it does not affect the other values of a seed.
   }),
   wanted: [
     'election',

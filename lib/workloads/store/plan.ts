@@ -1,6 +1,8 @@
-// Derives the plan of a store run from its seed: the members and their settings, the clients and the faults. The workload supplies the
-// requests. Rates and limits vary between seeds by orders of magnitude, and each run disables half of the possible events, because a mix of
-// everything never lets any one of them go far.
+// Derives the configuration of a store run from its seed: the members and their settings, the clients and the faults.
+// The workload supplies the requests.
+//
+// Rates and limits vary between seeds by orders of magnitude, and each run disables about half of the possible events.
+// If everything were enabled at once, no single scenario would be explored in depth.
 
 import { diskDefaults, isDamage, type Trouble, troubles } from '../../runtime/sim/index.js'
 import { forkSeed, integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
@@ -9,75 +11,78 @@ import { allowed, between } from '../draw.js'
 import type { LeaseDemand } from '../lease/client.js'
 import type { RunOptions } from '../run.js'
 
-/** How often, one to another. */
+/** The relative weights of a store client's operations. */
 export interface StoreMix {
   readonly put: number
   readonly compareAndSwap: number
-  /** Reads everything, and writes one key or two. */
+  /** A transaction that reads all keys and writes one or two. */
   readonly txn: number
-  /** Compares and changes several keys, in both branches. */
+  /** A transaction that compares several keys and changes them in both branches. */
   readonly multi: number
-  /** A transaction in a transaction, sometimes in one more. */
+  /** A transaction with one or two levels of nested transactions. */
   readonly nested: number
   readonly delete: number
   readonly range: number
   readonly oldRange: number
-  /** Ordered by something else than the key, of bounded revisions, limited: all of that now and then. */
+  /** A range with a random combination of sort options, revision bounds and a limit. */
   readonly sortedRange: number
   readonly serializable: number
   readonly revision: number
   readonly compact: number
-  /** Raises an alarm, and lowers all after a while: meanwhile nothing grows, or nothing changes. */
+  /** Raises an alarm and clears all alarms later. Until then, the store rejects writes that add data, or all writes. */
   readonly alarm: number
 }
 
-/** Shares of watchers, each drawn for itself. */
+/** The probability that a watcher has each trait. The traits are chosen independently. */
 export interface WatcherMix {
-  readonly narrow: number // One key, not all.
-  readonly slow: number // Now and then it does not read, so that its stream runs out of credit.
-  readonly roaming: number // Leaves its member every few seconds.
-  readonly fromStart: number // Begins with the first revision, not with the next.
+  readonly narrow: number // Watches a single key instead of all keys.
+  readonly slow: number // Sometimes stops reading, so that its stream runs out of flow-control credit.
+  readonly roaming: number // Switches to another member every few seconds.
+  readonly fromStart: number // Starts at the first revision instead of the current one.
 }
 
-/** What a workload draws of a plan. */
+/** The part of a run's configuration that the workload generates: its clients and their requests. */
 export interface StoreDemand {
   readonly clients: number
-  /** Clients that only read, and often: they see what a leader serves that was deposed and does not know. */
+  /** The number of read-only clients. They read often, to catch stale reads from a leader that does not know that it was deposed. */
   readonly readers: number
   readonly watchers: number
   readonly keys: number
   readonly valueBytesMax: number
   readonly mix: StoreMix
   readonly watcherMix: WatcherMix
-  /** Operations a virtual second, of all clients together. */
+  /** The operations per simulated second, over all clients. */
   readonly perSecond: number
-  /** Leases, and nobody who writes anything else: their ends are revisions that no client claims. */
+  /**
+   * Enables the lease clients. No other client may write, because lease expiries create revisions that belong to no
+   * recorded operation.
+   */
   readonly leases?: LeaseDemand
-  /** Users and roles, and nobody else who writes. */
+  /** Enables the clients that exercise users and roles. No other client may write. */
   readonly auth?: AuthDemand
-  /** Members come and go, about so often. Absent: they stay. */
+  /** The average interval between membership changes. If it is unset, the membership is fixed. */
   readonly movesEveryMs?: number
-  /** The fraction of moves that replace several members at once. Default: none. */
+  /** The fraction of membership changes that replace several members at once. The default is 0. */
   readonly replaceShare?: number
-  /** Linearizable reads rest on leases, and so on clocks: none of them is broken then. */
+  /** Serves linearizable reads from the leader's lease. That relies on clocks, so clock faults are then disabled. */
   readonly leaseReads?: boolean
-  /** Entries between two snapshots, and those kept behind one, of who writes too little for the limits of the others. */
+  /** Lower limits for workloads that write little: the log entries between two snapshots, and the entries retained after a snapshot. */
   readonly logLimits?: { readonly snapshotEntriesMax: number; readonly tailEntriesMax: number }
 }
 
 export interface StorePlan extends StoreDemand {
   readonly seed: number
-  /** Differs by workload, so that the same seed gives each a different plan. */
+  /** A per-workload value that is mixed into the seed, so that each workload gets a different configuration from the same seed. */
   readonly salt: number
   readonly members: readonly string[]
   readonly timeoutMs: number
-  /** How soon what has died is started again, as a supervisor would. */
+  /** The interval at which crashed members are restarted, as a supervisor would do. */
   readonly restartMs: number
-  /** In which anything may fail. */
+  /** How long faults are injected. */
   readonly safetyMs: number
-  /** Once a majority has healed, and once all faults have ended: how soon its members must take a write again. */
+  /** How soon members must accept writes again, both after a majority has healed and after all faults have ended. */
   readonly recoveryMs: number
-  /** So many members are left behind while the majority recovers; beginning with this one. */
+  /** The number of members that stay faulty while the majority recovers. `strandedFirst` is the index of the first of them. */
   readonly stranded: number
   readonly strandedFirst: number
   readonly troubles: readonly Trouble[]
@@ -87,14 +92,14 @@ export interface StorePlan extends StoreDemand {
   /** The fraction of single-machine faults that target the leader. The others target any machine. */
   readonly leaderShare: number
   readonly corruptible: readonly string[]
-  /** What a sync of a disk takes, on average. */
+  /** The average duration of a disk sync. */
   readonly syncUs: number
-  /** Whether clients are behind the same faulty network, or next to whom they ask. */
+  /** Whether clients reach the members over the faulty network. Otherwise network faults do not affect them. */
   readonly remoteClients: boolean
-  /** To the store, beside its members. */
+  /** The arguments of the store actors, apart from the member list. */
   readonly args: Readonly<Record<string, unknown>>
   readonly strikes: readonly number[] | undefined
-  /** Clients with readers, watchers and operations that take part, at most. */
+  /** Upper limits on the clients (including readers), the watchers and the operations of the run. */
   readonly clientsMax: number
   readonly watchersMax: number
   readonly operationsMax: number
@@ -103,15 +108,18 @@ export interface StorePlan extends StoreDemand {
 const clusterId = 'chaos'
 const recoveryMs = 15_000
 export const storeForMs = 12_000
-const slowSyncUs = 20_000 // A disk on which a crash often meets a save.
+const slowSyncUs = 20_000 // With syncs this slow, a crash often interrupts a write.
 const troublesMin = 3
 const troubleLastsMsMax = 6_000
-const strandShare = 0.4 // The fraction of runs, among those that can have a minority.
+const strandShare = 0.4 // The fraction of multi-member runs in which a minority heals last.
 const all = Number.POSITIVE_INFINITY
 
 const storeTroubles: readonly Trouble[] = troubles.filter(trouble => trouble !== 'duplicate')
 
-/** A minority is left behind when the majority is healed. No strike like the others: it comes last. */
+/**
+ * The fault in which a minority stays faulty while the majority is healed. Unlike other faults, it happens only at the
+ * end of a run.
+ */
 export const strand = 'strand'
 export const storeFaults: readonly string[] = [...storeTroubles, strand]
 
@@ -120,10 +128,10 @@ export function storePlan(seed: number, salt: number, demand: (random: Random) =
   const asked = demand(seededRandom(forkSeed(random)))
   const size = pick(random, [1, 1, 3, 3, 3, 3, 3, 5, 5, 5])
   const members = Array.from({ length: size }, (_, at) => `control-${at}/store`)
-  // A minority: more decay than that loses acknowledged writes, and rightly so.
+  // At most a minority of the disks may be corrupted. Otherwise acknowledged writes could legitimately be lost.
   const minority = (size - 1) >> 1
   const moves = asked.movesEveryMs !== undefined
-  const decaying = moves ? Math.min(1, minority) : minority // Fewer if members can be removed at any time.
+  const decaying = moves ? Math.min(1, minority) : minority // Corrupt at most one disk if the membership can shrink.
   const corruptible = members.slice(size - decaying).map(member => member.split('/')[0] as string)
   const left = between(random, 1, Math.max(1, minority))
   const first = integerBelow(random, size)
@@ -167,23 +175,24 @@ export function storePlan(seed: number, salt: number, demand: (random: Random) =
   }
 }
 
-/** Limits far below those of use, so that what they lead to happens within seconds. */
+/** Generates limits far below the defaults, so that snapshots and log rotation happen within seconds. */
 function drawArgs(random: Random) {
   const snapshots = { entriesMax: pick(random, [10, 40, 150, 1000]), bytesMax: pick(random, [4096, 65536, 1 << 20]) }
   return {
     snapshots,
     segmentBytesMax: pick(random, [1024, 8192, 65536, 1 << 20]),
     raft: {
-      logBytesMin: snapshots.entriesMax === 1000 ? 4096 : 1 << 20, // Where snapshots are rare, logs forget without them.
+      // If snapshots are rare, a low limit makes Raft trim its log without one.
+      logBytesMin: snapshots.entriesMax === 1000 ? 4096 : 1 << 20,
       tailEntriesMax: pick(random, [0, 5, 50, 1000]),
       appendBytesMax: pick(random, [200, 4096, 1 << 20]),
       inflightMessagesMax: pick(random, [1, 4, 256]),
-      // Elections by the dozen in some runs.
+      // In some runs, short timeouts cause dozens of elections.
       ...(random() < 0.3 ? { heartbeatTicks: 1, electionTicks: 4, electionJitterTicks: 4, retryTicks: 2 } : {}),
       committedBytesMax: pick(random, [100, 8 << 20])
     },
     ...(random() < 0.3 ? { compactEveryMs: pick(random, [500, 2000]) } : {}),
-    roomBytes: pick(random, [8 << 10, 64 << 10, 2 << 20]) // The smaller it is, the sooner a full disk is felt.
+    roomBytes: pick(random, [8 << 10, 64 << 10, 2 << 20]) // The smaller the disk reserve, the sooner a full disk affects the store.
   }
 }
 

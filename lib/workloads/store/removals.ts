@@ -1,15 +1,16 @@
 // Tracks which members were removed from the store, and which members have applied each removal.
 //
-// A removal is decided once a majority has logged it, but takes effect where it is applied. So members that have not applied it may still
-// elect the removed member, which then commits its own removal with the first entry of its term and leaves. It must not be elected once it
-// or the remaining members have applied the removal, because it could not then get a majority.
+// A removal is committed once a majority has logged it, but takes effect on each member only when that member applies
+// it. Until then the removed member can still be elected. It then commits its own removal with the first entry of its
+// term, and leaves. It must not be elected once it or the remaining members have applied the removal, because it could
+// not then get a majority.
 
 import type { LogRecord } from '../../runtime/sim/index.js'
 
 export class Removals {
-  readonly #appliedBy = new Map<string, Set<string>>() // By who was removed.
+  readonly #appliedBy = new Map<string, Set<string>>() // Maps each removed member to the members that have applied its removal.
 
-  /** Removed, for whoever says so first. */
+  /** Returns the members whose removal at least one member has applied. */
   all(): IterableIterator<string> {
     return this.#appliedBy.keys()
   }
@@ -24,14 +25,17 @@ export class Removals {
     }
   }
 
-  /** Whether it was removed and must not lead any more: it knows, or a majority of the voters of now does. */
+  /**
+   * Returns whether a removed member must no longer be elected, because it or a majority of the current voters has
+   * applied the removal.
+   */
   isOver(member: string, voters: readonly string[]): boolean {
     const by = this.#appliedBy.get(member)
     return by !== undefined && (by.has(member) || 2 * voters.filter(voter => by.has(voter)).length > voters.length)
   }
 }
 
-/** As members write lists of members in what they say of themselves. */
+/** Parses the space-separated member list of a log event. */
 export const listOf = (text: unknown): string[] =>
   String(text)
     .split(' ')

@@ -29,8 +29,8 @@ import type { SideRun } from './side-run.js'
 import { drawWatcher, StoreWatcher } from './watcher.js'
 
 const clientMachine = 'client-0'
-const startMs = 2000 // For the first election.
-const quietMs = 1000 // For watchers to catch up once their members have.
+const startMs = 2000 // The time allowed for the first election.
+const quietMs = 1000 // The time allowed for watchers to catch up after their members have.
 const pollMs = 200
 const probeTimeoutMs = 1000
 const allClients = 'observer'
@@ -49,7 +49,7 @@ export class StoreRun {
   readonly #logs: StoreLogs
   readonly #violations: Violation[] = []
   readonly #counts = new Map<StoreEventName, number>()
-  readonly #decayed = new Set<string>() // Machines.
+  readonly #decayed = new Set<string>() // The machines whose disks a fault has corrupted.
   readonly #nemesis: Nemesis
   readonly #side: SideRun | undefined
   readonly #mover: MemberMover | undefined
@@ -166,7 +166,7 @@ export class StoreRun {
     return asked.reduce((most, revision) => Math.max(most, revision), 0)
   }
 
-  // Who takes part -------------------------------------------------------------------------------------
+  // Participants ---------------------------------------------------------------------------------------
 
   #makeSide(random: Random): SideRun | undefined {
     const { leases, auth } = this.#plan
@@ -174,7 +174,7 @@ export class StoreRun {
     return auth && new AuthRun(this.#world, this.#plan, auth, fork(random), this.#recorder, this.#running)
   }
 
-  /** Starts again what has died, as a supervisor does; machines that are down are the nemesis's. */
+  /** Periodically restarts crashed members, as a supervisor would. Machines that are down are restarted by the nemesis instead. */
   #supervise(): void {
     const { restartMs } = this.#plan
     this.#world.at(this.#world.nowMs + restartMs, () => {
@@ -183,7 +183,7 @@ export class StoreRun {
     })
   }
 
-  /** Writers and readers by turns, so that the first few are of both. */
+  /** Starts writers and readers alternately, so that a run that is limited to the first few clients has both. */
   #startClients(): void {
     const { remoteClients, clients, readers, clientsMax, perSecond, keys, valueBytesMax, timeoutMs } = this.#plan
     const machine = remoteClients ? clientMachine : rootMachine
@@ -204,7 +204,7 @@ export class StoreRun {
     })
   }
 
-  /** One observer of everything at each member, next to it as it were; and others of all sorts. */
+  /** Starts one watcher of all keys per member, which network faults do not affect, and then the randomly configured watchers. */
   #startWatchers(): void {
     const { members, remoteClients, watchers, watchersMax, watcherMix } = this.#plan
     const whole = { key: keyPrefix, end: keyEnd, slowMs: 0, roamMs: undefined, window: 256, startRevision: 1 }
@@ -223,7 +223,7 @@ export class StoreRun {
     this.#world.newClient(`${machine}/${options.name}`).run(() => watcher.run())
   }
 
-  // What happens ---------------------------------------------------------------------------------------
+  // Log events -----------------------------------------------------------------------------------------
 
   #heard(record: LogRecord): void {
     const { atUs, address, event, fields } = record
@@ -240,7 +240,8 @@ export class StoreRun {
         return
       case 'log damaged':
       case 'snapshot damaged':
-        // Rejoining heals it, and would hide that a member harmed its own log.
+        // Damage without an injected corruption means that the member damaged its own files. Report it here, because a
+        // rejoin would repair and hide it.
         if (!this.#decayed.has(machineOf(address)))
           this.#violations.push(violation(guarantees.noDamage, `${address} at ${atUs} us: ${event} ${JSON.stringify(fields)}`))
         return this.#count('damaged log')
@@ -252,7 +253,7 @@ export class StoreRun {
         return
       case 'ended': {
         const reason = String(fields.reason)
-        // A member has room for what it saves, set aside before: it outlives a full disk.
+        // A member reserves disk space in advance, so it must survive a full disk.
         if (reason.includes('no space left')) this.#violations.push(violation(guarantees.noFailure, `${address} at ${atUs} us: ${reason}`))
         else if (reason.includes('input/output error')) this.#count('failed disk')
         return
@@ -264,7 +265,10 @@ export class StoreRun {
     }
   }
 
-  /** One that comes late, of a term that is over, may have been given its votes long before. */
+  /**
+   * Records a new leader, and checks that it is not a removed member. A late winner of an old term is exempt, because
+   * its votes may predate the removal.
+   */
   #elected(leader: LeaderFact): void {
     const { member, term, atUs } = leader
     const mover = this.#mover
@@ -297,17 +301,20 @@ export class StoreRun {
     return mover === undefined ? undefined : this.#world.client.run(() => mover.run())
   }
 
-  /** Everybody that ever was a member. */
+  /** All past and present members. */
   get #all(): readonly string[] {
     return this.#mover?.known ?? this.#plan.members
   }
 
-  /** Those of now. */
+  /** The current members. */
   get #members(): readonly string[] {
     return this.#mover?.members ?? this.#plan.members
   }
 
-  /** Nothing is decided about members any more, and all know it. Else those left behind could be more than a minority, of members to come. */
+  /**
+   * Stops the membership changes and waits until all members know the final configuration. Otherwise the members that
+   * stay faulty afterwards could be more than a minority of that configuration.
+   */
   #settleMembers(moving: Pending<void> | undefined): void {
     const mover = this.#mover
     if (mover === undefined || moving === undefined) return
@@ -325,7 +332,10 @@ export class StoreRun {
     return answer.ok ? member : undefined
   }
 
-  /** They hear of it from a leader that reminds them: as soon as all else has recovered, and no sooner. */
+  /**
+   * Checks that all removed members stop. They learn of their removal from the leader, so this is required only after
+   * the store has recovered.
+   */
   #checkRemoved(): void {
     const removed = [...(this.#mover?.removals.all() ?? [])]
     this.#world.runUntil(() => removed.every(member => !this.#world.lives(member)), this.#world.nowMs + this.#plan.recoveryMs)
@@ -336,13 +346,14 @@ export class StoreRun {
 
   // Liveness -------------------------------------------------------------------------------------------
 
-  /** Heals all but a minority, if the seed says so: the others must do without it. */
+  /** In some seeds, heals all but a minority of the members, and checks that the majority accepts writes. */
   #healMajority(): boolean {
     const { strandedFirst, recoveryMs } = this.#plan
     const members = this.#mover?.voters ?? this.#plan.members
     const stranded = Math.min(this.#plan.stranded, (members.length - 1) >> 1)
     if (stranded === 0) return true
-    // Those whose disks decayed are left behind first, and the others of them may wait: a damaged member needs a majority beside itself (docs/reference/store.md).
+    // A corrupted member can recover only if the other members form a majority (docs/reference/store.md). So corrupted
+    // members are the first to stay faulty, and none of them has to accept writes yet.
     const machines = [...members.slice(strandedFirst), ...members.slice(0, strandedFirst)].map(member => machineOf(member))
     const order = [...machines.filter(name => this.#decayed.has(name)), ...machines.filter(name => !this.#decayed.has(name))]
     const behind = new Set(this.#nemesis.heal(order.slice(0, stranded)))
@@ -352,7 +363,7 @@ export class StoreRun {
     return this.#probe(rest, this.#world.nowMs + recoveryMs, guarantees.majority)
   }
 
-  /** A write through every one of these members succeeds again. */
+  /** Checks that a write through each of these members succeeds before `limitMs`. */
   #probe(members: readonly string[], limitMs: number, guarantee: Guarantee): boolean {
     for (const member of members) {
       let last = ''
@@ -368,7 +379,7 @@ export class StoreRun {
         this.#world.runUntil(() => pending.done, this.#world.nowMs + probeTimeoutMs + 100)
         if (pending.value?.ok === true) break
         last = pending.value === undefined ? 'no answer' : pending.value.error.detail
-        // What a client raised and did not get to lower is no fault of the store.
+        // Clear any alarm that a client left raised, because the store is right to reject writes while it is active.
         if (this.#running.alarms > 0) this.#world.client.call(member as Member, probeTimeoutMs, 'alarms', { action: 'deactivate' })
         this.#world.run(this.#world.nowMs + 50)
       }
@@ -376,7 +387,7 @@ export class StoreRun {
     return true
   }
 
-  /** What members hold once they agree, or at the limit. */
+  /** Returns each member's revision and hash, once all members agree or the time limit expires. */
   #converged(limitMs: number): MemberState[] {
     for (;;) {
       const states = this.#states()

@@ -1,4 +1,4 @@
-// The interface for a part of a store run that goes beyond keys, with its own clients and checks.
+// The interface for testing a store feature, such as leases or auth, within a store run. Each feature has its own clients and checks.
 
 import type { LeaderFact, Violation } from '../../checkers/index.js'
 import type { Injection, Pending } from '../../runtime/sim/index.js'
@@ -6,26 +6,26 @@ import type { Run } from '../run.js'
 import type { StoreEventName } from './events.js'
 
 export interface SideRun {
-  /** Its clients, on that machine. */
+  /** Starts the feature's clients on the given machine. */
   start(machine: string): Pending<void>[]
-  /** All has recovered, and nobody else asks any more: what is left to be looked at. */
+  /** Makes the final requests, after the store has recovered and all other clients have stopped. */
   finish(): void
-  /** `steadyUs`: everything had recovered by then; undefined: that was never so. */
+  /** Checks the recorded history. `steadyUs` is the time by which the store had recovered, or undefined if it never did. */
   judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], injections: readonly Injection[]): SideVerdict
   readonly operations: readonly unknown[]
   events(leaders: readonly LeaderFact[]): Partial<Record<StoreEventName, number>>
-  /** Revisions come about that no client claims. */
+  /** True if the store creates revisions that belong to no recorded key-value operation, as when a lease expires. */
   readonly isPartial: boolean
 }
 
 export interface SideVerdict {
   readonly violations: readonly Violation[]
   readonly unknown?: string | undefined
-  /** What clients saw. */
+  /** The histories that the feature's clients recorded. */
   readonly seen: Pick<Run, 'leases' | 'auth'>
 }
 
-/** What a workload demands of the clients of keys that is about something else: none. */
+/** A load without key-value clients, for workloads that test only leases or auth. */
 export const onlyAside = {
   clients: 0,
   readers: 0,

@@ -1,4 +1,5 @@
-// The `watch` workload has few writers and many watchers: narrow, wide, slow, roaming, resuming, and behind compactions.
+// The `watch` workload has few writers and many watchers. They watch one key or all keys, read slowly, switch members,
+// resume, and fall behind compactions.
 
 import { pick } from '../../runtime/std/index.js'
 import { between, sometimes } from '../draw.js'

@@ -1,4 +1,4 @@
-// A client that watches the store. When its stream ends it resumes from the last revision, on another member if it roams.
+// A client that watches the store. When its stream ends, it resumes from the last revision, possibly on another member.
 
 import { type Flow, open, sleep } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
@@ -10,19 +10,19 @@ import type { WatcherMix } from './plan.js'
 const openTimeoutMs = 500
 const pauseMs = 20
 const idleMs = 4000
-const slowShare = 0.2 // How often one that is slow does not read for a while.
+const slowShare = 0.2 // The probability that a slow watcher pauses after a batch.
 
 export interface WatcherOptions {
   readonly name: string
   readonly key: string
   readonly end: string | undefined
-  /** Stays with this member; else it goes from one to the next. */
+  /** The member to watch. If it is undefined, each new watch goes to a random member. */
   readonly member: Member | undefined
   readonly startRevision: number
   readonly window: number
-  /** Leaves its member after up to this long. */
+  /** If set, the watcher closes each watch after a random time of up to this long, and opens a new one. */
   readonly roamMs: number | undefined
-  /** How long it does not read now and then, so that its stream runs out of credit; 0: it always reads. */
+  /** How long the watcher sometimes stops reading, so that its stream runs out of flow-control credit. With 0, it never pauses. */
   readonly slowMs: number
 }
 
@@ -54,7 +54,7 @@ export class StoreWatcher {
   readonly #random: Random
   readonly #recorder: Recorder
   readonly #running: Running
-  #next: number // The first revision it has not been sent.
+  #next: number // The first revision that the watcher has not received yet.
 
   constructor(options: WatcherOptions, members: readonly string[], random: Random, recorder: Recorder, running: Running) {
     this.#options = options
@@ -111,7 +111,7 @@ export class StoreWatcher {
     }
   }
 
-  /** As a client of etcd does, but for the list. */
+  /** Restarts from the current revision, as an etcd client does after a compaction, but without listing the keys first. */
   #startAnew(): void {
     this.compacted++
     this.#next = 0

@@ -9,7 +9,7 @@ import { StoreRun } from './run.js'
 
 export interface StoreWorkload extends Workload {
   readonly cast: 'store'
-  /** A run as the seed says. The same seed gives the same run, while nothing in it is changed. */
+  /** Runs one seed. The same seed produces the same run, as long as the code and the options are unchanged. */
   run(seed: number, cast: StoreCast, options?: RunOptions, listener?: RunListener): Run
 }
 

@@ -31,7 +31,7 @@ t.test('options that reach the host need consent, which the dashboard and the si
   t.doesNotThrow(() => refuseHostAccess(read({ runtime: 'runc', mounts: [], schedulerConfiguration: {} }), 'ask'))
 })
 
-t.test('no option is ignored', async t => {
+t.test('an unsupported option is rejected instead of being ignored', async t => {
   t.throws(() => refuseUnsimulated(read({ runtime: 'runc' }), 'command'), /supports only simulated/)
   t.throws(() => refuseUnsimulated(read({ featureGates: {} }), 'browser'), /a browser does not support it/)
   t.doesNotThrow(() => refuseUnsimulated(read({ runtime: 'simulated', featureGates: {} }), 'command'))

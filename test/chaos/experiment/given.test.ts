@@ -6,7 +6,7 @@ import { defaultShape } from '../../../lib/topology/index.js'
 
 const steps = 'steps: [{ wait: 1s }]'
 
-t.test('it names only the files that came with it, and runs no command', async t => {
+t.test('an experiment from the dashboard can use only the files sent with it, and cannot run commands', async t => {
   const rows = [
     [{ text: `manifests: examples/shop.yaml\n${steps}` }, /^experiment.yaml:1: manifests: the dashboard cannot read files/],
     [{ text: 'steps: [{ apply: package.json }]' }, /steps\[0\].apply: the dashboard cannot read files/],
@@ -20,7 +20,7 @@ t.test('it names only the files that came with it, and runs no command', async t
   t.equal(readGiven({ text: `manifests: a.yaml\n${steps}`, files }).manifests.length, 1)
 })
 
-t.test('one that asks for a cluster of its own is a guest, if this one fits', async t => {
+t.test('an experiment with cluster options runs in the current cluster only if that meets them', async t => {
   const guest = (cluster: string, actual = {}) =>
     asGuest(readGiven({ text: `${cluster}\n${steps}` }), { ...defaultShape, ...actual }, defaultShape)
   t.equal(guest('', { nodes: 1 }).guestNote, undefined)

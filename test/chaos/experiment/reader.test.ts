@@ -21,7 +21,7 @@ function problemsOf(text) {
   }
 }
 
-t.test('what is wrong is refused with its line and its path', async t => {
+t.test('an invalid experiment is rejected with the line and path of the error', async t => {
   const nested = depth => (depth === 0 ? '{wait: 1s}' : `{together: [${nested(depth - 1)}]}`)
   const cases = [
     ['', 'x.yaml:1: an experiment must be a map'],
@@ -63,19 +63,19 @@ t.test('what is wrong is refused with its line and its path', async t => {
   ]
   for (const [text, wanted] of cases) t.equal(problemsOf(text).slice(0, wanted.length), wanted)
   t.equal(problemsOf(step(nested(3))), '')
-  t.equal(problemsOf('steps: [{wait: 1}, {clock: 2}]\nseed: x').split('\n').length, 3, 'all problems at once')
+  t.equal(problemsOf('steps: [{wait: 1}, {clock: 2}]\nseed: x').split('\n').length, 3, 'all errors are reported together')
 })
 
-t.test('a file as people save it reads the same, with the same lines', async t => {
+t.test('byte order marks, line endings and trailing separators change neither the result nor its line numbers', async t => {
   const text = `question: why\n${step('fault: {action: kill, targets: [store], for: 10s}')}`
   const seen = experiment => [JSON.stringify(experiment), experiment.lineOf('steps[1].fault')]
   for (const saved of [`\ufeff${text}`, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '\r'), `${text}---\n`, text.trimEnd()])
     t.strictSame(seen(read(saved)), seen(read(text)))
   t.equal(read(`---\n# nothing\n---\n${text}`).lineOf('steps[1].fault'), 7)
-  t.equal(read('{\n\t"steps": [\n\t\t{"wait": "1s"}\n\t]\n}').lineOf('steps[0].wait'), 3, 'JSON with tabs')
+  t.equal(read('{\n\t"steps": [\n\t\t{"wait": "1s"}\n\t]\n}').lineOf('steps[0].wait'), 3, 'JSON may be indented with tabs')
 })
 
-t.test('a condition tests each, and counts', async t => {
+t.test('a condition is evaluated for each object, and the matches are counted', async t => {
   const pod = (name, nodeName, status) => ({
     kind: 'Pod',
     metadata: { name },
@@ -99,7 +99,7 @@ t.test('a condition tests each, and counts', async t => {
     t.strictSame(judge(read(step(`expect: {get: pods, ${text}}`)).steps[1].condition, items), { holds, text: seen }, text)
 })
 
-t.test('a share is met by exactly so many calls', async t => {
+t.test('a percentage threshold is parsed without rounding error', async t => {
   const [{ answered }] = read(`probes: [{ call: api/read, answered: { atLeast: 99.9% } }]\n${step('wait: 1s')}`).probes
   t.equal(answered.atLeast, 999 / 1000)
 })

@@ -19,7 +19,7 @@ async function play(text, options = {}) {
 
 const results = ({ checks }) => checks.map(({ group, result }) => `${group} ${result}`)
 
-t.test('what does not hold fails: for one change, as a bound, in the end', async t => {
+t.test('a brief violation, a missed probe threshold and an unmet final condition each fail the experiment', async t => {
   const report = await play(`${small}manifests: [${map('red')}]
 probes: [{ call: api/write, answered: { atLeast: 100% }, longestOutage: { atLeast: 1s } }]
 always: [{ name: "it is <red> & \\e", get: cm/c, where: { data.is: red } }, { get: cm/c }]
@@ -49,7 +49,7 @@ probes: [{ call: service/web, answered: { atLeast: 99% } }]
 steps: [{ fault: { action: kill, targets: ['pod/web-*'] } }]
 eventually: [{ get: deployment/web, healthy: true }]`)
   t.equal(report.result, 'failed')
-  t.ok(report.probes[0].calls >= 15, `${report.probes[0].calls} calls`)
+  t.ok(report.probes[0].calls >= 15, `the probe made at least 15 calls (got ${report.probes[0].calls})`)
 })
 
 t.test('a patch in the last step has time to break what the final conditions check', async t => {
@@ -60,7 +60,7 @@ eventually: [{ get: pod/web, condition: Ready, within: 1s }]`)
   t.strictSame(results(report).slice(0, 2), ['step passed', 'eventually failed'])
 })
 
-t.test('a step that fails ends those beside and after it, and the faults', async t => {
+t.test('a failing step cancels parallel and later steps, and heals the faults', async t => {
   const report = await play(`${small}steps:
   - fault: { action: api, user: ann, fail: 500 }
   - together: [{ wait: 1m }, { wait: { get: pods }, within: 1s }]
@@ -70,7 +70,7 @@ t.test('a step that fails ends those beside and after it, and the faults', async
   t.strictSame(report.notes, ['x.yaml:3: steps[0]: this rule never fired'])
 })
 
-t.test('what the cluster lacks is refused before the first fault', async t => {
+t.test('an unknown target is rejected before the first fault is injected', async t => {
   const cases = [
     ['fault: { action: kill, targets: [schedular] }', /^x.yaml:4: steps\[1\].fault.targets\[0\]: .*scheduler/],
     ['fault: { action: kill, targets: [pod/web-0] }', /^x.yaml:4: steps\[1\].fault.targets\[0\]: /],
@@ -85,7 +85,7 @@ t.test('what the cluster lacks is refused before the first fault', async t => {
   }
 })
 
-t.test('a kind is found that the preferred version of its group lacks', async t => {
+t.test('a kind is found even if the preferred version of its group lacks it', async t => {
   const definition = (kind, plural, name) => ({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -103,14 +103,14 @@ t.test('a kind is found that the preferred version of its group lacks', async t 
   t.strictSame([result, errors], ['passed', []])
 })
 
-t.test('a seed gives one run, with a trace or without', async t => {
+t.test('a seed gives the same run with and without tracing', async t => {
   const text = `${small}probes: [{ call: api/read }]\nsteps: [{ fault: { action: kill, targets: [store] } }, { wait: 1s }]`
   const first = await play(text)
   t.strictSame(await play(text, { record: undefined }), { ...first, deeds: [] })
   t.not((await play(text, { seed: 2 })).hash, first.hash)
 })
 
-t.test('each example has a question and an answer, and in test:long passes', async t => {
+t.test('each example states a question and an answer, and passes in test:long', async t => {
   const names = readdirSync(folder).filter(name => name.endsWith('.yaml'))
   t.equal(names.length, 10)
   for (const name of names) {

@@ -1,4 +1,4 @@
-// Tests the probe syntax, how calls add up to outages, and which node calls.
+// Tests the probe syntax, how failed calls are grouped into outages, and which node makes the calls.
 
 import t from 'tap'
 import { readProbeFlag } from '../../../lib/chaos/experiment/index.js'
@@ -14,20 +14,20 @@ import {
 } from '../../../lib/chaos/probe/index.js'
 import type { Pod, Service } from '../../../lib/kubernetes/kinds/index.js'
 
-t.test('how a probe is written', async t => {
+t.test('a probe target is parsed into its service, namespace, port and path', async t => {
   t.strictSame(readProbe('service/web'), { text: 'service/web', namespace: 'default', name: 'web', path: '/' })
   t.hasStrict(readProbe('svc/web.shop:8080/healthz?a=1'), { namespace: 'shop', name: 'web', port: 8080, path: '/healthz?a=1' })
   for (const bad of ['web', 'pod/web', 'service/', 'service/Web', 'service/web:0', 'service/web:70000', 'service/web/a b'])
     t.type(readProbe(bad), 'string', bad)
 })
 
-/** One call each 100 ms: `x` fails. */
+/** Records one call per character, 100 ms apart. An `x` is a failed call. */
 function called(tally: ProbeTally, calls: string): ProbeTally {
   for (const [at, call] of [...calls].entries()) tally.called(at * 100, { isAnswered: call !== 'x', why: call === 'x' ? 'refused' : '' })
   return tally
 }
 
-t.test('calls that fail in a row are one outage, with the fault behind it', async t => {
+t.test('consecutive failed calls form one outage, which is attributed to a fault', async t => {
   const tally = new ProbeTally()
   tally.fault({ text: 'kill worker-1', atMs: 250 })(250)
   tally.fault({ text: 'pause scheduler', atMs: 280, isOfControlPlane: true })(500)
@@ -47,12 +47,12 @@ t.test('calls that fail in a row are one outage, with the fault behind it', asyn
   ])
 })
 
-t.test('of very many outages the longest are kept, and all are counted', async t => {
+t.test('the report keeps the 1,000 longest outages and counts all of them', async t => {
   const { outages, outageCount, longestOutageMs } = called(new ProbeTally(), `xxx.${'x.'.repeat(1_200)}`).report()
   t.strictSame([outages.length, outageCount, longestOutageMs], [1_000, 1_201, 300])
 })
 
-t.test('latency percentiles include timeouts, but not refusals', async t => {
+t.test('latency percentiles include timeouts, but not refused connections', async t => {
   const tally = called(new ProbeTally(), 'xxx')
   t.equal(tally.report().latencyMs, null)
   for (let tookMs = 99; tookMs > 0; tookMs--) tally.called(0, { isAnswered: true, why: '', tookMs })
@@ -67,7 +67,7 @@ t.test('a probe warns if it could not keep its rate', async t => {
   t.match(tally.report().warnings[0], /^only 6 of 20 calls were started/)
 })
 
-t.test('the default client avoids faults, and warns about the running nodes that it avoids', async t => {
+t.test('the default client avoids nodes with faults, and warns if those nodes are running', async t => {
   const nodes = (first: object) => ['a', 'b', 'c'].map(name => ({ name, isRunning: true, ...(name === 'a' && first) }))
   t.strictSame(chooseCaller(undefined, nodes({ isRunning: false }), []), { node: 'b', warnings: [] })
   t.match(chooseCaller(undefined, nodes({ isProxyDown: true }), []), { node: /^b$/, warnings: [/node: a/] })
@@ -91,7 +91,7 @@ t.test('an option that cannot take effect is rejected', async t => {
   for (const [text, error] of rows) t.match(readProbeFlag(`{ call: ${text} }`), error, text)
 })
 
-t.test('a probe warns about a lasting fault between two calls', async t => {
+t.test('a probe warns if a timed fault started and ended between two calls', async t => {
   const tally = new ProbeTally(1_000)
   tally.fault({ text: 'missed', atMs: 0 })(500)
   tally.fault({ text: 'instant', atMs: 100 })(200)
@@ -124,7 +124,7 @@ t.test('a lookup without a response counts as a timeout in the latency', async t
   t.strictSame(next.value, { isAnswered: false, why: 'DNS does not respond', tookMs: 1_000 })
 })
 
-t.test('only the hook and the readiness probe of the called container count', async t => {
+t.test('only the preStop hook and readiness probe of the container that serves the port are considered', async t => {
   const ports = [{ port: 80 }, { port: 90, targetPort: 'metrics' }]
   const service = { metadata: { namespace: 'default' }, spec: { selector: labels, ports } } as unknown as Service
   const sidecar = { ports: [{ name: 'metrics', containerPort: 9090 }], lifecycle: { preStop: {} }, readinessProbe: { tcpSocket: {} } }
@@ -133,7 +133,7 @@ t.test('only the hook and the readiness probe of the called container count', as
   t.hasStrict(backendsOf([service], pods, false, 90), [{ hasPreStop: true, skipsStartup: false }])
 })
 
-t.test('a command prefers a pod whose kubelet runs, and warns if there is none', async t => {
+t.test('a command probe prefers a pod whose kubelet is running, and warns if there is none', async t => {
   const target = (...down: string[]) => commandTarget({ ...probe, name: 'web-*' }, [podOn('a'), podOn('b')], down)
   t.strictSame(target('a'), { node: 'b', pod: 'web-b', container: '', warnings: [] })
   t.match(target('a', 'b'), { warnings: [/the kubelet of a/] })

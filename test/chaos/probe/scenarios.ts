@@ -6,7 +6,7 @@ export interface Scenario {
   readonly title: string
   readonly probes: readonly object[]
   readonly steps: readonly object[]
-  /** All of the probes' warnings, as one text. */
+  /** A pattern that the probes' joined warnings must match. */
   readonly warnings?: RegExp
 }
 
@@ -44,10 +44,10 @@ export const during = (action: string, target: string, options = {}): object[] =
   { wait: '8s' }
 ]
 
-/** For a cluster of two nodes. */
+/** These scenarios assume a cluster of two nodes. */
 export const scenarios: readonly Scenario[] = [
   {
-    title: 'a partitioned node loses the calls to it, and its own clients lose DNS',
+    title: 'calls to a partitioned node fail, and its own clients lose DNS',
     probes: [
       { ...web, ...half },
       { ...web, node: 'worker-1', ...few }
@@ -55,7 +55,7 @@ export const scenarios: readonly Scenario[] = [
     steps: during('partition', 'worker-1'),
     warnings: /clients on worker-1 were hit/
   },
-  { title: 'a partitioned pod loses its calls', probes: [{ ...web, ...half }], steps: during('partition', 'pod/web-*', { pick: 1 }) },
+  { title: 'calls to a partitioned pod fail', probes: [{ ...web, ...half }], steps: during('partition', 'pod/web-*', { pick: 1 }) },
   {
     title: 'a slow pod shows in the latency',
     probes: [{ ...web, ...most, latency: { p90: { atLeast: '150ms' } } }],
@@ -65,7 +65,7 @@ export const scenarios: readonly Scenario[] = [
     title: 'a paused pod does not respond',
     probes: [
       { ...web, ...half },
-      { ...web, protocol: 'tcp' } // It succeeds until the server's backlog is full.
+      { ...web, protocol: 'tcp' } // A TCP probe succeeds until the server's backlog is full.
     ],
     steps: during('pause', 'pod/web-*', { pick: 1 }),
     warnings: /still accepts TCP/

@@ -54,13 +54,13 @@ t.test('a rollout needs preStop and a readiness probe to pass without warnings a
   t.strictSame((await play([web], steps, {}, { lifecycle, readinessProbe: { tcpSocket: { port: 80 } } })).probes[0]?.warnings, [])
 })
 
-t.test('what the simulator cannot do is an error or a warning', async t => {
+t.test('a probe option that the simulator does not support gives an error or a warning', async t => {
   const steps = [{ wait: '100ms' }]
   t.match((await play([{ call: 'pod/web-*', command: 'true' }], steps)).errors[0], /probes\[0\].call: simulated containers run no command/)
   t.match((await play([{ ...web, body: 'hello' }], steps)).warnings[0], /did not check the port, path, status or body/)
 })
 
-t.test('one call gives no verdict, and a fault without a call gives a warning, in JUnit too', async t => {
+t.test('a probe with a single call has no verdict, and a fault without any call gives a warning in the JUnit report', async t => {
   const steps = [{ fault: { action: 'partition', targets: ['worker-1'], for: '1s' } }, { wait: '1s' }]
   const report = await play([{ ...web, ...most, every: '10s' }], steps)
   t.match(report, { result: 'error', errors: [/before its second call/] })

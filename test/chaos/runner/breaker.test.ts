@@ -1,4 +1,4 @@
-// Tests that a seed draws the same faults whatever the cluster does, and that all of them are healed afterwards.
+// Tests that a seed generates the same faults whatever the cluster does, and that all of them are healed afterwards.
 
 import t from 'tap'
 import { Breaker } from '../../../lib/chaos/runner/breaker.js'
@@ -20,19 +20,19 @@ const status = {
 }
 const planOf = (of, seed, forMs = 60_000) => planLiveFaults(seed, liveFaultKinds, targetsOf(of), { forMs, scale: 1 })
 
-t.test('a seed draws the same, whoever leads and whatever has been started since', async t => {
+t.test('a seed generates the same faults regardless of the leader and of actors that started later', async t => {
   const since = [actor('control-0/job-controller', { actor: 'controller' }), actor('worker-1/c-1', { actor: 'container' })]
   const later = { ...status, actors: [...since, ...status.actors], leaders: { store: 'control-1/store' } }
   t.strictSame(planOf(later, 5), planOf(status, 5))
   t.strictNotSame(planOf(status, 6), planOf(status, 5))
 })
 
-t.test('every kind is drawn, of every component and machine, and none lifts another', async t => {
+t.test('a long plan covers every fault kind, component and machine, and equal faults never overlap', async t => {
   const plan = planOf(status, 1, 3_600_000)
   for (const kind of liveFaultKinds) t.ok(plan.filter(fault => fault.kind === kind).length > 20, kind)
   const named = new Set(plan.flatMap(({ fault }) => fault?.targets.slice(0, 1) ?? []))
   const controllers = [...named].filter(name => controllerNamed(name.split('/')[1]) !== undefined)
-  t.equal(controllers.length, 6, 'controllers that there are')
+  t.equal(controllers.length, 6, 'six existing controllers are targeted')
   t.strictSame(
     [...named].filter(name => !controllers.includes(name)).sort(),
     [...status.machines.map(({ name }) => name), ...status.actors.map(({ address }) => address), 'root/kubelet-2-9']
@@ -50,11 +50,11 @@ t.test('every kind is drawn, of every component and machine, and none lifts anot
   t.strictSame(
     [...new Set(faults.map(({ action }) => action))].sort(),
     catalogue.flatMap(({ name, mends }) => (mends ? [] : [name])).sort(),
-    'every fault of the catalogue is drawn in a form that it takes; one that needs options says so in `draws`'
+    'every fault in the catalogue is generated in a valid form (required options must be declared in its catalogue entry)'
   )
   t.ok(
     lasting.every(({ fault, clock, lastsMs }) => fault?.forMs === lastsMs || clock?.end !== undefined),
-    'what lasts has an end'
+    'every fault with a duration has an end'
   )
 })
 
@@ -63,7 +63,7 @@ t.test('a fault that evicts pods needs a second node', async t => {
   t.strictSame([isDrawable('exhaust', targetsOf(status)), isDrawable('exhaust', targetsOf(one))], [true, false])
 })
 
-/** A cluster that only keeps the list of its faults. */
+/** A fake cluster that only tracks its list of faults. */
 function listing(faults, onFault = () => undefined) {
   const calls = []
   const call = async ({ method, params }) => {
@@ -77,14 +77,14 @@ function listing(faults, onFault = () => undefined) {
 }
 const drawn = (action, target) => ({ atMs: 0, kind: action, text: action, lastsMs: 50_000, fault: { action, targets: [target] } })
 
-t.test('told to stop while a fault begins, it ends that one and begins no other', async t => {
+t.test('stopping a run during an injection heals that fault and starts no other', async t => {
   const stopping = new AbortController()
   const target = listing([], () => stopping.abort())
   await new Breaker(target).run([drawn('pause', 'worker-1'), drawn('pause', 'worker-2')], 60_000, stopping.signal)
   t.strictSame(target.calls, ['pause worker-1', 'heal worker-1'])
 })
 
-t.test('its faults stack on those of somebody else, and it heals only its own', async t => {
+t.test('a run adds its faults on top of existing ones, and heals only its own', async t => {
   const theirs = (action, name) => ({ id: action, fault: { action, targets: [name] }, targets: [name] })
   const faults = [theirs('cut', 'worker-1'), theirs('pause', 'worker-2/kubelet')]
   const target = listing([...faults])

@@ -9,7 +9,7 @@ import t from 'tap'
 import { Connection } from '../../../lib/chaos/runner/connection.js'
 import { ensurePki } from '../../../lib/cluster/index.js'
 
-t.test('a watch that is refused in plain text has no events', async t => {
+t.test('a watch that is rejected with a plain-text response yields no events', async t => {
   const directory = mkdtempSync(path.join(tmpdir(), 'kabuki-test-'))
   t.teardown(() => rmSync(directory, { recursive: true, force: true }))
   const pki = await ensurePki({ directory, nowMs: Date.now() })

@@ -1,4 +1,4 @@
-// Field: one place in the schema of a kind, and how to read and replace the value there.
+// Lists the fields in a kind's schema, and reads and replaces their values.
 
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
 import { models } from '../version.js'
@@ -20,10 +20,10 @@ export function childOf(parent: Schema, step: string | number): Schema {
   return items ?? properties?.[step] ?? additionalProperties ?? {}
 }
 
-/** `core.v1.Container` */
+/** Returns a short model name such as `core.v1.Container`. */
 export const modelOf = ({ ref = '' }: Schema): string => ref.split('.').slice(-3).join('.')
 
-/** The key under which a map gets its entry. */
+/** Returns the key to use for a sample entry in a map. */
 export const keyOf = ({ goType }: Schema): string => (goType === 'v1.ResourceList' ? 'memory' : 'a')
 
 /** Lists every field below a schema, and one item of each list and map. A model that contains itself is entered once. */
@@ -51,7 +51,7 @@ export function withValue(object: any, [step, ...rest]: Path, value: unknown, sa
   return part === undefined ? others : { ...parent, [step]: part }
 }
 
-/** Lists the paths of all parts of a value, outer ones first. */
+/** Lists the paths of all nested values, with parents before their children. */
 export function pathsIn(value: unknown, path: Path = []): Path[] {
   if (typeof value !== 'object' || value === null) return []
   return Object.entries(value).flatMap(([name, part]) => {
@@ -60,7 +60,7 @@ export function pathsIn(value: unknown, path: Path = []): Path[] {
   })
 }
 
-/** Whether the field is, or lies in, a list or struct that has one owner as a whole. */
+/** Returns true if the field is an atomic list or struct, or is inside one. */
 export function isInAtomic(schema: Schema, [step, ...rest]: Path): boolean {
   const { listType, mapType } = { ...resolved(schema), ...schema }
   return listType === 'atomic' || mapType === 'atomic' || (step !== undefined && isInAtomic(childOf(schema, step), rest))

@@ -1,4 +1,4 @@
-// The plan of the comparison covers what it says, and a failing trial shrinks.
+// Tests that the field comparison has the coverage that it claims, and that a failing trial is shrunk.
 
 import t from 'tap'
 import { areAlike } from '../difference.js'
@@ -26,7 +26,7 @@ t.test('three seeds cover every value, method and subresource', async t => {
       .filter(({ sample, field }) => valueAt(sample, field.path) === undefined)
       .map(titleOf),
     [],
-    'samples have their field'
+    'every sample contains the field under test'
   )
   const table = [
     [titleOf, step => step.value, () => 5],
@@ -42,7 +42,7 @@ t.test('a trial shrinks to the steps and fields that it needs', async t => {
   t.strictSame([steps, sample], [[2, 6], { spec: { a: 1, c: 1 } }])
 })
 
-t.test("the quick comparison ignores only what is a server's own", async t => {
+t.test('the fast comparison ignores only server-generated values', async t => {
   t.ok(areAlike({ metadata: { resourceVersion: '1' } }, { metadata: { resourceVersion: '2' } }))
   for (const other of [{}, { a: null }, { a: [] }, { a: { b: 1 } }]) t.notOk(areAlike({ a: {} }, other), JSON.stringify(other))
 })

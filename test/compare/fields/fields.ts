@@ -1,4 +1,4 @@
-// Fields: runs trials on both servers, shrinks those that show a new difference, and reports them.
+// Runs field trials on both servers, and shrinks and reports those that show a new difference.
 
 import type { Difference } from '../difference.js'
 import type { Report } from '../report.js'
@@ -43,7 +43,7 @@ export async function compareFields(servers: Pair<Server>, report: Report, trial
 class Run {
   done = 0
   writes = 0
-  /** The declarations for which upstream took the valid value somewhere. */
+  /** The declarations for which upstream accepted the valid value at least once. */
   readonly accepted = new Set<string>()
   readonly #seen = new Set<string>()
   readonly #servers: Pair<Server>
@@ -90,7 +90,7 @@ class Run {
   }
 }
 
-/** `fields: v1 Pod.spec.hostname: empty by apply to status` */
+/** Returns a location such as `fields: v1 Pod.spec.hostname: empty by apply to status`. */
 function placeOf(trial: Trial, { isNoOp }: Outcome): string {
   const { value, method, subresource } = trial.steps.at(-1) ?? { ...trial.creation, method: 'create', subresource: '' }
   const remark = isNoOp ? `, a no-op${isInAtomic(trial.subject.schema, trial.field.path) ? ' in an atomic value' : ''}` : ''

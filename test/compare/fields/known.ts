@@ -1,9 +1,9 @@
-// Known: the differences by intent that the comparison of fields meets. They are part of the list in ../known.ts.
+// Lists the intentional differences that the field comparison finds. They are included in test/compare/known.ts.
 
 import type { Known } from '../known.js'
 
 export const knownOfFields: readonly Known[] = [
-  // Go's values differ where their JSON does not.
+  // Values that differ in Go although their JSON is the same.
   {
     at: /(: (absent|null|empty)|resourceFieldRef.*|downwardAPI.*) by (update|\S+-patch).*, a no-op in an atomic value$/,
     is: /^object\.metadata\.managedFields/,
@@ -35,7 +35,7 @@ export const knownOfFields: readonly Known[] = [
     why: 'upstream takes null bytes for a change of empty ones, although it stores both alike'
   },
 
-  // Items without their key.
+  // List items that lack their merge key.
   {
     at: /^drawn: (ServiceAccount|FlowSchema|PriorityLevelConfiguration)$|(ServiceAccount\.secrets|(FlowSchema|PriorityLevelConfiguration)\.status\.conditions|Widget\.\w+\.keyed)/,
     is: /^(body|object)\.metadata\.managedFields: absent \| |^answer: "500 failed to create (manager for existing fields|typed live object)/,
@@ -62,7 +62,7 @@ export const knownOfFields: readonly Known[] = [
     why: 'a strategic patch puts an item whose key is null in another place upstream, so the next step changes another condition'
   },
 
-  // Upstream's accidents.
+  // Unintended behaviour in upstream.
   {
     at: /Widget\.metadata\.\w+Timestamp: empty by /,
     is: /^answer: "20\d" \| "500 .*parsing time/,
@@ -145,7 +145,7 @@ export const knownOfFields: readonly Known[] = [
     why: 'upstream raises the generation of a ResourceSlice before it drops the fields of a closed gate; the stored spec is the same'
   },
 
-  // Timing.
+  // Differences in timing.
   {
     at: /CustomResourceDefinition\.spec\.(names|conversion)/,
     is: /acceptedNames|conditions\[Established\]/,

@@ -1,12 +1,12 @@
-// Plan: the trials of a run, drawn from a seed.
+// Generates the trials of a run from a seed.
 //
-// With `--exhaustive`, every field takes every value by every method through every subresource, which takes hours. Otherwise a run
-// changes every field, and three consecutive seeds share the rest:
+// With `--exhaustive`, every field takes every value by every method through every subresource, which takes hours.
+// Otherwise each run changes every field, and three consecutive seeds together cover the following:
+// - Every field takes every value, and is written through every subresource. The method is random.
+// - Every declaration takes every value by every method. Many fields share a declaration. For example, a container's
+//   `image` appears in 18 places.
 //
-// - Every field takes every value, and is written through every subresource. The method is drawn.
-// - Every declaration takes every value by every method. Many fields share one: a container's `image` stands in 18 places.
-//
-// Managers, `force` and the order of steps are always drawn.
+// The field managers, `force` and the order of steps are always random.
 
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import { type Field, fieldsOf } from './field.js'
@@ -75,11 +75,11 @@ export function rolloutTrials(selection: Selection): Trial[] {
   )
 }
 
-/** Selecting comes after drawing, so a seed gives a field the same trial whatever else is selected. */
+/** Trials are filtered after they are generated, so a seed gives a field the same trial regardless of the filter. */
 const selected = (trials: Trial[], { kind, field }: Selection): Trial[] =>
   trials.filter(trial => (kind ?? trial.subject.kind) === trial.subject.kind && field?.test(titleOf(trial)) !== false)
 
-/** Upstream rejects most values in these places. */
+/** Returns true for the fields in which upstream rejects most values. */
 const isBarren = ({ subject, field: { path, declaration } }: Place): boolean =>
   path.slice(0, -1).includes('inlineVolumeSpec') ||
   (path.includes('ephemeralContainers') && !(subject.kind === 'Pod' && declaration.includes('phemeralContainer')))

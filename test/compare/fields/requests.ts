@@ -1,10 +1,10 @@
-// Requests: one change of one field, as each method of the API spells it.
+// Builds the request that changes one field, for each update and patch method.
 
 import { isMap, type Schema } from '../../../lib/kubernetes/object/index.js'
 import type { Request } from '../server.js'
 import { childOf, type Path, valueAt, withValue } from './field.js'
 
-/** `apply` states the whole sample, and `apply-field` only the field and the keys that lead to it. */
+/** `apply` sends the whole sample, and `apply-field` sends only the field and the keys that lead to it. */
 export const methods = ['update', 'json-patch', 'merge-patch', 'strategic-merge-patch', 'apply', 'apply-field'] as const
 export type Method = (typeof methods)[number]
 
@@ -26,7 +26,7 @@ export function requestFor(method: Method, change: Change): Omit<Request, 'path'
 
 const wantedBy = ({ current, path, value, sample }: Change) => withValue(current, path, value, sample)
 
-/** Shortens the path to the first part that the object lacks, since a patch has to bring that part whole. */
+/** Shortens the path to the first segment that the object lacks, because a patch must add that whole subtree. */
 function reachable({ current, path }: Change): Path {
   const missing = path.findIndex((_, index) => (valueAt(current, path.slice(0, index + 1)) ?? null) === null)
   return missing < 0 ? path : path.slice(0, missing + 1)
@@ -50,7 +50,7 @@ const patches = {
   }
 }
 
-/** Keeps only what lies on the path. A list without keys stays whole, and `absent` stands for a field that is not there. */
+/** Keeps only the values along the path. A list without keys is kept whole, and a missing field becomes `absent`. */
 function branchOf(value: any, schema: Schema, path: Path, absent: unknown, keysOf: (list: Schema) => readonly string[] | undefined): any {
   const [step, ...rest] = path
   if (step === undefined) return value === undefined ? absent : value

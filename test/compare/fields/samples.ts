@@ -1,4 +1,4 @@
-// Samples: for any field, a small valid object that has it, and the values that the field is changed to.
+// Builds a small valid object that contains a given field, and the values to change that field to.
 
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
@@ -7,7 +7,7 @@ import { childOf, keyOf, modelOf, type Path, resolved, valueAt } from './field.j
 
 const examples: Record<string, object[]> = parse(readFileSync('test/compare/fields/examples.yaml', 'utf8'))
 
-/** A valid value and another one, by format or type. The two quantities are one amount in two spellings. */
+/** Two values for each format or type. The two quantities are the same amount in different notations. */
 const scalars: Record<string, readonly [unknown, unknown]> = {
   quantity: ['1Ki', '1024'],
   'date-time': ['2001-01-01T00:00:00Z', '2002-01-01T00:00:00Z'],
@@ -25,7 +25,7 @@ function choicesOf(given: Schema): readonly unknown[] | undefined {
   return values?.filter(Boolean) ?? scalars[format] ?? scalars[type]
 }
 
-/** Builds a valid value that has the field at `path`. `given` is what an outer example says of it, and wins. */
+/** Builds a valid value that has the field at `path`. `given` comes from an enclosing example, and takes precedence. */
 export function sampleOf(schema: Schema, path: Path = [], given?: any): any {
   const { properties, items, additionalProperties, required = [] } = resolved(schema)
   const [step, ...rest] = path

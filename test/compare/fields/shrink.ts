@@ -1,4 +1,4 @@
-// Shrink: reduces a trial to the fewest steps and the smallest object that still fail.
+// Reduces a trial to the fewest steps and the smallest object that still fail.
 
 import { pathsIn, withValue } from './field.js'
 import type { Trial } from './trial.js'

@@ -1,4 +1,4 @@
-// Subjects: the kinds whose fields are compared, and the objects that their samples refer to.
+// Lists the kinds whose fields are compared, and the objects that their samples refer to.
 
 import { apiVersionOf, type Kind } from '../../../lib/kubernetes/kinds/index.js'
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
@@ -112,7 +112,7 @@ export function homeOf({ kind, subresources }: Subject, [outer, inner]: Path): s
 /** A controller inside the API server writes the status of these kinds. */
 export const isReconciled = ({ kind }: Subject): boolean => ['APIService', 'CustomResourceDefinition', 'FlowSchema'].includes(kind)
 
-/** Gives a sample its type, and the name that a number stands for. */
+/** Sets a sample's `apiVersion` and `kind`, and a name that is derived from `number`. */
 export function named({ apiVersion, kind, namespace }: Subject, sample: any, number: number): any {
   const group = `g${number}.example.com`
   const ofGroup = { APIService: `v1.${group}`, CustomResourceDefinition: `as.${group}` }[kind]

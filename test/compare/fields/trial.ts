@@ -1,4 +1,4 @@
-// Trial: one object is created on both servers, and one of its fields is changed step by step until the servers differ.
+// A trial creates one object on both servers, and changes one of its fields step by step until the servers differ.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { areAlike } from '../difference.js'
@@ -21,10 +21,13 @@ export interface Trial {
   readonly field: Field
   /** A valid object that has the field. */
   readonly sample: any
-  /** How manager `one` creates the object. `bare` is the smallest object of the kind, in place of the sample. */
+  /**
+   * How the field manager "one" creates the object. With 'bare', the smallest valid object of the kind is used instead
+   * of the sample.
+   */
   readonly creation: { readonly value: ValueName | 'bare'; readonly isApplied: boolean }
   readonly steps: readonly Step[]
-  /** Controllers run, and the workload's number of revisions is compared in place of the object. */
+  /** If true, controllers are running, and the workload's number of revisions is compared instead of the object. */
   readonly countsRevisions: boolean
 }
 
@@ -35,7 +38,7 @@ export interface Outcome {
   readonly tookValid: boolean
   /** Whether the last step changed nothing upstream, except for `managedFields` and `generation`. */
   readonly isNoOp: boolean
-  /** What the servers showed after the last step, if it differs. */
+  /** The results of both servers after the last step, if they differ. */
   readonly views?: Pair<unknown>
   /** The requests that upstream got. */
   readonly requests: readonly Request[]
@@ -62,7 +65,7 @@ export async function runTrial(servers: Pair<Server>, trial: Trial): Promise<Out
     // Entries are sorted by the second in which they were written, so the first one may not be the same on both servers.
     if (trial.field.path[1] === 'managedFields' && real.managers !== sides[1].managers) continue
     views = comparable(await onBoth(sides, side => side.take(step)))
-    // A workload can roll without a new generation, so nothing tells when its controller is done.
+    // A workload can roll out without a new generation, so there is no signal for when its controller is done.
     for (let looks = trial.countsRevisions ? looksMax : 0; looks > 0 && 'revisions' in views[0] && !areAlike(...views); looks--) {
       await sleep(lookMs)
       views = await onBoth(sides, side => side.revisions())
@@ -85,7 +88,7 @@ function comparable([real, own]: Pair<Result>): Pair<object> {
   return real.status === own.status ? [real.view, own.view] : [brief(real), brief(own)]
 }
 
-/** A trial on one server. */
+/** Runs a trial against one server. */
 class Side {
   readonly requests: Request[] = []
   tookValid = false

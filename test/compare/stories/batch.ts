@@ -1,4 +1,4 @@
-// Stories of the controllers of Jobs and CronJobs.
+// Scenarios for the Job and CronJob controllers.
 
 import type { ClusterStage } from '../cluster-stage.js'
 import type { Story } from '../stage.js'
@@ -19,7 +19,7 @@ export const batchStories: readonly Story<ClusterStage>[] = [
       await s.run('complete')
       await s.patch('jobs/work', { spec: { ttlSecondsAfterFinished: 0 } })
       await s.until('jobs/work', isGone)
-      await s.run('deleted after its time')
+      await s.run('the Job is deleted after its TTL')
     }
   },
   {
@@ -79,13 +79,13 @@ export const batchStories: readonly Story<ClusterStage>[] = [
     name: 'job-refused',
     async play(s) {
       await s.post('jobs', job('v1', { template: template('v1', { restartPolicy: 'Never', serviceAccountName: 'none' }) }))
-      await s.look('its pod is refused')
+      await s.look("the Job's pod is rejected")
     }
   },
   {
     name: 'cronjob',
     async play(s) {
-      // It is due once an hour, and its status says that it has missed the last time.
+      // The CronJob runs hourly, and its status is patched so that it has missed its last run.
       const schedule = `${(new Date().getUTCMinutes() + 58) % 60} * * * *`
       const jobTemplate = { metadata: { labels: { of: 'job' }, annotations: { a: 'b' } }, spec: jobSpec('succeeds') }
       await s.post('cronjobs', { metadata: { name: 'hourly' }, spec: { schedule, timeZone: 'UTC', suspend: true, jobTemplate } })

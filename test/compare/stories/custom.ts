@@ -1,4 +1,4 @@
-// Stories of CustomResourceDefinitions and their objects.
+// Scenarios for CustomResourceDefinitions and custom resources.
 
 import type { Stage, Story } from '../stage.js'
 import { isGone } from './samples.js'
@@ -22,7 +22,7 @@ const version = (name: string, more: object = {}) => ({
   ...more
 })
 
-/** The group is named after the story. */
+/** The API group is named after the scenario. */
 const definition = ({ namespace }: Stage, plural: string, versions: object[] = [version('v1')]) => ({
   metadata: { name: `${plural}.${namespace}.example.com` },
   spec: { group: `${namespace}.example.com`, scope: 'Namespaced', names: { plural, kind: 'Widget' }, versions }

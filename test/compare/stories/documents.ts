@@ -1,4 +1,4 @@
-// Stories of what a new server has, and says of itself. They are played first.
+// Scenarios that compare a fresh server's initial objects, discovery and OpenAPI documents. They run first.
 
 import { collectionOf, type Story } from '../stage.js'
 import { kinds } from '../version.js'
@@ -9,7 +9,7 @@ const by = <T>(items: readonly T[] | undefined, nameOf: (item: T) => string, sho
 const nameOf = ({ metadata: { namespace, name } }: any): string => (namespace === undefined ? name : `${namespace}/${name}`)
 const versions = [...new Set(kinds.map(kind => collectionOf(kind).replace(/\/[^/]+$/, '')))]
 
-/** Rules say the same however they are grouped. */
+/** Flattens RBAC rules into single permissions, so that their grouping does not matter. */
 function rightsOf(rules: any[] | null | undefined): Record<string, true> {
   const rights = (rules ?? []).flatMap(({ verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }) => {
     const targets = [...nonResourceURLs, ...apiGroups.flatMap((group: string) => resources.map((one: string) => `${group}/${one}`))]
@@ -22,7 +22,7 @@ function objectShown({ metadata: { managedFields: _, ...metadata }, ...object }:
   return { metadata, ...object, ...(object.rules?.length > 0 && { rules: rightsOf(object.rules) }) }
 }
 
-/** All that a document says about the fields of its API's types, except for descriptions, and which methods each of its resources has. */
+/** Extracts an OpenAPI document's schemas without descriptions, and the methods of each resource. */
 function fieldsShown({ components, paths }: any): unknown {
   const models = Object.entries<any>(components.schemas).filter(([name]) => !name.includes('.apimachinery.') || name.endsWith('Meta'))
   const shown = (key: string, value: any) => {
@@ -50,7 +50,7 @@ export const documentStories: readonly Story[] = [
   {
     name: 'new-server',
     async play(s) {
-      // Those of ComponentStatus a real server asks on fixed ports of this machine, which are not ours.
+      // Skip ComponentStatus, for which a real server would probe fixed local ports that this test does not own.
       for (const kind of kinds.filter(({ plural }) => plural !== 'componentstatuses')) {
         await s.view(collectionOf(kind), ({ items }) => by(items, nameOf, objectShown))
       }

@@ -1,4 +1,5 @@
-// Stories: what is played on both servers. Those of requests meet an API server alone, those of controllers a whole control plane.
+// Lists the scenarios that run on both servers. Request scenarios need only an API server, and controller scenarios
+// need a whole control plane.
 
 import { batchStories } from './batch.js'
 import { customStories } from './custom.js'

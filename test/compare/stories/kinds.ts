@@ -1,4 +1,4 @@
-// Stories of single kinds: what they warn of, what they refuse, and what the server itself writes into them.
+// Scenarios for the warnings, validation errors and server-set fields of individual kinds.
 
 import type { Story } from '../stage.js'
 import { claimSpec, container, jobSpec, pod, service, workload } from './samples.js'

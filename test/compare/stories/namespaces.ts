@@ -1,4 +1,4 @@
-// Stories of what else happens in a namespace: endpoints, budgets, quotas, scheduling, garbage, and its own end.
+// Scenarios for endpoints, disruption budgets, quotas, scheduling, garbage collection and namespace deletion.
 
 import type { ClusterStage } from '../cluster-stage.js'
 import type { Story } from '../stage.js'
@@ -21,7 +21,7 @@ export const namespaceStories: readonly Story<ClusterStage>[] = [
       await s.post('pods', pod('unready', { containers: [container('unready', { ports })] }))
       await s.run('with pods')
       await s.delete('pods/ready')
-      await s.look('one is terminating')
+      await s.look('one pod is terminating')
       await s.delete('services/web')
       await s.run('deleted')
     }
@@ -43,11 +43,11 @@ export const namespaceStories: readonly Story<ClusterStage>[] = [
       await s.post('poddisruptionbudgets', { metadata: { name: 'web' }, spec: { selector: { matchLabels: selector }, maxUnavailable: 1 } })
       await s.look('without pods')
       await s.post('statefulsets', workload({ replicas: 2 }))
-      await s.run('one can be spared')
+      await s.run('one disruption is allowed')
       await s.post('pods/web-1/eviction', eviction('web-1'))
-      await s.look('one is evicted')
+      await s.look('one pod is evicted')
       await s.post('pods/web-0/eviction', eviction('web-0'))
-      await s.run('it is back')
+      await s.run('the evicted pod is replaced')
     }
   },
   {
@@ -56,7 +56,7 @@ export const namespaceStories: readonly Story<ClusterStage>[] = [
       await s.post('pods', pod('alone'))
       await s.run('a pod without an owner')
       await s.post('poddisruptionbudgets', { metadata: { name: 'web' }, spec: { selector: {}, minAvailable: '50%' } })
-      await s.look('nobody says how many there should be')
+      await s.look('the expected pod count is unknown')
     }
   },
   {
@@ -72,7 +72,7 @@ export const namespaceStories: readonly Story<ClusterStage>[] = [
       await s.post('persistentvolumeclaims', { metadata: { name: 'data' }, spec: claimSpec })
       await s.run('used')
       await s.delete('pods/first')
-      await s.run('given back')
+      await s.run("the deleted pod's quota is released")
     }
   },
   {
@@ -83,7 +83,7 @@ export const namespaceStories: readonly Story<ClusterStage>[] = [
       await s.post('pods', pod('ephemeral', { volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate: { spec: claimSpec } } }] }))
       await s.look('none is scheduled')
       await s.patch('pods/gated', { spec: { schedulingGates: null } })
-      await s.look('its gate is open')
+      await s.look('the scheduling gate is removed')
     }
   },
   {
@@ -95,7 +95,7 @@ export const namespaceStories: readonly Story<ClusterStage>[] = [
       await s.run('running')
       await s.post('pods', pod('urgent', { ...large, priorityClassName: 'urgent' }))
       await s.look('preempted')
-      await s.run('in its place')
+      await s.run('the urgent pod replaces the victim')
     }
   },
   {
@@ -109,7 +109,7 @@ export const namespaceStories: readonly Story<ClusterStage>[] = [
       await s.delete('configmaps/background')
       await s.delete('configmaps/foreground', { propagationPolicy: 'Foreground' })
       await s.delete('configmaps/orphan', { propagationPolicy: 'Orphan' })
-      await s.look('a finalizer holds one')
+      await s.look('a finalizer blocks one dependent')
       await s.patch('configmaps/of-foreground', released)
       await s.look('collected')
     }
@@ -122,7 +122,7 @@ export const namespaceStories: readonly Story<ClusterStage>[] = [
       await s.look('a token in a Secret')
       await s.delete('serviceaccounts/default')
       await s.delete('configmaps/kube-root-ca.crt')
-      await s.look('made again')
+      await s.look('the service account and root CA are recreated')
     }
   },
   {
@@ -134,11 +134,11 @@ export const namespaceStories: readonly Story<ClusterStage>[] = [
       await s.run('in use')
       await s.delete(own)
       await s.until(own, ({ status }) => status.conditions !== undefined)
-      await s.look('its pods go first')
+      await s.look('pods are deleted first')
       await s.post('configmaps', { metadata: { name: 'late' } })
       await s.run('its pods are gone')
       await s.until('configmaps/held', ({ metadata }) => metadata.deletionTimestamp !== undefined)
-      await s.look('a finalizer holds it')
+      await s.look('a finalizer blocks the deletion')
       await s.patch('configmaps/held', released)
       await s.until(own, isGone)
     }

@@ -1,10 +1,10 @@
-// Samples: the objects that stories begin with.
+// Builders for the objects that scenarios create.
 
 import type { Read } from '../stage.js'
 
 export const container = (image: string, more: object = {}) => ({ name: 'c', image, ...more })
 
-/** All go to one node: among equal nodes each scheduler chooses by chance. */
+/** All pods select the same node, because each scheduler chooses randomly among equal nodes. */
 export const podSpec = (image: string, more: object = {}) => ({
   nodeSelector: { 'kubernetes.io/hostname': 'a' },
   containers: [container(image)],

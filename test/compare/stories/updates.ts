@@ -1,4 +1,4 @@
-// The update cases of `npm test`, on both servers.
+// Runs the update test cases of `npm test` against both servers.
 
 import { resultOf, updateCases } from '../../kubernetes/apiserver/verbs/update-cases.js'
 import type { Request } from '../server.js'

@@ -1,4 +1,4 @@
-// Stories of the verbs: what each answers, what it refuses, and what watches are told of it.
+// Scenarios for the responses, errors and watch events of each API verb.
 
 import type { Story } from '../stage.js'
 import { container, eviction, pod, workload } from './samples.js'

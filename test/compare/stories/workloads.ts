@@ -1,4 +1,4 @@
-// Stories of the controllers of workloads.
+// Scenarios for the workload controllers.
 
 import type { ClusterStage } from '../cluster-stage.js'
 import type { Story } from '../stage.js'
@@ -45,14 +45,14 @@ export const workloadStories: readonly Story<ClusterStage>[] = [
       await s.run('available')
       await s.patch('deployments/web', image('v2'))
       await s.look('the old pod ends first')
-      await s.run('made again')
+      await s.run('recreated')
     }
   },
   {
     name: 'deployment-refused',
     async play(s) {
       await s.post('deployments', workload({ template: template('v1', { serviceAccountName: 'late' }) }))
-      await s.look('its pods are refused')
+      await s.look('its pods are rejected')
       await s.post('serviceaccounts', { metadata: { name: 'late' } })
       await s.until('deployments/web', ({ status }) => status.replicas === 1)
       await s.run('available')
@@ -116,14 +116,14 @@ export const workloadStories: readonly Story<ClusterStage>[] = [
       await s.delete('statefulsets/web', { propagationPolicy: 'Orphan' })
       await s.run('orphaned')
       await s.post('statefulsets', workload({ serviceName: 'web' }))
-      await s.look('made again')
+      await s.look('recreated')
     }
   },
   {
     name: 'statefulset-refused',
     async play(s) {
       await s.post('statefulsets', workload({ template: template('v1', { serviceAccountName: 'none' }) }))
-      await s.look('its pod is refused')
+      await s.look('its pod is rejected')
     }
   },
   {
@@ -153,7 +153,7 @@ export const workloadStories: readonly Story<ClusterStage>[] = [
     name: 'daemonset-refused',
     async play(s) {
       await s.post('daemonsets', workload({ template: template('v1', { serviceAccountName: 'none' }) }))
-      await s.look('its pod is refused')
+      await s.look('its pod is rejected')
     }
   }
 ]

@@ -1,4 +1,4 @@
-// Every runtime against the one suite.
+// Runs the contract suite against every container runtime.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,14 +11,16 @@ import { startRegistry } from '../../e2e/containers/registry.js'
 import { whyNoContainers } from '../../e2e/containers/system.js'
 import { runtimeContract } from './suite.js'
 
-t.test('simulated', t => runtimeContract(t, { name: 'simulated', capabilities: simulatedCapabilities, busybox: 'busybox:1' }))
+t.test('the simulated runtime passes the runtime contract', t =>
+  runtimeContract(t, { name: 'simulated', capabilities: simulatedCapabilities, busybox: 'busybox:1' })
+)
 
-t.test('stand-in', t => {
+t.test('the stand-in runtime passes the runtime contract', t => {
   const server = { image: 'registry.k8s.io/e2e-test-images/agnhost:2.53', command: ['/agnhost', 'serve-hostname', '--port=8080'] }
   return runtimeContract(t, { name: 'stand-in', capabilities: standInCapabilities, busybox: 'busybox:1', server })
 })
 
-t.test('runc', { skip: whyNoContainers() ?? false }, async t => {
+t.test('the runc runtime passes the runtime contract', { skip: whyNoContainers() ?? false }, async t => {
   const registry = await startRegistry(['busybox'])
   const cache = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-contract-'))
   t.teardown(async () => {

@@ -1,5 +1,5 @@
-// The suite that every container runtime passes, on a node of a real cluster. A test that needs a capability is skipped where the runtime
-// does not declare it. The tests have a pod each and run side by side.
+// The tests that every container runtime must pass on a node of a running cluster. A test is skipped if the runtime
+// lacks a capability that it needs. Each test has its own pod, and they run in parallel.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -14,7 +14,7 @@ export interface RuntimeUnderTest {
   readonly name: string
   readonly capabilities: RuntimeCapabilities
   readonly busybox: string
-  /** A container with a shell that answers HTTP on port 8080 with its host name. Default: busybox's httpd. */
+  /** A container that has a shell and serves its host name over HTTP on port 8080. Defaults to busybox's httpd. */
   readonly server?: object
   readonly env?: Readonly<Record<string, string>>
 }
@@ -71,7 +71,7 @@ class TestPod {
     return (await this.cluster.kubectlOk('exec', this.name, '--', 'sh', '-c', script)).trim()
   }
 
-  /** What `port` answers to an HTTP request through `kubectl port-forward`. */
+  /** Sends an HTTP request through `kubectl port-forward`, and returns the response body. */
   async forwarded(port: number): Promise<string> {
     const child = this.cluster.kubectlProcess('port-forward', this.name, `:${port}`)
     try {
@@ -86,7 +86,7 @@ class TestPod {
 
 const cases: readonly Case[] = [
   [
-    'a container that is killed starts again, and a deleted pod ends',
+    'a killed container restarts, and a deleted pod terminates',
     undefined,
     async (t, pod) => {
       const first = await pod.start()
@@ -98,7 +98,7 @@ const cases: readonly Case[] = [
     }
   ],
   [
-    'an image name that breaks the grammar is refused',
+    'a malformed image name is rejected',
     undefined,
     async (t, pod) => {
       await pod.create({ image: 'No Image' })
@@ -107,7 +107,7 @@ const cases: readonly Case[] = [
     }
   ],
   [
-    'an exit leaves its code, message and log',
+    'an exited container reports its exit code, termination message and log',
     'programs',
     async (t, pod) => {
       const script = 'echo $WORD $(hostname); echo last >/dev/termination-log; exit 3'
@@ -130,7 +130,7 @@ const cases: readonly Case[] = [
     }
   ],
   [
-    'an image that runs as root is refused under runAsNonRoot',
+    'an image that runs as root is rejected under runAsNonRoot',
     'programs',
     async (t, pod) => {
       await pod.create({ securityContext: { runAsNonRoot: true } })
@@ -138,7 +138,7 @@ const cases: readonly Case[] = [
     }
   ],
   [
-    'volumes show ConfigMaps and their changes, and what an init container wrote',
+    'volumes reflect ConfigMap updates and the files that an init container wrote',
     'volumes',
     async (t, pod) => {
       await pod.cluster.kubectlOk('create', 'configmap', pod.name, '--from-literal=key=one')
@@ -154,7 +154,7 @@ const cases: readonly Case[] = [
     }
   ],
   [
-    'a pull tells its size, the node lists the image, and a missing tag backs off',
+    'a pull reports the image size, the node lists the image, and a missing tag causes a back-off',
     'registries',
     async (t, pod) => {
       const { imageID } = await pod.start({ imagePullPolicy: 'Always' })
@@ -167,7 +167,7 @@ const cases: readonly Case[] = [
     }
   ],
   [
-    'port-forward reaches what listens only on localhost',
+    'port-forward reaches a server that listens only on localhost',
     'namespaces',
     async (t, pod) => {
       await pod.start({ ...sh(serve('127.0.0.1:80')), readinessProbe: { exec: sh('wget -qO- 127.0.0.1'), periodSeconds: 1 } })
@@ -211,7 +211,7 @@ async function restartNode(t: Test, pod: TestPod, { name, capabilities }: Runtim
     await cluster.kabukiOk('chaos', 'shutdown', 'worker-1')
     await until('the node is off', async () => (await cluster.kubectl('logs', pod.name)).code !== 0)
     await cluster.kabukiOk('chaos', 'resume', 'worker-1')
-    t.equal(await log(), before, 'a pod that a shutdown ended keeps its log')
+    t.equal(await log(), before, 'a pod keeps its log after a graceful node shutdown')
   }
   await cluster.kubectlOk('delete', 'pod', pod.name)
   await until('the files of deleted pods are removed', async () => fs.readdirSync(`${cluster.dataDir}/disks/worker-1/pods`).length === 0)
@@ -224,14 +224,14 @@ export async function runtimeContract(t: Test, runtime: RuntimeUnderTest): Promi
     await cluster.end()
     cluster.remove()
   })
-  await t.test('containers', async t => {
+  await t.test('containers meet the runtime contract', async t => {
     t.jobs = cases.length
     for (const [index, [title, needs, run]] of cases.entries()) {
       const skip = needs !== undefined && !capabilities[needs] && `${name} lacks the capability ${needs}`
       void t.test(title, { skip }, t => run(t, new TestPod(cluster, `case-${index}`, busybox), server))
     }
   })
-  await t.test('a kubelet that is killed finds its containers again', async t => {
+  await t.test('a restarted kubelet adopts its running containers', async t => {
     const pod = new TestPod(cluster, 'survivor', busybox)
     const { containerID } = await pod.start()
     await cluster.kabukiOk('chaos', 'kill', 'worker-1/kubelet')
@@ -240,5 +240,5 @@ export async function runtimeContract(t: Test, runtime: RuntimeUnderTest): Promi
     const [one, other] = await Promise.all(['survivor', 'newcomer'].map(name => cluster.get('pod', name)))
     t.not(one.status.podIP, other.status.podIP)
   })
-  await t.test('a restarted node keeps what is on its disk', t => restartNode(t, new TestPod(cluster, 'keeper', busybox), runtime))
+  await t.test('a restarted node keeps its on-disk volumes and logs', t => restartNode(t, new TestPod(cluster, 'keeper', busybox), runtime))
 }

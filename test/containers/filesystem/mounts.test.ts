@@ -1,4 +1,4 @@
-// What is mounted, and who sees it: tables of places and of what a container reads there.
+// Tests mount propagation and bind mounts between a node and its containers.
 
 import t from 'tap'
 import { FileTree } from '../../../lib/containers/filesystem/file-tree.js'
@@ -17,7 +17,7 @@ const paths = (top: Mount): string =>
     .map(([path, { filesystem }]) => `${path}=${filesystem.source}`)
     .join(' ')
 
-/** A node with a directory that containers see at /v. */
+/** Creates a node, and one container per propagation mode that mounts the node's /data at /v. */
 function nodeWith(...modes: Propagation[]): { readonly node: Mount; readonly containers: readonly Mount[] } {
   const node = Mount.of(filesystem(), { isShared: true })
   providedAt(node, '/data/in', newDirectory)
@@ -30,7 +30,7 @@ function nodeWith(...modes: Propagation[]): { readonly node: Mount; readonly con
   return { node, containers }
 }
 
-t.test('what is mounted later comes to those who asked for it, and goes with it', async t => {
+t.test("mounts and unmounts propagate according to each copy's propagation mode", async t => {
   const { node, containers } = nodeWith('private', 'slave', 'shared', 'shared')
   const [own, follower, equal, other] = containers as [Mount, Mount, Mount, Mount]
   const has = (name: string): string =>
@@ -49,19 +49,19 @@ t.test('what is mounted later comes to those who asked for it, and goes with it'
   })
   t.equal(paths(other), '/=none /v=none /v/in=node /v/in=equal')
   made[1]?.unmount()
-  t.equal(has('node'), 'x--xx', 'what was below is seen again, but where something is mounted over it')
+  t.equal(has('node'), 'x--xx', 'the underlying mount is visible again, except where another mount covers it')
   made[0]?.unmount()
   made[2]?.unmount()
-  t.equal(has('equal'), '--x--', 'a copy stays that had a mount in it')
+  t.equal(has('equal'), '--x--', 'a propagated mount that has a submount is not unmounted')
 })
 
-t.test('copies: of what is below a place, whole or read-only, and gone with who had them', async t => {
+t.test('a bind mount can include submounts or be read-only, and stops receiving mounts once released', async t => {
   const { node } = nodeWith()
   const deep = Mount.of(filesystem('deep'))
   mountedAt(deep, node, '/data/in')
   mountedAt(Mount.of(filesystem('beside')), node, '/data/beside')
   const spot = viewOf(node).spotOf('/data')
-  if (spot === undefined) return t.fail('nothing there')
+  if (spot === undefined) return t.fail('/data should exist')
   const copy = Mount.copy(spot, { isReadOnly: true, propagation: 'shared' })
   t.equal(paths(copy), '/=none /in=deep /beside=beside')
   t.strictSame([copy.isReadOnly, copy.path, viewOf(copy).spotOf('/in')?.mount.isReadOnly], [true, '/data', false])
@@ -70,7 +70,7 @@ t.test('copies: of what is below a place, whole or read-only, and gone with who 
   copy.forget()
   mountedAt(Mount.of(filesystem('later')), node, '/data/later')
   t.notMatch(paths(copy), /later/)
-  t.equal(viewOf(node).nodeAt('/data/in/deep')?.kind, 'file', 'a copy that is over changes nothing')
+  t.equal(viewOf(node).nodeAt('/data/in/deep')?.kind, 'file', 'releasing a copy does not affect the original mounts')
   mountedAt(Mount.of(filesystem()), node, '/data/in')
   t.throws(() => deep.unmount(), { code: 'EBUSY' })
   deep.unmount(true)

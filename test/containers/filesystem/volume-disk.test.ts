@@ -1,4 +1,4 @@
-// Volumes on disk: what they keep through restarts and crashes, what they refuse, and that nothing leads out of them.
+// Tests that on-disk volumes survive restarts and crashes, detect damage, and cannot be escaped.
 
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
@@ -34,7 +34,7 @@ const listOf = (tree: FileTree): string[] =>
 
 type Call = (...args: never[]) => unknown
 
-/** Until the answer is called, or the test ends, `node:fs` calls `by` in place of those functions. */
+/** Replaces the named `node:fs` functions with `by`, until the returned function is called or the test ends. */
 function intercept(t: Test, names: readonly string[], by: (name: string, call: () => unknown, args: unknown[]) => unknown): () => void {
   const functions = fs as unknown as Record<string, Call>
   const real = Object.fromEntries(names.map(name => [name, functions[name] as Call]))
@@ -50,7 +50,7 @@ function intercept(t: Test, names: readonly string[], by: (name: string, call: (
 
 const changing = ['writeSync', 'writeFileSync', 'renameSync', 'linkSync', 'symlinkSync', 'mkdirSync', 'unlinkSync', 'rmdirSync', 'rmSync']
 
-/** As if the process ended before the `count`th change of the disk: that one fails, and all after it. False: it did not get so far. */
+/** Simulates a crash by failing every disk change after the first `count`. Returns false if `work` finished before that. */
 async function crashAt(t: Test, count: number, work: () => Promise<unknown>): Promise<boolean> {
   let left = count
   const restore = intercept(t, changing, (_, call) => {
@@ -62,7 +62,7 @@ async function crashAt(t: Test, count: number, work: () => Promise<unknown>): Pr
   return left < 0
 }
 
-t.test('drawn changes come to the same as in memory, also after each restart', async t => {
+t.test('random changes give the same result on disk as in memory, including after restarts', async t => {
   const [folder, model, random] = [folderOf(t), empty(), seededRandom(7)]
   const pick = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)] as T
   const files = ['/a', '/b', '/d/a', '/d/b\n"ü', '/e/a', '/d/e/a']
@@ -118,7 +118,7 @@ t.test('drawn changes come to the same as in memory, also after each restart', a
   }
 })
 
-t.test('an index that is full is replaced', async t => {
+t.test('a full index is compacted', async t => {
   const folder = folderOf(t)
   const { files, tree, index } = await open(folder)
   await files.writeFile('/a', 'kept')
@@ -128,10 +128,10 @@ t.test('an index that is full is replaced', async t => {
   const again = await open(folder)
   t.strictSame(listOf(again.tree), listOf(tree))
   await again.files.chmod('/b', 0o600)
-  t.equal((await again.files.stat('/a')).mode, 0o600, 'both names are still one file')
+  t.equal((await again.files.stat('/a')).mode, 0o600, 'the hard links still share one inode')
 })
 
-t.test('a crash at any moment leaves a change made or not made', async t => {
+t.test('a change is atomic wherever a crash interrupts it', async t => {
   const changes: Readonly<Record<string, (view: FileView) => Promise<void>>> = {
     mkdir: view => view.mkdir('/new'),
     link: view => view.link('/d/a', '/c'),
@@ -155,12 +155,15 @@ t.test('a crash at any moment leaves a change made or not made', async t => {
       await fill(files)
       hasCrashed = await crashAt(t, count, () => change(files))
       const { tree, missing } = await open(folder)
-      t.ok(states.slice(hasCrashed ? 0 : 1).includes(listOf(tree).join()) && missing.length === 0, `${name} after ${count} steps`)
+      t.ok(
+        states.slice(hasCrashed ? 0 : 1).includes(listOf(tree).join()) && missing.length === 0,
+        `${name} is atomic with a crash after ${count} steps`
+      )
     }
   }
 })
 
-t.test('a write costs what it writes, and a volume holds what it says', async t => {
+t.test('an append writes only the new bytes, and a volume enforces its size limit', async t => {
   const { files } = await open(folderOf(t), 2 ** 30)
   await files.truncate('/large', 2 ** 30 - 10)
   let written = 0
@@ -179,7 +182,7 @@ t.test('a write costs what it writes, and a volume holds what it says', async t 
   await t.resolves(files.writeFile('/more', 'x'))
 })
 
-t.test('sync syncs what was changed, and fails if the disk does', async t => {
+t.test('sync flushes only the changed files, and reports disk errors', async t => {
   const { files, disk, index } = await open(folderOf(t))
   await files.writeFile('/old', 'x')
   await files.sync()
@@ -200,10 +203,13 @@ t.test('sync syncs what was changed, and fails if the disk does', async t => {
 
 const hasMounts = spawnSync('unshare', ['-Urm', 'mount', '-t', 'tmpfs', 'x', '/tmp']).status === 0
 
-t.test('a full disk fails the writer, and removing files helps', { skip: !hasMounts && 'needs user namespaces' }, async t => {
-  const folder = t.testdir()
-  const ports = new URL('../../../lib/containers/filesystem/', import.meta.url)
-  const script = `
+t.test(
+  'writes to a full disk fail, and succeed again after files are removed',
+  { skip: !hasMounts && 'needs user namespaces' },
+  async t => {
+    const folder = t.testdir()
+    const ports = new URL('../../../lib/containers/filesystem/', import.meta.url)
+    const script = `
     const { ShellVolumes } = await import('${ports}volumes/volumes.js'), { viewOf } = await import('${ports}mount-points.js')
     const open = () => new ShellVolumes({ nowMs: Date.now, folders: () => ({ volumes: process.argv[1], marks: process.argv[1] + '/marks' }) }).set({ name: 'claim', files: {}, lasts: true }).then(viewOf)
     const tried = work => work.then(() => 'ok', error => error.code), files = await open()
@@ -213,12 +219,13 @@ t.test('a full disk fails the writer, and removing files helps', { skip: !hasMou
     for (let uid = 1; last === 'ok'; uid++) last = await tried(files.chown('/kept', { uid }))
     said.push(last, await tried(open()), await tried(files.rm('/large')), await tried(files.writeFile('/new', 'x')), await tried(files.sync()))
     console.log(...said, await (await open()).readFile('/kept'))`
-  const inside = 'mount -t tmpfs -o size=1m x "$2" && exec "$0" --input-type=module -e "$1" "$2"'
-  const { stdout, stderr } = spawnSync('unshare', ['-Urm', 'sh', '-c', inside, process.execPath, script, folder], { encoding: 'utf8' })
-  t.equal(stdout, 'ENOSPC ENOSPC ok ok ok ok precious\n', stderr)
-})
+    const inside = 'mount -t tmpfs -o size=1m x "$2" && exec "$0" --input-type=module -e "$1" "$2"'
+    const { stdout, stderr } = spawnSync('unshare', ['-Urm', 'sh', '-c', inside, process.execPath, script, folder], { encoding: 'utf8' })
+    t.equal(stdout, 'ENOSPC ENOSPC ok ok ok ok precious\n', stderr)
+  }
+)
 
-t.test('nothing leads out of a volume', async t => {
+t.test('no operation can reach a file outside the volume', async t => {
   const top = t.testdir({ outside: { secret: 'not yours' } })
   const outside = path.join(top, 'outside')
   const before = fs.statSync(path.join(outside, 'secret'))
@@ -228,7 +235,7 @@ t.test('nothing leads out of a volume', async t => {
   const [directory, file] = ['/d', '/d/secret'].map(at => viewOf(Mount.copy(files.spotOf(at) as never))) as [FileView, FileView]
   await files.symlink(outside, '/whole')
   await files.symlink('../../outside', '/up')
-  // What is mounted stays where it was while its place becomes a link.
+  // Replace a mounted directory with a symlink on the host. Existing mounts must not follow it.
   fs.rmSync(path.join(disk.directory, 'd'), { recursive: true })
   fs.symlinkSync(outside, path.join(disk.directory, 'd'))
   const places = [
@@ -243,14 +250,14 @@ t.test('nothing leads out of a volume', async t => {
   for (const name of ['..', 'a/b', '']) t.throws(() => tree.enter(tree.root, name, tree.newFile(tree.root, 0o644)), { code: 'EINVAL' })
   await files.writeFile('/tool', 'x')
   await files.chmod('/tool', 0o6055)
-  t.equal(fs.statSync(path.join(disk.directory, 'tool')).mode & 0o7777, 0o655, 'no setuid bit on the host')
+  t.equal(fs.statSync(path.join(disk.directory, 'tool')).mode & 0o7777, 0o655, 'the file on the host has no setuid bit')
   await disk.remove()
   t.strictSame(fs.readdirSync(path.join(top, 'volumes')), [])
   t.strictSame(fs.readdirSync(outside), ['secret'])
   t.equal(fs.statSync(path.join(outside, 'secret')).ctimeMs, before.ctimeMs)
 })
 
-t.test('nothing is moved deeper than the host can remove it', async t => {
+t.test('a move is rejected if the resulting path would be too deep for the host', async t => {
   const { files } = await open(folderOf(t))
   for (const [top, levels] of [
     ['a', '/n'.repeat(70)],
@@ -261,7 +268,7 @@ t.test('nothing is moved deeper than the host can remove it', async t => {
   }
 })
 
-t.test('damage is refused with what to do, and nothing is changed', async t => {
+t.test('a damaged volume is rejected with advice, and is left unchanged', async t => {
   const top = t.testdir()
   const edit = (file: string, change: (bytes: Buffer) => Uint8Array): void => fs.writeFileSync(file, change(fs.readFileSync(file)))
   const rows: readonly (readonly [damage: (index: string, directory: string) => void, said: RegExp])[] = [
@@ -289,14 +296,14 @@ t.test('damage is refused with what to do, and nothing is changed', async t => {
   const again = await open(folder)
   t.strictSame([was, again.was, again.missing], ['new', 'there', ['/a']])
   fs.rmSync(disk.directory, { recursive: true })
-  await t.rejects(again.files.readdir('/'), { code: 'EIO' }, 'gone while it is mounted')
+  await t.rejects(again.files.readdir('/'), { code: 'EIO' }, 'reads fail with EIO if the directory disappears while it is mounted')
   fs.rmSync(folder, { recursive: true })
   t.equal((await open(folder)).was, 'lost')
   await disk.remove()
-  t.equal((await open(folder)).was, 'new', 'after it was removed on purpose')
+  t.equal((await open(folder)).was, 'new', 'a deliberately removed volume is not reported as lost')
 })
 
-t.test('a volume of the first format is migrated', async t => {
+t.test('a volume in the legacy single-file format is migrated', async t => {
   const top = t.testdir()
   const { index } = await open(path.join(top, 'named'))
   const facts = { mode: 0o640, uid: 7, gid: 8, mtimeMs: 1_600_000_000_001 }
@@ -323,7 +330,11 @@ t.test('a volume of the first format is migrated', async t => {
     const { tree, files, was } = await open(folder)
     const [{ links }, { deviceBytes }] = [await files.stat('/b'), await files.stat('/x')]
     const times = new Set(Array.from(walk(tree.root), ([, node]) => node.mtimeMs))
-    t.strictSame([listOf(tree), [...times], links, deviceBytes, was], [whole, [facts.mtimeMs], 2, 8192, 'there'], `after ${count} steps`)
+    t.strictSame(
+      [listOf(tree), [...times], links, deviceBytes, was],
+      [whole, [facts.mtimeMs], 2, 8192, 'there'],
+      `the migration survives a crash after ${count} steps`
+    )
   }
   const bytes = pack(saved)
   const cuts = [0, 1, 100, bytes.indexOf('precious') + 3, bytes.length - 1].map(length => bytes.subarray(0, length))

@@ -1,4 +1,5 @@
-// Pulls an image unless it is there, in a process or thread of its own, and prints its root. It holds the image if it is told to.
+// Runs in its own process or thread. It pulls an image unless it is cached, and prints its root folder. With a second
+// argument, it stays alive and holds the image.
 
 import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { loopbackOnly } from './samples.js'

@@ -40,6 +40,6 @@ for (const [tool, flags] of Object.entries({ gzip: '-1', zstd: '-1 --zstd=wlog=2
     const { stdout: root, stderr } = await run(process.execPath, ['--import', reporter, fixture, `${host}/big:1`], { env })
     t.equal(fs.statSync(`${root}/big`).size, 2 ** 30)
     const peakMib = Math.round(Number(stderr) / 1024)
-    t.ok(peakMib > 0 && peakMib < peakMibMax, `the peak RSS is ${peakMib} MiB`)
+    t.ok(peakMib > 0 && peakMib < peakMibMax, `the peak RSS of ${peakMib} MiB is within the limit`)
   })
 }

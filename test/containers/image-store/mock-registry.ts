@@ -1,4 +1,5 @@
-// Mock registry: serves samples by their tags, under any name, on loopback. A test makes it misbehave.
+// A mock registry on loopback that serves sample images by tag, under any repository name. A test can intercept
+// requests to make it misbehave.
 
 import { once } from 'node:events'
 import * as http from 'node:http'
@@ -7,7 +8,7 @@ import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
 import type { Sample } from './samples.js'
 
-/** Returns something if it has answered, or means not to. */
+/** Returns a truthy value if it has handled the request, which skips the default response. */
 export type Handler = (request: http.IncomingMessage & { url: string }, response: http.ServerResponse) => unknown
 
 export async function mockRegistry(t: Test, tags: Record<string, Sample>, before?: Handler, tls?: https.ServerOptions) {

@@ -1,4 +1,4 @@
-// Pulls from mocks on loopback that behave as the large registries do, and as broken or hostile ones.
+// Tests pulls from mock registries on loopback that imitate the major registries, as well as broken and hostile ones.
 
 import { execFile, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -29,7 +29,7 @@ function logIn(home: string, config: object): void {
   fs.writeFileSync(`${home}/.docker/config.json`, json(config))
 }
 
-t.test('Docker Hub through a proxy: a helper, tokens that expire, and a CDN', { skip }, async t => {
+t.test('a pull from Docker Hub works with a proxy, a credential helper, expiring tokens and a CDN', { skip }, async t => {
   const period = { notBefore: new Date(0), notAfter: new Date(Date.now() + 1e7) }
   const authority = makeAuthority(period)
   const hosts = ['registry-1.docker.io', 'auth.hub.test', 'cdn.hub.test']
@@ -69,7 +69,7 @@ t.test('Docker Hub through a proxy: a helper, tokens that expire, and a CDN', { 
   t.strictSame([...seen].sort(), [`auth.hub.test ${basic('user:secret')}`, 'cdn.hub.test undefined', ...atHub])
 })
 
-t.test('credentials: the pod’s, the user’s, then none', { skip }, async t => {
+t.test("a pull tries the pod's credentials, then the user's, and then anonymous access", { skip }, async t => {
   const tried: (string | undefined)[] = []
   const { host } = await mockRegistry(t, { 1: app }, async (request, response) => {
     const { url, headers } = request
@@ -96,7 +96,7 @@ t.test('credentials: the pod’s, the user’s, then none', { skip }, async t =>
   t.strictSame(tried, [basic('pod:wrong'), basic('user:right'), undefined, 'refresh'])
 })
 
-t.test('a mirror comes first, and gets no credentials of another', { skip }, async t => {
+t.test("a mirror is tried first, and never receives the registry's credentials", { skip }, async t => {
   const given: unknown[] = []
   const mirror = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
     given.push(headers.authorization)
@@ -113,7 +113,7 @@ t.test('a mirror comes first, and gets no credentials of another', { skip }, asy
   await t.rejects(store.pull(`${origin.host}/app:3`), /app:3: not found; mirror 127/)
 })
 
-t.test('a download goes on after a break, a stall and Retry-After', { skip }, async t => {
+t.test('a download resumes after a broken connection, a stall and a Retry-After', { skip }, async t => {
   const ranges: unknown[] = []
   const { host } = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
     if (!url.includes(layer)) return false
@@ -131,7 +131,7 @@ t.test('a download goes on after a break, a stall and Retry-After', { skip }, as
   t.ok(Date.now() - startMs >= 1500)
 })
 
-t.test('what a registry gets wrong is refused', { skip }, async t => {
+t.test('invalid or unsafe registry responses are rejected', { skip }, async t => {
   const neighbour = await mockRegistry(t, { 1: app })
   const limit = json({ errors: [{ code: 'TOOMANYREQUESTS', message: 'rate limit' }] })
   const cases: readonly (readonly [string, (...given: Parameters<Handler>) => unknown, RegExp])[] = [
@@ -155,19 +155,19 @@ t.test('what a registry gets wrong is refused', { skip }, async t => {
   await t.rejects(remote.store.pull('lan.test/app:1'), /server gave HTTP response to HTTPS client: add lan.test to/)
 })
 
-t.test('nodes share a download, and images their layers', { skip }, async t => {
+t.test('concurrent pulls share one download, and images share common layers', { skip }, async t => {
   const { host, count } = await mockRegistry(t, { 1: app, 2: imageOf([base, tarOf('next')]) })
   const { store, env, filesIn } = storeFor(t)
   await Promise.all([1, 2, 3].map(() => new ImageStore({ env }).pull(`${host}/app:1`)))
   await store.pull(`${host}/app:1@${app.digest}`)
-  t.equal(count('GET /v2/app/manifests'), 2, 'the index and the manifest, once')
+  t.equal(count('GET /v2/app/manifests'), 2, 'the index and the manifest are each fetched once')
   t.strictSame(treeOf((await store.pull(`${host}/app:2`).then(({ id }) => store.use(id))).root), ['base', 'next'])
   t.equal(count(layer), 1)
   await store.remove([`${host}/app:1`])
   t.strictSame([store.list().length, filesIn('blobs').length], [1, 2])
 })
 
-t.test('a pull that is aborted or killed leaves no image, and a dead thread holds none', { skip }, async t => {
+t.test("an aborted or killed pull leaves no image, and a dead thread's hold is released", { skip }, async t => {
   let onLayer: (() => void) | undefined
   const { host } = await mockRegistry(t, { 1: app }, ({ url }, response) => {
     if (url.includes(layer) && onLayer !== undefined) response.write('half', onLayer)
@@ -187,12 +187,13 @@ t.test('a pull that is aborted or killed leaves no image, and a dead thread hold
   await once(thread.stdout, 'data')
   t.strictSame([store.list()[0]?.isInUse, filesIn('work'), filesIn('turns')], [true, [], []])
   await thread.terminate()
-  for (let looks = 0; looks < 1000 && store.list()[0]?.isInUse; looks++) await sleep(10) // The kernel ends it a moment later.
+  // The operating system thread exits a moment after `terminate` resolves.
+  for (let looks = 0; looks < 1000 && store.list()[0]?.isInUse; looks++) await sleep(10)
   await store.remove([image])
   t.strictSame(['images', 'holds', 'blobs'].flatMap(filesIn), [])
 })
 
-t.test('a registry behind a redirect gets its own token, and nothing of the first one', { skip }, async t => {
+t.test("a registry behind a redirect gets its own token, and not the first registry's credentials", { skip }, async t => {
   const seen = new Set<string>()
   const guarded =
     (name: string, next: () => string): Handler =>
@@ -250,7 +251,7 @@ t.test('a CDN gets a new signature and the range when a download resumes', { ski
   t.strictSame(asked, ['signature=%2F0 undefined', 'signature=%2F1 bytes=1000-'])
 })
 
-t.test('a rate limit at the token server or on a manifest is waited out', { skip }, async t => {
+t.test('a pull retries after a rate limit on a token or manifest request', { skip }, async t => {
   const limits = new Map([
     ['/token', {}],
     [app.digest, { 'retry-after': new Date(0).toUTCString() }]
@@ -264,7 +265,7 @@ t.test('a rate limit at the token server or on a manifest is waited out', { skip
   t.equal(limits.size, 0)
 })
 
-t.test('what a credential helper may answer', { skip }, async t => {
+t.test('a pull handles each kind of credential helper output', { skip }, async t => {
   const { host } = await mockRegistry(t, { 1: app }, async (request, response) => {
     const { url, headers } = request
     if (url.startsWith('/token')) {
@@ -285,7 +286,7 @@ t.test('what a credential helper may answer', { skip }, async t => {
   await t.rejects(pull('echo word'), /its answer is not valid JSON\)$/)
 })
 
-t.test('attestations are skipped, in a registry and in an archive', { skip }, async t => {
+t.test('attestations are skipped in both registries and archives', { skip }, async t => {
   const [annotated, image] = JSON.parse(String(app.blobs.get(app.digest))).manifests
   const unknown = {
     mediaType: `${oci}.manifest.v1+json`,

@@ -1,4 +1,4 @@
-// Samples: archives and images made in memory, also such as no tool would write, and a cache to put them in.
+// Builds sample archives and images in memory, including malformed ones, and a temporary image store.
 
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -12,7 +12,7 @@ import { platformOf } from '../../../lib/containers/registry/index.js'
 import { digestOf } from '../../../lib/containers/registry/node/index.js'
 import { dialHost } from '../../../lib/io/network/index.js'
 
-/** `dir/`, `file`, `symlink -> target`, `link => target`; or that with more. */
+/** A string such as `dir/`, `file`, `symlink -> target` or `link => target`, or an object with such a name and more attributes. */
 export type Entry = string | { name: string; body?: string | Buffer; flag?: string; mode?: number; uid?: number }
 
 export const skip = process.platform !== 'linux' && 'ONLY ON LINUX'
@@ -57,7 +57,7 @@ export interface Sample {
   readonly blobs: Map<string, Buffer>
 }
 
-/** An index with an attestation, and one image. `more`: fields of its configuration. */
+/** Builds an index with one image and one attestation. `more` adds fields to the image's configuration. */
 export function imageOf(layers: readonly Buffer[], more = {}, compress: (tar: Buffer) => Buffer = gzipSync): Sample {
   const blobs = new Map<string, Buffer>()
   const add = (kind: string, bytes: Buffer) => {
@@ -76,18 +76,18 @@ export function imageOf(layers: readonly Buffer[], more = {}, compress: (tar: Bu
   return { id: image.config.digest, digest, layers: image.layers.map(one => one.digest), blobs }
 }
 
-/** An archive of an OCI layout. */
+/** Builds a tar archive of an OCI layout. */
 export function layoutOf({ digest, blobs }: Sample, name: string): Buffer {
   const entry = { mediaType: `${oci}.index.v1+json`, digest, size: 0, annotations: { 'org.opencontainers.image.ref.name': name } }
   const files = [...blobs].map(([digest, body]) => ({ name: `blobs/${digest.replace(':', '/')}`, body }))
   return tarOf(...files, { name: 'index.json', body: json({ schemaVersion: 2, manifests: [entry] }) })
 }
 
-/** In pieces of an odd size, as a pipe may bring them. */
+/** Streams bytes in chunks of an odd size, as a pipe might. */
 export const chunksOf = (bytes: Buffer): Readable =>
   Readable.from(Array.from({ length: Math.ceil(bytes.length / 777) }, (_, at) => bytes.subarray(at * 777, (at + 1) * 777)))
 
-/** With a home of its own, and nothing of this process's environment. It dials only 127.0.0.1. */
+/** Creates an image store with its own home directory and environment. It can only connect to 127.0.0.1. */
 export function storeFor(t: Test, { env: more, ...options }: ImageStoreOptions = {}) {
   const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-images-'))
   t.teardown(() => void execFileSync('sh', ['-c', 'chmod -R u+rwX "$0"; rm -rf "$0"', home]))
@@ -100,7 +100,7 @@ export function storeFor(t: Test, { env: more, ...options }: ImageStoreOptions =
 export const loopbackOnly: typeof dialHost = (host, port, signal) =>
   host === '127.0.0.1' ? dialHost(host, port, signal) : Promise.reject(Object.assign(new Error(host), { code: 'ENOTFOUND' }))
 
-/** Its entries, written as for `tarOf`. */
+/** Lists a directory's entries in the notation of `tarOf`. */
 export const treeOf = (root: string): string[] =>
   execFileSync('find', [root, '-mindepth', '1', '-type', 'd', '-printf', '%P/\\n', '-o', '-printf', '%P -> %l\\n'], { encoding: 'latin1' })
     .split('\n')

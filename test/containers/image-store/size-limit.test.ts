@@ -1,4 +1,4 @@
-// The cache's size limit, and the names that it suggests.
+// Tests the image cache's size limit and its suggestions of similar names.
 
 import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -7,16 +7,16 @@ import { cacheBytesMaxOf, similarNames } from '../../../lib/containers/image-sto
 import { mockRegistry } from './mock-registry.js'
 import { chunksOf, imageOf, layoutOf, skip, storeFor, tarOf } from './samples.js'
 
-/** It takes a little over 20 kB. */
+/** Builds an image that takes a little over 20 kB in the cache. */
 const sample = () => imageOf([tarOf({ name: 'file', body: randomBytes(10_000) })])
 
-t.test('sizes', async t => {
+t.test('KABUKI_IMAGE_CACHE_SIZE accepts sizes with units and rejects invalid values', async t => {
   const of = (text: string): number => cacheBytesMaxOf({ KABUKI_IMAGE_CACHE_SIZE: text })
   t.strictSame(['', '5', '500M', '1.5Gi', '2GB', '1kib'].map(of), [20 * 2 ** 30, 5, 5e8, 1.5 * 2 ** 30, 2e9, 1024])
   for (const text of ['0', '-1', 'big', '1X']) t.throws(() => of(text), /expected a size/)
 })
 
-t.test('the least recently used image is evicted, but none that is loaded or needed', { skip }, async t => {
+t.test('the least recently used image is evicted, but never one that is loaded or in use', { skip }, async t => {
   const tags = { a: sample(), b: sample(), c: sample(), d: sample(), e: sample() }
   const { host } = await mockRegistry(t, tags)
   const { store, folder, filesIn } = storeFor(t, { env: { KABUKI_IMAGE_CACHE_SIZE: '50k' } })
@@ -38,7 +38,7 @@ t.test('the least recently used image is evicted, but none that is loaded or nee
   const running = await store.use(tags.a.id)
   await store.pull(`${host}/app:d`)
   await store.load(chunksOf(layoutOf(sample(), 'localhost/app:z')))
-  t.equal(left(), 'acdz', 'a runs, c has a pod, and d is about to start')
+  t.equal(left(), 'acdz', 'images are kept while they are running (a), pinned by a pod (c) or just pulled (d)')
   running.release()
   await run('d')
   for (const tag of 'cd') store.pins.removePod(tag)
@@ -47,7 +47,7 @@ t.test('the least recently used image is evicted, but none that is loaded or nee
   t.strictSame(store.similar('docker.io/library/app:e'), ['localhost/app:z'], 'only loaded images are suggested')
 })
 
-t.test('similar names', async t => {
+t.test('similar image names are suggested, with the same tag first', async t => {
   const loaded = ['docker.io/library/app:2', 'localhost/app:1', 'localhost/other:1']
   t.strictSame(similarNames('docker.io/library/app:1', loaded), ['localhost/app:1', 'docker.io/library/app:2'])
   t.strictSame(similarNames('localhost/app:1', loaded), [])

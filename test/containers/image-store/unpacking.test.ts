@@ -1,4 +1,4 @@
-// Layers become one root, and archives become images. What leads out is refused, and leaves nothing.
+// Tests unpacking layers and loading archives. An entry that escapes the root must be rejected without leaving any files.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -17,31 +17,31 @@ async function unpacked(t: Test, ...image: Parameters<typeof imageOf>) {
 t.test('layers are applied in order', { skip }, async t => {
   const cases: Record<string, readonly [lower: Entry[], upper: Entry[], tree: string[]]> = {
     whiteouts: [['a/b/c', 'd', 'e'], ['.wh.a', '.wh.d', '.wh.none'], ['e']],
-    'a whiteout spares its own layer': [['a/old'], ['a/new', '.wh.a'], ['a/', 'a/new']],
-    'opaque, wherever it stands': [
+    'a whiteout does not remove files of its own layer': [['a/old'], ['a/new', '.wh.a'], ['a/', 'a/new']],
+    'an opaque whiteout applies regardless of its position in the layer': [
       ['a/b/old', 'a/old', 'z'],
       ['a/b/new', 'a/.wh..wh..opq'],
       ['a/', 'a/b/', 'a/b/new', 'z']
     ],
-    'a whiteout of a link spares its target': [['a/f', 'l -> a'], ['.wh.l'], ['a/', 'a/f']],
-    'types replace each other': [
+    'a whiteout of a symlink does not remove its target': [['a/f', 'l -> a'], ['.wh.l'], ['a/', 'a/f']],
+    'an entry replaces one of another type': [
       ['a/f', 'b', 'c -> a', 'd'],
       ['a', 'b/', 'c/', 'd/f'],
       ['a', 'b/', 'c/', 'd/', 'd/f']
     ],
-    'links are followed inside': [
+    'symlinks are resolved within the root': [
       ['v/r -> /r', 'l -> v/../r'],
       ['v/r/a', '/l/b'],
       ['l -> v/../r', 'r/', 'r/a', 'r/b', 'v/', 'v/r -> /r']
     ],
-    'a link that nothing is written through is only text': [['./', 'l -> ../../x'], [], ['l -> ../../x']],
+    'a symlink may point outside if nothing is written through it': [['./', 'l -> ../../x'], [], ['l -> ../../x']],
     'devices are left out': [[{ name: 'null', flag: '3' }], ['\xff\xfe'], ['\xff\xfe']]
   }
   for (const [name, [lower, upper, tree]] of Object.entries(cases))
     t.strictSame(treeOf((await unpacked(t, [tarOf(...lower), tarOf(...upper)])).root), tree, name)
 })
 
-t.test('hard links, rights, times, pipes and notes', { skip }, async t => {
+t.test('unpacking preserves hard links, modes, times and FIFOs, and warns about lost capabilities', { skip }, async t => {
   const capability = { name: 'pax', flag: 'x', body: '38 SCHILY.xattr.security.capability=\x01\n' }
   const lower = tarOf({ name: 'ro/', mode: 0o555 }, { name: 'ro/a', body: 'old', mode: 0o4711 }, 'b => ro/a', 'c => b', capability, 'ping')
   const { root, notes } = await unpacked(t, [lower, tarOf({ name: 'ro/a', body: 'new' }, { name: 'pipe', flag: '6' })])
@@ -55,7 +55,7 @@ t.test('hard links, rights, times, pipes and notes', { skip }, async t => {
   t.match(notes, [/lost their capabilities.*"\/ping"/])
 })
 
-t.test('long names as GNU tar writes them', { skip }, async t => {
+t.test('long names are read in the ustar, GNU and PAX formats', { skip }, async t => {
   const { home } = storeFor(t)
   const deep = `${'d'.repeat(90)}/${'é'.repeat(45)}`
   fs.mkdirSync(`${home}/${deep}`, { recursive: true })
@@ -66,27 +66,31 @@ t.test('long names as GNU tar writes them', { skip }, async t => {
   }
 })
 
-t.test('zstd in several frames', { skip: skip || (spawnSync('zstd', ['-V']).status !== 0 && 'NO ZSTD ON THE PATH') }, async t => {
-  const body = Buffer.concat([randomBytes(200_000), Buffer.alloc(400_000), Buffer.from('text '.repeat(50_000))])
-  const zstd = (input: Buffer, ...flags: string[]) => execFileSync('zstd', flags, { input })
-  const skippable = Buffer.from('502a4d1802000000ffff', 'hex')
-  const frames = (tar: Buffer) =>
-    Buffer.concat([
-      zstd(tar.subarray(0, 1), '--stream-size=1'),
-      skippable,
-      zstd(tar.subarray(1, 600), '--no-check'),
-      zstd(tar.subarray(600)),
-      skippable
-    ])
-  const layers = [tarOf({ name: 'f', body })]
-  t.ok(fs.readFileSync(`${(await unpacked(t, layers, {}, frames)).root}/f`).equals(body))
-  await t.rejects(
-    unpacked(t, layers, {}, tar => zstd(tar, '--long=27')),
-    /the window exceeds 32 MiB/
-  )
-})
+t.test(
+  'a zstd layer with several frames is unpacked',
+  { skip: skip || (spawnSync('zstd', ['-V']).status !== 0 && 'NO ZSTD ON THE PATH') },
+  async t => {
+    const body = Buffer.concat([randomBytes(200_000), Buffer.alloc(400_000), Buffer.from('text '.repeat(50_000))])
+    const zstd = (input: Buffer, ...flags: string[]) => execFileSync('zstd', flags, { input })
+    const skippable = Buffer.from('502a4d1802000000ffff', 'hex')
+    const frames = (tar: Buffer) =>
+      Buffer.concat([
+        zstd(tar.subarray(0, 1), '--stream-size=1'),
+        skippable,
+        zstd(tar.subarray(1, 600), '--no-check'),
+        zstd(tar.subarray(600)),
+        skippable
+      ])
+    const layers = [tarOf({ name: 'f', body })]
+    t.ok(fs.readFileSync(`${(await unpacked(t, layers, {}, frames)).root}/f`).equals(body))
+    await t.rejects(
+      unpacked(t, layers, {}, tar => zstd(tar, '--long=27')),
+      /the window exceeds 32 MiB/
+    )
+  }
+)
 
-t.test('bad images are refused, and nothing is written', { skip }, async t => {
+t.test('invalid images are rejected without writing any files', { skip }, async t => {
   const { store, home, filesIn } = storeFor(t, { limits: { bytesMax: 2 ** 20, filesMax: 20 } })
   fs.writeFileSync(`${home}/outside`, 'mine')
   const up = '../'.repeat(8)
@@ -112,7 +116,7 @@ t.test('bad images are refused, and nothing is written', { skip }, async t => {
   t.strictSame([fs.readdirSync(home), fs.readFileSync(`${home}/outside`, 'utf8')], [['.cache', 'outside'], 'mine'])
 })
 
-t.test('archives of Docker and OCI', { skip }, async t => {
+t.test('Docker archives are loaded, and invalid Docker or OCI archives are rejected', { skip }, async t => {
   const { store } = storeFor(t)
   const layer = tarOf('f')
   const { id, blobs } = imageOf([layer, layer])
@@ -139,7 +143,7 @@ t.test('archives of Docker and OCI', { skip }, async t => {
   for (const archive of [Buffer.alloc(0), Buffer.from('text'), tarOf('bin/sh')]) await t.rejects(names(archive), /not an image archive/)
 })
 
-t.test('an image goes with its last name, but not from under a container', { skip }, async t => {
+t.test('an image is removed with its last name, unless a container is using it', { skip }, async t => {
   const { store, filesIn } = storeFor(t)
   const [first, second] = [imageOf([tarOf('first')]), imageOf([tarOf('second')])]
   for (const name of ['a:1', 'b:1']) await store.load(chunksOf(layoutOf(first, name)))

@@ -1,9 +1,9 @@
-// What the stand-in for agnhost answers and says.
+// Tests the HTTP responses and the output of the agnhost stand-in.
 
 import t from 'tap'
 import { agnhost, play } from './play.js'
 
-t.test('agnhost serves', async t => {
+t.test('the agnhost server subcommands respond to requests', async t => {
   const { seen, get } = play(agnhost, undefined, ['netexec', '--http-port=8083', '--udp-port', '8084'])
   t.strictSame([seen.ports, seen.said], [[8083], ['UDP 8084']])
   const answers: Record<string, string> = {
@@ -46,7 +46,7 @@ t.test('agnhost serves', async t => {
   t.strictSame(play('docker.io/library/busybox:1', undefined, ['sleep', '5']).seen.shell, ['sleep', '5'])
 })
 
-t.test('agnhost says and ends', async t => {
+t.test('the one-shot agnhost subcommands print the expected output and exit', async t => {
   const conf = {
     '/etc/resolv.conf': 'nameserver 1.1.1.1\nsearch a.local b.local\noptions ndots:5\n',
     '/etc/hosts': '127.0.0.1\tlocalhost\n'

@@ -1,4 +1,4 @@
-// cert-manager: when a certificate is issued, as what, and what is told of it.
+// Tests when the cert-manager stand-in issues certificates, and the Secrets and statuses that it produces.
 
 import t from 'tap'
 import {
@@ -28,7 +28,7 @@ const facts = { fromMs: nowMs, untilMs: nowMs + 24 * hourMs, isAuthority: false,
 const secret: TlsSecret = secretOf(certificate, issued)
 const ready = { ...certificate, status: statusOf(certificate, facts, undefined, true, nowMs) }
 
-t.test('a certificate is ordered as its spec says', async t => {
+t.test("the issuing parameters follow the Certificate's spec", async t => {
   const order = (spec: object) => orderOf({ spec: { ...certificate.spec, ...spec } }, nowMs, 'OLD')
   t.match(order({}), {
     subject: { commonName: { length: 0 }, organizations: { length: 0 } },
@@ -53,36 +53,42 @@ t.test('a certificate is ordered as its spec says', async t => {
   ])
 })
 
-t.test('when it is issued', async t => {
+t.test('a certificate is issued when it is missing, invalid, out of date or due for renewal', async t => {
   const annotated = (annotations: object): TlsSecret => ({
     ...secret,
     metadata: { ...secret.metadata, annotations: { ...secret.metadata.annotations, ...annotations } }
   })
   const renewedAtMs = nowMs + 16 * hourMs
   const rows: [what: string, of: Certificate, kept: Parameters<typeof reasonToIssue>[1], atMs: number, reason: string | undefined][] = [
-    ['there is none', certificate, { secret: undefined, facts: undefined }, nowMs, 'DoesNotExist'],
-    ['an empty one', certificate, { secret: { ...secret, data: {} }, facts: undefined }, nowMs, 'MissingData'],
-    ['no certificate', certificate, { secret, facts: 'it is none' }, nowMs, 'InvalidKeyPair'],
-    ['all is well', ready, { secret, facts }, nowMs, undefined],
-    ['another issuer', ready, { secret: annotated({ 'cert-manager.io/issuer-name': 'x' }), facts }, nowMs, 'IncorrectIssuer'],
+    ['a missing Secret triggers issuance', certificate, { secret: undefined, facts: undefined }, nowMs, 'DoesNotExist'],
+    ['an empty Secret triggers issuance', certificate, { secret: { ...secret, data: {} }, facts: undefined }, nowMs, 'MissingData'],
+    ['an invalid key pair triggers issuance', certificate, { secret, facts: 'it is none' }, nowMs, 'InvalidKeyPair'],
+    ['an up-to-date certificate is kept', ready, { secret, facts }, nowMs, undefined],
     [
-      'another certificate',
+      'a different issuer triggers issuance',
+      ready,
+      { secret: annotated({ 'cert-manager.io/issuer-name': 'x' }), facts },
+      nowMs,
+      'IncorrectIssuer'
+    ],
+    [
+      'the Secret of another Certificate is detected',
       ready,
       { secret: annotated({ 'cert-manager.io/certificate-name': 'x' }), facts },
       nowMs,
       'IncorrectCertificate'
     ],
-    ['another kind of key', ready, { secret, facts: { ...facts, differs: ['key'] } }, nowMs, 'SecretMismatch'],
-    ['other names', ready, { secret, facts: { ...facts, differs: ['names'] } }, nowMs, 'RequestChanged'],
+    ['a different key type triggers issuance', ready, { secret, facts: { ...facts, differs: ['key'] } }, nowMs, 'SecretMismatch'],
+    ['different names trigger issuance', ready, { secret, facts: { ...facts, differs: ['names'] } }, nowMs, 'RequestChanged'],
     [
-      'a spec that was not seen, of another duration',
+      'a new spec with a different duration triggers issuance',
       certificate,
       { secret, facts: { ...facts, untilMs: nowMs + 9 } },
       nowMs,
       'RequestChanged'
     ],
-    ['just before it is renewed', ready, { secret, facts }, renewedAtMs - 1, undefined],
-    ['two thirds of its time are over', ready, { secret, facts }, renewedAtMs, 'Renewing']
+    ['a certificate is kept until its renewal time', ready, { secret, facts }, renewedAtMs - 1, undefined],
+    ['a certificate is renewed after two thirds of its lifetime', ready, { secret, facts }, renewedAtMs, 'Renewing']
   ]
   for (const [what, of, kept, atMs, reason] of rows) t.equal(reasonToIssue(of, kept, atMs)?.reason, reason, what)
   const renewed = (spec: object): number => (facts.untilMs - renewalMs({ ...certificate.spec, ...spec }, facts)) / hourMs
@@ -91,13 +97,13 @@ t.test('when it is issued', async t => {
     [8, 1, 8, 6]
   )
   const early = { ...facts, fromMs: nowMs - 1000 * hourMs }
-  t.equal(renewalMs(certificate.spec, early), renewedAtMs, 'a clock that was ahead makes no certificate that is always renewed')
+  t.equal(renewalMs(certificate.spec, early), renewedAtMs, 'a certificate issued while the clock was ahead is not renewed endlessly')
   t.equal(fieldsNotPlayed(certificate.spec), undefined)
   const more = { keystores: {}, literalSubject: 'CN=x' }
   t.match(fieldsNotPlayed({ ...certificate.spec, ...more }), { reason: 'NotSimulated', message: /spec\.literalSubject, spec\.keystores/ })
 })
 
-t.test('the Secret and the status', async t => {
+t.test('the Secret and the status describe the issued certificate', async t => {
   t.match(secret, {
     type: 'kubernetes.io/tls',
     metadata: {
@@ -138,12 +144,12 @@ t.test('the Secret and the status', async t => {
       { type: 'Issuing', status: 'True' }
     ]
   })
-  t.equal(waits.notAfter, undefined, 'there is none')
+  t.equal(waits.notAfter, undefined, 'notAfter is unset while there is no certificate')
   t.equal(parseTime(waits.conditions?.[0]?.lastTransitionTime ?? ''), nowMs + hourMs)
   t.equal(statusOf({ ...ready, status: waits }, facts, undefined, true, nowMs).conditions?.length, 1)
 })
 
-t.test('an Ingress asks for certificates', async t => {
+t.test('an annotated Ingress gets a Certificate for each TLS Secret', async t => {
   const tls = [{ hosts: ['a.example', '10.0.0.1'], secretName: 'a-tls' }, { hosts: ['b.example'] }]
   const asked = (annotations: object) =>
     certificatesFor({ metadata: { name: 'web', namespace: 'shop', uid: 'u', annotations: { ...annotations } }, spec: { tls } })
@@ -162,10 +168,10 @@ t.test('an Ingress asks for certificates', async t => {
   ])
   t.hasStrict(asked({ [`${by}/issuer`]: 'own' }), [{ spec: { issuerRef: { kind: 'Issuer' } } }])
   t.equal(asked({}), undefined)
-  t.equal(asked({ [`${by}/issuer`]: 'a', [`${by}/cluster-issuer`]: 'b' }), undefined, 'of whom is not clear')
+  t.equal(asked({ [`${by}/issuer`]: 'a', [`${by}/cluster-issuer`]: 'b' }), undefined, 'an Ingress with both issuer annotations is ignored')
 })
 
-t.test('who can sign', async t => {
+t.test('only self-signed issuers and CA issuers with a valid key pair are ready', async t => {
   const ca = { ca: { secretName: 'root' } }
   const rows: [spec: object, secret: TlsSecret | undefined, facts: Parameters<typeof readinessOf>[2], expected: string][] = [
     [{ selfSigned: {} }, undefined, undefined, 'true IsReady'],
@@ -182,7 +188,7 @@ t.test('who can sign', async t => {
   }
 })
 
-t.test('whom to trust is told where somebody is asked over TLS', async t => {
+t.test('the CA bundle is injected into webhooks, APIServices and CRD conversion webhooks', async t => {
   const metadata = { name: 'x', annotations: {} }
   const of = (kind: string, rest: object) => ({ apiVersion: 'a/v1', kind, metadata, ...rest })
   const told = (rest: object) => ({ apiVersion: 'a/v1', metadata: { name: 'x' }, ...rest })
@@ -195,7 +201,11 @@ t.test('whom to trust is told where somebody is asked over TLS', async t => {
     injected(of('ValidatingWebhookConfiguration', { webhooks }), 'CA'),
     told({ kind: 'ValidatingWebhookConfiguration', webhooks: both })
   )
-  t.equal(injected(of('ValidatingWebhookConfiguration', { webhooks: both }), 'CA'), undefined, 'it knows')
+  t.equal(
+    injected(of('ValidatingWebhookConfiguration', { webhooks: both }), 'CA'),
+    undefined,
+    'an object that already has the bundle is not patched'
+  )
   t.strictSame(injected(of('APIService', { spec: {} }), 'CA'), told({ kind: 'APIService', spec: { caBundle: 'CA' } }))
   t.equal(injected(of('APIService', { spec: { caBundle: 'CA' } }), 'CA'), undefined)
   const converts = (strategy: string) =>

@@ -1,4 +1,4 @@
-// Image names, commands, and what other stand-in programs do.
+// Tests image names, command overrides, and the stand-in programs that have no test file of their own.
 
 import t from 'tap'
 import { argvOf, imageOf, parseImage, resolveImage, runningOf } from '../../../lib/containers/images/index.js'
@@ -9,7 +9,7 @@ import { trusting } from '../../../lib/containers/images/webhook-certgen.js'
 import { allowed } from '../../../lib/containers/stand-in/container.js'
 import { agnhost, outcome, play } from './play.js'
 
-t.test('references', async t => {
+t.test('image references are parsed and normalized', async t => {
   const digest = `sha256:${'a'.repeat(64)}`
   const cases: Record<string, string | undefined> = {
     nginx: 'docker.io/library/nginx latest ',
@@ -34,7 +34,7 @@ t.test('references', async t => {
   }
 })
 
-t.test('resolving: stand-ins, modules, the rest', async t => {
+t.test("an image name resolves to a stand-in, a user's module, a simulated image or an error", async t => {
   const modules = [{ name: 'example.com/own:2', url: 'file:///own.mjs' }]
   const cases: [string, 'refuse' | 'simulate', object][] = [
     ['nginx', 'refuse', { ok: true, image: 'docker.io/library/nginx:latest', simulated: false }],
@@ -49,10 +49,11 @@ t.test('resolving: stand-ins, modules, the rest', async t => {
     ['example.com/own:3', 'simulate', { ok: true, simulated: true }],
     ['nginx:-', 'simulate', { ok: false, reason: 'InvalidImageName' }]
   ]
-  for (const [text, unknown, expected] of cases) t.hasStrict(resolveImage(text, modules, unknown), expected, `${text} ${unknown}`)
+  for (const [text, unknown, expected] of cases)
+    t.hasStrict(resolveImage(text, modules, unknown), expected, `${text} resolves correctly with --unknown-images ${unknown}`)
 })
 
-t.test('an image has one program, whatever mirror it is named by', async t => {
+t.test('all mirrored names of an image resolve to the same stand-in', async t => {
   const cases: Record<string, string> = {
     busybox:
       'docker.io/busybox index.docker.io/library/busybox registry.k8s.io/busybox:1.27.2 k8s.gcr.io/busybox gcr.io/google_containers/busybox ' +
@@ -67,24 +68,28 @@ t.test('an image has one program, whatever mirror it is named by', async t => {
     const expected = imageOf(name === 'pause' || name === 'agnhost' ? `registry.k8s.io/${name}:1` : name, [])
     for (const text of texts.split(' ')) {
       t.hasStrict(resolveImage(text, [], 'refuse'), { ok: true, simulated: false }, text)
-      t.equal(imageOf(text, []), expected, `${text} is ${name}`)
+      t.equal(imageOf(text, []), expected, `${text} resolves to ${name}`)
     }
   }
   for (const text of ['example.com/busybox', 'localhost:5000/nginx', 'someone/busybox'])
     t.hasStrict(resolveImage(text, [], 'refuse'), { ok: false }, text)
 })
 
-t.test('commands as Kubernetes overrides them', async t => {
+t.test('command and args override ENTRYPOINT and CMD as in Kubernetes', async t => {
   const image = { entrypoint: ['/entry'], cmd: ['default'] }
   t.strictSame(argvOf(image, undefined, undefined), ['/entry', 'default'])
   t.strictSame(argvOf(image, undefined, ['arg']), ['/entry', 'arg'])
   t.strictSame(argvOf(image, ['own'], undefined), ['own'])
   t.strictSame(argvOf(image, ['own'], ['arg']), ['own', 'arg'])
-  t.strictSame(runningOf(['/docker-entrypoint.sh', 'nginx', '-g', 'x']), ['nginx', '-g', 'x'], 'a script that hands over')
+  t.strictSame(
+    runningOf(['/docker-entrypoint.sh', 'nginx', '-g', 'x']),
+    ['nginx', '-g', 'x'],
+    "an entrypoint script is omitted from the process's command line"
+  )
   t.strictSame(runningOf(['/entry', 'x']), ['/entry', 'x'])
 })
 
-t.test('an unknown image that is simulated stands where it is expected', async t => {
+t.test('a simulated unknown image listens on its declared and well-known ports', async t => {
   const { running, seen } = play('docker.io/library/mysql:8')
   t.strictSame(seen.said, ['TCP 8080', 'TCP 3306'])
   const say = (text: string, isOver = false) => {
@@ -99,14 +104,14 @@ t.test('an unknown image that is simulated stands where it is expected', async t
     })
     return answer !== undefined && 'bytes' in answer ? `${new TextDecoder().decode(answer.bytes).slice(0, 15)} ${answer.hangsUp}` : ''
   }
-  t.equal(say(''), ' false', 'whoever only looks whether it is there finds it')
+  t.equal(say(''), ' false', 'a connection without data stays open')
   t.equal(say('GET / HTTP/1.1\r\nhost: a\r\n\r\n'), 'HTTP/1.1 200 OK true')
-  t.equal(say('\u0016\u0003'), ' reset', 'it has no certificate')
+  t.equal(say('\u0016\u0003'), ' reset', 'a TLS handshake is reset if there is no certificate')
   t.equal(say('', true), ' true')
 
   const flags = ['--web.cert-file=/tls/cert', '--web.key-file=/tls/key']
   const webhook = play('example.com/operator:1', undefined, flags, { '/tls/cert': 'c', '/tls/key': 'k' })
-  t.strictSame([webhook.seen.ports, webhook.seen.said], [[8080], []], 'it has a certificate')
+  t.strictSame([webhook.seen.ports, webhook.seen.said], [[8080], []], 'it serves TLS with the certificate that its flags name')
   const mounts = {
     '/tmp/metrics-certs/tls.crt': 'm',
     '/tmp/metrics-certs/tls.key': 'm',
@@ -114,12 +119,12 @@ t.test('an unknown image that is simulated stands where it is expected', async t
     '/tmp/serving/tls.key': 'k'
   }
   const mounting = play('example.com/operator:1', undefined, [], mounts)
-  t.strictSame(mounting.seen.ports, [8080], 'it has a Secret with one')
+  t.strictSame(mounting.seen.ports, [8080], 'it serves TLS with the certificate in a mounted Secret')
   outcome(mounting.running.refreshed?.() ?? {})
-  t.strictSame(mounting.seen.said, [], 'which is the same')
+  t.strictSame(mounting.seen.said, [], 'an unchanged certificate is not reloaded')
   mounts['/tmp/serving/tls.crt'] = 'newer'
   outcome(mounting.running.refreshed?.() ?? {})
-  t.strictSame(mounting.seen.said, ['8080 shows newer'], 'until it is renewed')
+  t.strictSame(mounting.seen.said, ['8080 shows newer'], 'a renewed certificate is reloaded')
   const asked = (kind: string, request: object): unknown => {
     const body = new TextEncoder().encode(JSON.stringify({ kind, request: { uid: 'u1', ...request } }))
     return JSON.parse(String(webhook.answerTo('/review', { method: 'POST', body }).body))
@@ -128,17 +133,21 @@ t.test('an unknown image that is simulated stands where it is expected', async t
   t.hasStrict(asked('ConversionReview', { desiredAPIVersion: 'a/v2', objects: [{ apiVersion: 'a/v1', spec: 1 }] }), {
     response: { uid: 'u1', result: { status: 'Success' }, convertedObjects: [{ apiVersion: 'a/v2', spec: 1 }] }
   })
-  t.match(webhook.get('/apis/external.metrics.k8s.io/v1beta1'), /^200 .*"resources":\[\]/, 'it serves a group of the API')
-  t.match(webhook.get('/apis/metrics.k8s.io/v1beta1'), /^503/, 'but for that which is served already')
+  t.match(
+    webhook.get('/apis/external.metrics.k8s.io/v1beta1'),
+    /^200 .*"resources":\[\]/,
+    'it serves empty discovery for an aggregated API group'
+  )
+  t.match(webhook.get('/apis/metrics.k8s.io/v1beta1'), /^503/, 'it returns 503 for metrics.k8s.io, which kabuki serves itself')
 })
 
-t.test('objects that simulated programs make', async t => {
+t.test('simulated images of well-known projects create their bootstrap objects', async t => {
   const made = (image: string, ...argv: string[]): string =>
     objectsMadeBy(image, argv)
       .map(({ name }) => name)
       .join(' ')
   t.equal(made('quay.io/argoproj/argocd:v3.0.1', 'argocd', 'admin', 'redis-initial-password'), 'argocd-redis')
-  t.equal(made('quay.io/argoproj/argocd:v3.0.1', '/usr/local/bin/argocd-server'), '', 'another command')
+  t.equal(made('quay.io/argoproj/argocd:v3.0.1', '/usr/local/bin/argocd-server'), '', 'another command of the same image creates nothing')
   t.equal(made('ghcr.io/kedacore/keda@sha256:1', '/keda'), 'kedaorg-certs')
   t.equal(made('ghcr.io/projectcontour/contour:main', 'contour', 'certgen', '--kube'), 'contourcert envoycert')
   t.equal(made('ghcr.io/kedacore/keda-admission-webhooks:2'), '')
@@ -147,14 +156,14 @@ t.test('objects that simulated programs make', async t => {
   t.equal(made('docker.io/istio/autopilot:1', 'discovery'), '')
 })
 
-t.test('who cannot make an object that others wait for ends, and is started again', async t => {
+t.test('a simulated container exits with code 1 if it cannot create its bootstrap object', async t => {
   t.match(play('quay.io/argoproj/argocd:v3', undefined, ['admin', 'redis-initial-password']).seen, {
     exits: [1],
     out: [/is simulated/, 'could not make Secret ns/argocd-redis: the API does not answer']
   })
 })
 
-t.test('stress takes what it is told to', async t => {
+t.test('stress reports the CPU and memory usage that its arguments request', async t => {
   const rows: [image: string, command: string[] | undefined, args: string[], said: string][] = [
     ['polinux/stress', ['stress'], ['--vm', '1', '--vm-bytes', '150M', '--vm-hang', '1'], `uses 0 ${150 << 20}`],
     ['polinux/stress', undefined, ['-c', '2'], 'uses 2000 0'],
@@ -163,10 +172,10 @@ t.test('stress takes what it is told to', async t => {
   for (const [image, command, args, said] of rows) t.equal(play(`docker.io/${image}:1`, command, args).seen.out.at(-1), said, said)
   t.strictSame(play('docker.io/polinux/stress:1', undefined, ['--wrong']).seen.exits, [1])
   t.strictSame(allowed({ milliCpu: 2000, memoryBytes: 5 }, { milliCpu: 500, memoryBytes: 5 }), { milliCpu: 500, memoryBytes: 5 })
-  t.equal(allowed({ milliCpu: 0, memoryBytes: 6 }, { memoryBytes: 5 }), undefined, 'it is killed')
+  t.equal(allowed({ milliCpu: 0, memoryBytes: 6 }, { memoryBytes: 5 }), undefined, 'a container over its memory limit is killed')
 })
 
-t.test('webhooks are told whom to trust', async t => {
+t.test('kube-webhook-certgen sets the CA bundle of webhooks, and fails without the API', async t => {
   const webhooks = [{ name: 'a', clientConfig: { service: { name: 's' }, caBundle: 'old' }, failurePolicy: 'Ignore' }]
   t.strictSame(trusting({ webhooks }, 'new', '').webhooks, [{ ...webhooks[0], clientConfig: { service: { name: 's' }, caBundle: 'new' } }])
   t.equal(trusting({ webhooks }, 'new', 'Fail').webhooks?.[0]?.failurePolicy, 'Fail')
@@ -174,7 +183,7 @@ t.test('webhooks are told whom to trust', async t => {
   t.strictSame([alone.seen.exits, alone.seen.out], [[1], ['{"level":"fatal","msg":"error getting secret: the API does not answer"}']])
 })
 
-t.test('what is said below HTTP', async t => {
+t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP protocols', async t => {
   const client = { address: '127.9.2.7', port: 4000 }
   const heard = (running: ReturnType<typeof play>['running'], port: number, said: string, connection = 1): string => {
     const bytes = new TextEncoder().encode(said)
@@ -200,7 +209,7 @@ t.test('what is said below HTTP', async t => {
   t.strictSame(tester.seen.out, ['Accepted client connection', 'Expected to read 3 bytes from client, but got 0 instead. err=EOF'])
   const patient = play(agnhost, undefined, ['port-forward-tester'], {}, { ...expecting, CHUNKS: '2', CHUNK_INTERVAL: '7' })
   const next = (text: string) => patient.running.heard?.({ ...over, isOver: false, bytes: new TextEncoder().encode(text) })
-  t.hasStrict([next('abc'), next('')], [{ goesOnAfterMs: 7 }, { hangsUp: true }], 'it says one chunk after the other')
+  t.hasStrict([next('abc'), next('')], [{ goesOnAfterMs: 7 }, { hangsUp: true }], 'the chunks are sent one at a time')
 
   const config = { '/etc/redis.conf': '# mine\nmaxmemory 2mb\nrequirepass "secret"\n' }
   const redis = play('docker.io/library/redis:7', undefined, ['redis-server', '/etc/redis.conf', '--port', '7000'], config)
@@ -232,16 +241,21 @@ t.test('what is said below HTTP', async t => {
   ]
   for (const [said, answer] of cache) t.equal(heard(cached.running, 11_211, said), answer, said)
   cached.seen.passedMs = 10_001
-  t.equal(heard(cached.running, 11_211, 'get t\r\n', 2), 'END\r\n', 'its time is over')
-  t.equal(kindOf('SET') + kindOf('get') + kindOf('info'), 'writereadserver', 'what a replica refuses, asks its leader for, and says itself')
+  t.equal(heard(cached.running, 11_211, 'get t\r\n', 2), 'END\r\n', 'an expired memcached item is gone')
+  t.equal(
+    kindOf('SET') + kindOf('get') + kindOf('info'),
+    'writereadserver',
+    'Redis commands are classified as write, read or server commands'
+  )
   redis.seen.passedMs = 10_001
-  t.equal(heard(redis.running, 7000, 'get t\n'), '$-1\r\n', 'its time is over')
+  t.equal(heard(redis.running, 7000, 'get t\n'), '$-1\r\n', 'an expired Redis key is gone')
   const parts = { '/a.conf': 'requirepass x\ninclude /b.conf\n', '/b.conf': 'masterauth y\n' }
   const replica = play('redis', undefined, ['redis-server', '--include', '/a.conf', '--replicaof', 'hello', '7000'], parts)
   const following: [string, string | RegExp][] = [
     ['get a\n', '-NOAUTH Authentication required.\r\n'],
     ['auth x\nping\n', '+OK\r\n+PONG\r\n'],
-    ['get a\nincr a\n', /^\$4\r\nauth\r\n\$1\r\ny\r\n\*2\r\n\$3\r\nget\r\n\$1\r\na\r\n-READONLY /], // Its master echoes here.
+    // The fake master echoes the request.
+    ['get a\nincr a\n', /^\$4\r\nauth\r\n\$1\r\ny\r\n\*2\r\n\$3\r\nget\r\n\$1\r\na\r\n-READONLY /],
     ['info\n', /role:slave\r\nmaster_host:hello\r\nmaster_port:7000/],
     ['replicaof no one\n', /^-ERR unknown/]
   ]
@@ -267,7 +281,7 @@ t.test('what is said below HTTP', async t => {
   t.match(post('/ConsumeMem?megabytes=1'), /^400 not given/)
 })
 
-t.test('images of tutorials', async t => {
+t.test('the stand-ins for tutorial images listen on the right ports and respond', async t => {
   const cases: [image: string, args: string[] | undefined, port: number, path: string, expected: string | RegExp][] = [
     [
       'traefik/whoami',

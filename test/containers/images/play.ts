@@ -1,4 +1,4 @@
-// Play: a stand-in program without a container: what it asks for, says and answers.
+// Runs a stand-in program without a container, and records its output, ports and exit codes.
 
 import { type Answer, argvOf, imageOf, type Process } from '../../../lib/containers/images/index.js'
 import { isFlow } from '../../../lib/containers/images/program.js'

@@ -1,10 +1,10 @@
-// What the stand-ins for nginx and httpd answer, as they are configured.
+// Tests the responses of the nginx and httpd stand-ins under different configurations.
 
 import t from 'tap'
 import type { ShellFiles } from '../../../lib/containers/shell/index.js'
 import { play } from './play.js'
 
-t.test('web servers', async t => {
+t.test('nginx and httpd serve a welcome page, log requests and exit on SIGTERM', async t => {
   for (const [image, name] of [
     ['docker.io/library/nginx:1.27', 'nginx'],
     ['docker.io/library/httpd:2', 'httpd']
@@ -30,7 +30,7 @@ const site = (text: string, more: ShellFiles = {}): ShellFiles => ({
   ...more
 })
 
-// Configuration, then requests with what they are answered.
+// Each case is a configuration, and the expected response for each request path.
 const sites: [conf: string, answers: Record<string, string | [string, object]>][] = [
   [
     'server { listen 80; root /srv; error_page 404 /lost.html; }',
@@ -97,13 +97,13 @@ const sites: [conf: string, answers: Record<string, string | [string, object]>][
   ['server { chunked_transfer_encoding on; location / { satisfy any; auth_basic off; return 200 in; } }', { '/': '200 in' }]
 ]
 
-t.test('nginx as it is configured', async t => {
+t.test('nginx routes and responds to requests according to its configuration', async t => {
   for (const [conf, answers] of sites) {
     const { get } = play('docker.io/library/nginx:1.27', undefined, undefined, site(conf))
     for (const [path, expected] of Object.entries(answers)) {
       const [text, request] = typeof expected === 'string' ? [expected, {}] : expected
       const answer = get(path, request)
-      t.ok(answer.startsWith(text), `${path}: ${text} of ${conf}, not ${answer}`)
+      t.ok(answer.startsWith(text), `${path} should return ${text} with ${conf}, and returned ${answer}`)
     }
   }
   const headers =
@@ -116,7 +116,7 @@ t.test('nginx as it is configured', async t => {
   t.match(seen.out.at(-1), '"GET /a HTTP/1.1" 301 ')
 })
 
-t.test('nginx refuses at its start what it cannot do', async t => {
+t.test('nginx rejects an invalid or unsupported configuration at startup', async t => {
   const cases: Record<string, string> = {
     'server { lisen 80; }': 'unknown directive "lisen" in /etc/nginx/conf.d/default.conf:1',
     'server {\n  location / {\n    fastcgi_pass x;\n  } }': 'unknown directive "fastcgi_pass" in /etc/nginx/conf.d/default.conf:3',
@@ -134,18 +134,18 @@ t.test('nginx refuses at its start what it cannot do', async t => {
   }
   for (const [conf, expected] of Object.entries(cases)) {
     const { seen } = play('docker.io/library/nginx:1.27', undefined, undefined, site(conf))
-    t.ok(seen.out.at(-1)?.startsWith(`nginx: [emerg] ${expected}`), `${expected}, not ${seen.out.at(-1)}`)
+    t.ok(seen.out.at(-1)?.startsWith(`nginx: [emerg] ${expected}`), `the error should be ${expected}, and was ${seen.out.at(-1)}`)
     t.strictSame([seen.exits, seen.ports], [[1], []])
   }
   const whole = play('docker.io/library/nginx:1', undefined, undefined, {
     '/etc/nginx/nginx.conf': 'events {} http { server { return 200 own; } }'
   })
   t.equal(whole.get('/'), '200 own')
-  t.equal(play('docker.io/library/nginx:1', ['nginx']).running.isDaemon, true, 'without "daemon off" nobody waits for it')
+  t.equal(play('docker.io/library/nginx:1', ['nginx']).running.isDaemon, true, 'nginx detaches unless "daemon off" is set')
   t.match(play('docker.io/library/nginx:1', ['nginx', '-t']).seen, { out: [/test is successful/], exits: [0] })
 })
 
-t.test('nginx over TLS', async t => {
+t.test('nginx serves HTTPS and redirects HTTP to it', async t => {
   const conf = `server { listen 80; return 301 https://$host$request_uri; }
     server { listen 443 ssl; http2 on; ssl_certificate /tls/tls.crt; ssl_certificate_key /tls/tls.key; location / { return 200 "$scheme"; } }`
   const { get, answerTo, seen } = play(

@@ -1,4 +1,4 @@
-// How a module looks names up. The host's resolver is a mock here, so nothing is asked outside.
+// Tests DNS lookups from a user's module. The host's resolver is mocked, so no real query is sent.
 
 import dns, { lookup } from 'node:dns'
 import { lookup as promisedLookup } from 'node:dns/promises'
@@ -13,7 +13,7 @@ const [four, six] = [
   { address: 'fd00::7', family: 6 }
 ]
 
-t.test('each form of lookup asks the cluster, and then the host', async t => {
+t.test('every form of dns.lookup tries the cluster first and then the host', async t => {
   const [real, realPromised] = [dns.lookup, dns.promises.lookup]
   t.teardown(() => {
     Object.assign(dns, { lookup: real })

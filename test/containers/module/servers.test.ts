@@ -6,7 +6,7 @@ import t from 'tap'
 import { ModuleListens } from '../../../lib/containers/module/node/listens.js'
 import { AddressTable, addressTableBytes } from '../../../lib/io/network/address-table.js'
 
-t.test('a server that names an address of IPv6 is behind it, and none outlives its container', async t => {
+t.test("a module's server on a pod's IPv6 address binds the mapped address, and all servers close with the container", async t => {
   const { listen } = net.Server.prototype
   const { bind } = dgram.Socket.prototype
   t.teardown(() => [Object.assign(net.Server.prototype, { listen }), Object.assign(dgram.Socket.prototype, { bind })])

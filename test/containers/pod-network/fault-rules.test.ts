@@ -11,16 +11,16 @@ const [client, server] = ['10.244.1.2', '10.244.2.2']
 const web = [{ transport: 'TCP', first: 80, last: 80 }] as const
 const service = { 'TCP 10.96.0.5:80': [{ address: server, port: 80 }] }
 
-/** The rules and sets of the table, without the chains that hang in hooks and the chain `lost`. */
+/** Returns the table's rules and sets, without its base chains and the "lost" chain. */
 const rulesOf = (change: Partial<FaultedNetwork>): string[] =>
   faultRules({ ...whole, ...change })
     .parts.slice(1)
     .map(part => part.replace(/^set (\w+) .*elements = (.*); \}$/, '$1 $2').replace(/^chain (\w+) \{ (.*); \}$/, '$1: $2'))
 
 const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] = [
-  ['a machine without addresses', links({ 'a>store': { cut: true } }), []],
+  ['a machine without addresses needs no rules', links({ 'a>store': { cut: true } }), []],
   [
-    'a cut one way',
+    'a one-way cut drops packets in one direction',
     links({ 'a>b': { cut: true }, 'a>api': { loss: 1 } }),
     [
       'link_0: goto lost',
@@ -46,7 +46,7 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     ]
   ],
   [
-    'loss',
+    'packet loss drops a random share of packets',
     links({ 'a>b': { loss: 0.2 } }),
     [
       'link_0: numgen random mod 1000000 < 200000 goto lost; accept',
@@ -58,7 +58,7 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     ]
   ],
   [
-    'a pod that sends nothing, except to proxies, which decide for themselves',
+    "a pod's outgoing packets are dropped, except those to proxies",
     {
       proxied: ['10.96.0.0/16'],
       traffic: { rules: [{ ways: { 'pod>*': true }, targets: ['pod'], condition: { cut: true } }], pods: { [client]: ['pod'] } }
@@ -72,7 +72,7 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     ]
   ],
   [
-    'a pod that lets one peer in, also by its Service',
+    'an ingress policy allows one peer, also through the Service',
     policy({ gates: [{ peers: [client], ports: web }], pods: { [server]: { into: [0] } }, services: service }),
     [
       'pods_0 { 10.244.2.2 }',
@@ -83,7 +83,7 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     ]
   ],
   [
-    'blocks have one spelling, and nothing else of a user comes in',
+    'CIDR blocks are normalized, and other user text never reaches the rules',
     policy({
       gates: [
         { peers: ['x }'], blocks: ['10.1.2.3/8', 'fd00::/8', '; flush ruleset'].map(cidr => ({ cidr, except: ['10.2.0.0/16', '}'] })) }
@@ -99,7 +99,7 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
   ]
 ]
 
-t.test('what faults and policies come to', async t => {
+t.test('faults and NetworkPolicies produce the expected nftables rules', async t => {
   for (const [name, change, rules] of table) t.strictSame(rulesOf(change), rules, name)
-  t.strictSame(faultRules(whole).hooks, [], 'no fault, no hook')
+  t.strictSame(faultRules(whole).hooks, [], 'no hooks are installed without a fault')
 })

@@ -14,7 +14,7 @@ function mounted(folder: string, mounts: readonly Mount[]): { files: ProgramFile
   return { files, root: files.variables.KABUKI_ROOT as string }
 }
 
-t.test('mounts nest, and an update leaves the inner ones and subPaths alone', async t => {
+t.test('mounts can be nested, and a volume update does not affect inner mounts or subPaths', async t => {
   const { files, root } = mounted(t.testdir({ data: { c: 'three' } }), [
     { path: '/etc/app/data', volume: 'data' },
     { path: '/etc/app', volume: 'settings' },
@@ -27,7 +27,7 @@ t.test('mounts nest, and an update leaves the inner ones and subPaths alone', as
   t.notOk(existsSync(path.join(root, 'etc/app/deep')))
 })
 
-t.test('no mount leaves the root', async t => {
+t.test("no mount path can escape the program's root", async t => {
   const folder = t.testdir({ data: {} })
   const { files, root } = mounted(folder, [{ path: '/../home', volume: 'settings' }])
   t.ok(existsSync(path.join(root, 'home/a')))

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { forwarded, type ProgramImage, programPorts, refusalToRun } from '../../../lib/containers/program/index.js'
 
-t.test('what a pod may ask of a program', async t => {
+t.test("a pod can change a host program's command, arguments and environment only as far as the image allows", async t => {
   type Asked = Partial<Parameters<typeof refusalToRun>[1]>
   const cases: [string, Asked, Partial<ProgramImage>, RegExp | undefined][] = [
     ['node server.js', {}, {}, undefined],
@@ -29,11 +29,14 @@ t.test('what a pod may ask of a program', async t => {
   for (const [command, asked, options, expected] of cases) {
     const program = { command: command.split(' '), cwd: '/', env: {}, allowArgs: false, trustPods: false, ...options }
     const refusal = refusalToRun(program, { image: 'app', command: undefined, args: undefined, env: {}, ...asked })
-    t.ok(expected === undefined ? refusal === undefined : expected.test(refusal ?? ''), `${command} ${JSON.stringify(asked)}: ${refusal}`)
+    t.ok(
+      expected === undefined ? refusal === undefined : expected.test(refusal ?? ''),
+      `${command} with ${JSON.stringify(asked)} gets the expected decision: ${refusal}`
+    )
   }
 })
 
-t.test('PORT is the port that the pod names, or its first', async t => {
+t.test("PORT refers to the port in the pod's PORT variable, or else to its first port", async t => {
   const ports = [8080, 9090].map(containerPort => ({ containerPort, protocol: 'TCP' }))
   const cases: [Record<string, string>, number[]][] = [
     [{}, [8080, 9090]],
@@ -48,7 +51,7 @@ t.test('PORT is the port that the pod names, or its first', async t => {
     )
 })
 
-t.test('Services are named by ports of 127.0.0.1', async t => {
+t.test('Service addresses in variables and arguments are rewritten to ports on 127.0.0.1', async t => {
   const links = (host: string, port: number) => ({
     WEB_SERVICE_HOST: host,
     WEB_SERVICE_PORT: `${port}`,

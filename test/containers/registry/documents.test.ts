@@ -1,4 +1,4 @@
-// What is read of Docker's configuration, Secrets, challenges, manifests and the environment.
+// Tests the parsing of Docker's configuration, pull Secrets, authentication challenges, manifests and environment variables.
 
 import t from 'tap'
 import {
@@ -15,7 +15,7 @@ import { checkTarget, endpointsOf, proxyFor } from '../../../lib/containers/regi
 
 const as = (username: string) => ({ auth: btoa(`${username}:se:cret\n`) })
 
-t.test('the user’s login is for its registry alone', async t => {
+t.test("a user's login is used only for its own registry", async t => {
   const auths = {
     'https://index.docker.io/v1/': as('hub'),
     'https://A.example/v2/': as('a'),
@@ -40,7 +40,7 @@ t.test('the user’s login is for its registry alone', async t => {
   t.throws(() => loginFor('{"auths": {"a": {"auth": "me:secret"}}}', 'a'), /not user:password in base64/)
 })
 
-t.test('Secrets fit an image as in the kubelet’s keyring', async t => {
+t.test("pull Secrets match an image as in the kubelet's keyring", async t => {
   const auths = { '*.example.com': as('glob'), 'r.example.com': as('host'), 'r.example.com/team': as('path'), 'docker.io': as('hub') }
   const secrets = ['{', JSON.stringify({ auths }), JSON.stringify({ 'https://r.example.com:5000': { username: 'old', password: 'p' } })]
   const cases = [
@@ -60,7 +60,7 @@ t.test('Secrets fit an image as in the kubelet’s keyring', async t => {
     )
 })
 
-t.test('challenges', async t => {
+t.test('WWW-Authenticate challenges are parsed', async t => {
   const found = challengesOf('Basic realm="a, b", BEARER Realm="https://t/x?a=b",service=r.example,scope="repository:a:pull,push",e="\\""')
   t.strictSame(
     found.map(({ scheme, parameters }) => [scheme, Object.fromEntries(parameters)]),
@@ -71,7 +71,7 @@ t.test('challenges', async t => {
   )
 })
 
-t.test('an index gives the image of this machine', async t => {
+t.test("the best manifest for this machine's platform is selected from an index", async t => {
   const chosen = (arch: string, platforms: string): string => {
     const entries = platforms.split(' ').map(text => {
       const [os = '', architecture = '', variant = ''] = text.split('/')
@@ -87,7 +87,7 @@ t.test('an index gives the image of this machine', async t => {
   t.throws(() => chosen('arm64', 'linux/amd64 unknown/unknown'), /no match for platform in manifest: .* is for linux\/amd64$/)
 })
 
-t.test('documents that are no image are refused', async t => {
+t.test('invalid manifests and non-image artifacts are rejected', async t => {
   const digest = `sha256:${'a'.repeat(64)}`
   const config = { mediaType: 'application/vnd.oci.image.config.v1+json', digest, size: 1 }
   const layer = { mediaType: 'application/vnd.oci.image.layer.v1.tar+gzip', digest, size: 1 }
@@ -107,7 +107,7 @@ t.test('documents that are no image are refused', async t => {
   t.equal(parseImage('[::1]:5000/y')?.repository, '[::1]:5000/y')
 })
 
-t.test('endpoints', async t => {
+t.test('endpoints follow the mirror and insecure registry settings, and unsafe redirects are rejected', async t => {
   const env = {
     KABUKI_REGISTRY_MIRRORS: 'https://hub.example/, ghcr.io=http://cache.example:5000/ghcr',
     KABUKI_INSECURE_REGISTRIES: 'lan.example:5000,10.1.0.0/16'
@@ -136,7 +136,7 @@ t.test('endpoints', async t => {
   }
 })
 
-t.test('proxies', async t => {
+t.test('the proxy is chosen from HTTPS_PROXY and NO_PROXY', async t => {
   const env = { https_proxy: 'proxy.example:3128', NO_PROXY: 'a.example, .b.example,*.c.example,d.example:5000,10.0.0.0/8' }
   const direct = 'a.example x.a.example x.b.example x.c.example d.example:5000 10.1.1.1 localhost:5000 127.0.0.2'.split(' ')
   for (const host of direct) t.equal(proxyFor(new URL(`https://${host}`), env), undefined, host)

@@ -1,4 +1,5 @@
-// Cgroups: which files get which values, and where cgroups are made. A tree of plain files stands in for the kernel's, but in the last test.
+// Tests where cgroups are created and which values are written. All tests except the last use regular files in place of
+// the cgroup filesystem.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,7 +18,7 @@ const skip = process.platform !== 'linux' && 'NO /proc HERE'
 const none = { cpuShares: 2, cpuPeriodMicros: 100_000 }
 const limited = { cpuShares: 1024, cpuPeriodMicros: 100_000, cpuQuotaMicros: 50_000, memoryLimitBytes: 4096 }
 
-t.test('the files of limits', async t => {
+t.test('resource limits map to the right cgroup v1 and v2 files', async t => {
   const written = (...args: Parameters<typeof settingsOf>) => settingsOf(...args).map(({ file, value }) => `${file}=${value}`)
   const always = ['memory.swap.max=0', 'memory.oom.group=1']
   t.strictSame(written(2, none), ['cpu.weight=1', 'cpu.max=max 100000', 'memory.max=max', ...always])
@@ -28,7 +29,7 @@ t.test('the files of limits', async t => {
   ])
 })
 
-t.test("a process's own cgroups", async t => {
+t.test("a process's cgroups are found from its cgroup and mountinfo files", async t => {
   const mount = (root: string, at: string, type: string, options = 'rw') =>
     `1 2 0:3 ${root} /sys/fs/${at} rw shared:4 - ${type} x ${options}`
   const rows: [cgroup: string, mounts: string[], found: string[]][] = [
@@ -51,7 +52,7 @@ t.test("a process's own cgroups", async t => {
     )
 })
 
-/** A cgroup of version 2 with these files. */
+/** Creates a fake cgroup v2 directory with the given files. */
 function mock(t: Test, files: Record<string, string>): Hierarchy & { read(name: string): string } {
   const mountPoint = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-cgroups-'))
   t.teardown(() => fs.rmSync(mountPoint, { recursive: true }))
@@ -68,7 +69,7 @@ function mockNode() {
   return { calls, run, kill, fromOutside: (inside: string) => inside, atEnd: () => undefined }
 }
 
-t.test('controllers are passed on from the cgroup that the cluster has left', { skip }, async t => {
+t.test("controllers are enabled in the parent of the cluster's leaf cgroup", { skip }, async t => {
   const own = mock(t, { 'cgroup.type': 'domain', 'cgroup.procs': '', 'cgroup.controllers': 'memory pids\n' })
   const leaf = path.join(own.directory, `kabuki-${process.pid}`)
   fs.mkdirSync(leaf)
@@ -77,7 +78,7 @@ t.test('controllers are passed on from the cgroup that the cluster has left', { 
   t.equal(own.read('cgroup.subtree_control'), '+memory')
 })
 
-t.test('a cgroup that holds the processes of others is left alone', { skip }, async t => {
+t.test('a cgroup that contains unrelated processes is not modified', { skip }, async t => {
   const own = mock(t, { 'cgroup.type': 'domain', 'cgroup.procs': `${process.pid}\n1\n`, 'cgroup.controllers': 'cpu memory\n' })
   const node = mockNode()
   const cgroups = await NodeCgroups.open(node, 'worker-1', [own])
@@ -87,13 +88,13 @@ t.test('a cgroup that holds the processes of others is left alone', { skip }, as
   t.match(container.events, [{ reason: 'LimitsNotEnforced', message: /^The cpu and memory limits are not enforced: .*systemd-run/ }])
   t.strictSame(cgroups.create('b', none).events, [])
   t.throws(() => container.resize(limited), /not enforced/)
-  t.ok(container.usage(process.pid).memoryBytes > 10 << 20, 'its processes are measured')
+  t.ok(container.usage(process.pid).memoryBytes > 10 << 20, 'usage is measured from /proc instead')
   cgroups.freezer.setNodeFrozen(true)
   cgroups.freezer.setNodeFrozen(false)
   t.strictSame(node.calls, [`mount -n -o remount,bind,ro ${own.mountPoint}`, 'kill 19 -1', 'kill 18 -1'])
 })
 
-t.test('a container with the memory controller alone', { skip }, async t => {
+t.test('with only the memory controller, the memory limit is enforced and the CPU limit causes a warning', { skip }, async t => {
   const { directory, read } = mock(t, {
     'memory.max': '',
     'memory.current': '3000\n',
@@ -112,13 +113,13 @@ t.test('a container with the memory controller alone', { skip }, async t => {
   t.equal(read('memory.max'), '8192')
 })
 
-t.test('in the kernel, with the cgroups that this system gives', { skip: whyNoContainers() ?? false }, async t => {
+t.test("real containers are measured, frozen and limited with this system's cgroups", { skip: whyNoContainers() ?? false }, async t => {
   const folder = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-cgroups-'))
   t.teardown(() => fs.rmSync(folder, { recursive: true }))
   const fixture = fileURLToPath(new URL('fixture-cgroups.js', import.meta.url))
   const { path: cgroupPath, events, killed, ...seen } = JSON.parse(await runInUserNamespace([process.execPath, fixture, folder]))
   t.strictSame(seen, { isMeasured: true, isFrozen: true, isThawed: true })
-  if (events.length > 0) t.pass('a container over its memory limit', { skip: `NO CGROUP HERE: ${events[0].message}` })
+  if (events.length > 0) t.pass('a container over its memory limit is killed', { skip: `NO CGROUP HERE: ${events[0].message}` })
   else t.strictSame(killed, { code: 137, greedy: true, busy: false })
   const own = hierarchiesOf(...(['cgroup', 'mountinfo'].map(name => fs.readFileSync(`/proc/self/${name}`, 'utf8')) as [string, string]))
   const left = own.map(({ directory, mountPoint }) =>

@@ -1,4 +1,4 @@
-// Runs containers of the system's own shell in cgroups, and prints what the kernel did. It is root of a user namespace.
+// Runs containers with the host's shell in cgroups, and prints the results as JSON. It must run as root of a user namespace.
 
 import * as fs from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
@@ -55,7 +55,7 @@ if (busy.cgroup.events.length === 0) {
   await greedy.cgroup.remove()
 }
 
-/** It has written nothing for three looks, which is longer than a period of its quota. */
+/** Returns a check that the container has written nothing for three polls, which is longer than one CPU quota period. */
 function isStill(): () => boolean {
   const seen: number[] = []
   return () => seen.push(count()) > 3 && seen.at(-4) === seen.at(-1)

@@ -1,4 +1,4 @@
-// A node's namespaces in a thread that is killed. It runs in a user namespace, and prints what it found as JSON.
+// Opens a node's namespaces in a thread, kills the thread, and prints the results as JSON. It must run in a user namespace.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -12,7 +12,7 @@ const folder = process.argv[2] as string
 if (isMainThread) {
   const worker = new Worker(new URL(import.meta.url), { argv: [folder] })
   const [{ pid, ...found }] = await once(worker, 'message')
-  // They get the numbers that the thread's pipes had.
+  // These descriptors reuse the numbers of the thread's closed pipes.
   const others = Array.from({ length: 8 }, () => fs.openSync(folder, 'r'))
   await worker.terminate()
   for (const fd of others) fs.closeSync(fd)

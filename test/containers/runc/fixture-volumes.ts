@@ -1,4 +1,4 @@
-// Mounts the volumes of a pod in a node's namespaces, and prints what the node sees. It is root of a user namespace.
+// Mounts a pod's volumes in a node's namespaces, and prints what the node sees. It must run as root of a user namespace.
 
 import * as fs from 'node:fs'
 import { NodeNamespaces } from '../../../lib/containers/runc/node/index.js'
@@ -39,7 +39,7 @@ const [claim, part, memory, secret, hostname, tmp] = await sourcesOf(
 )
 const seen = await node.script(`echo kept >${part}/file; cat ${hostname}; ls ${tmp}; stat -fc ' %T' ${secret}; stat -fc '%T %b' ${memory}`)
 
-// A container wins the race: it puts a link there between the kubelet's look and the mount.
+// Simulate a container that swaps in a symlink between the kubelet's check and the mount.
 fs.mkdirSync(`${dataDir}/outside`)
 beforeMount = () => {
   fs.rmdirSync(`${claim}/raced`)
@@ -47,7 +47,7 @@ beforeMount = () => {
 }
 const raced = await sourcesOf({ name: 'host/claim', lasts: true, subPath: 'raced' }).catch(error => error.message)
 
-// The link leads to the same directory by another way, on which it may not be read-only.
+// Here the symlink reaches the same directory through another path, which might not be read-only.
 beforeMount = () => {
   fs.renameSync(`${claim}/same`, `${dataDir}/same`)
   fs.symlinkSync(`${dataDir}/same`, `${claim}/same`)

@@ -1,4 +1,4 @@
-// ImageFiles: the links of an image lead nowhere outside it.
+// Tests that the symlinks in an image cannot reach files outside its root.
 
 import * as fs from 'node:fs'
 import t from 'tap'

@@ -1,4 +1,4 @@
-// Spec: what runc is told for a pod's container and an image, and who the container runs as.
+// Tests the OCI spec that is built for a container and its image, and how its user is resolved.
 
 import t from 'tap'
 import { hasKnownRaces, isReservedPath, type SpecInputs, signalNumber, specOf, userOf } from '../../../lib/containers/runc/index.js'
@@ -37,28 +37,33 @@ function made(changes: Changes) {
   return result
 }
 
-t.test('the process', async t => {
+t.test('the process spec combines the settings of the image and the container', async t => {
   const rows: readonly [string, Changes, keyof ReturnType<typeof made>['spec']['process'], unknown][] = [
-    ['the image alone', {}, 'args', ['entry', 'cmd']],
+    ["the image's ENTRYPOINT and CMD are the default", {}, 'args', ['entry', 'cmd']],
     ['args replace CMD', { config: { args: ['a'] } }, 'args', ['entry', 'a']],
     ['a command drops CMD', { config: { command: ['c'] } }, 'args', ['c']],
-    ['both', { config: { command: ['c'], args: ['a'] } }, 'args', ['c', 'a']],
-    ['empty lists are none', { config: { command: [], args: [] } }, 'args', ['entry', 'cmd']],
+    ['command and args replace both ENTRYPOINT and CMD', { config: { command: ['c'], args: ['a'] } }, 'args', ['c', 'a']],
+    ['an empty command and empty args count as unset', { config: { command: [], args: [] } }, 'args', ['entry', 'cmd']],
     ['ENTRYPOINT [""]', { image: { entrypoint: [''] } }, 'args', ['cmd']],
-    ['the pod wins', { image: { env: ['PATH=/x', 'A=1=2', 'B=1'] }, config: { env: { B: '' } } }, 'env', ['PATH=/x', 'A=1=2', 'B=']],
-    ['a terminal', { image: { env: ['PATH='] }, config: { tty: true } }, 'env', ['PATH=', 'TERM=xterm']],
-    ['no directory', {}, 'cwd', '/'],
-    ['that of the image', { image: { workingDir: 'app' } }, 'cwd', '/app'],
-    ['that of the pod', { image: { workingDir: '/app' }, config: { cwd: '/own' } }, 'cwd', '/own'],
-    ['no escalation', { config: { mayEscalate: false } }, 'noNewPrivileges', true],
-    ['a score cannot be lowered', { config: { oomScore: -997 }, oomScoreMin: 100 }, 'oomScoreAdj', 100],
-    ['groups', { user: user(5, 6, 7) }, 'user', { uid: 5, gid: 6, additionalGids: [6, 7] }],
-    ['a single id', { user: user(5, 6, 7), ids: oneId }, 'user', { uid: 0, gid: 0 }]
+    [
+      "the pod's variables override the image's",
+      { image: { env: ['PATH=/x', 'A=1=2', 'B=1'] }, config: { env: { B: '' } } },
+      'env',
+      ['PATH=/x', 'A=1=2', 'B=']
+    ],
+    ['a terminal sets TERM', { image: { env: ['PATH='] }, config: { tty: true } }, 'env', ['PATH=', 'TERM=xterm']],
+    ['the working directory defaults to /', {}, 'cwd', '/'],
+    ["the image's working directory is made absolute", { image: { workingDir: 'app' } }, 'cwd', '/app'],
+    ["the pod's working directory overrides the image's", { image: { workingDir: '/app' }, config: { cwd: '/own' } }, 'cwd', '/own'],
+    ['forbidding privilege escalation sets noNewPrivileges', { config: { mayEscalate: false } }, 'noNewPrivileges', true],
+    ["the OOM score cannot be lower than the cluster's", { config: { oomScore: -997 }, oomScoreMin: 100 }, 'oomScoreAdj', 100],
+    ['supplemental groups are passed on', { user: user(5, 6, 7) }, 'user', { uid: 5, gid: 6, additionalGids: [6, 7] }],
+    ['a container runs as root if the namespace has one ID', { user: user(5, 6, 7), ids: oneId }, 'user', { uid: 0, gid: 0 }]
   ]
   for (const [name, changes, field, wanted] of rows) t.strictSame(made(changes).spec.process[field], wanted, name)
 })
 
-t.test('what is withheld is told', async t => {
+t.test('withheld capabilities and users are reported as Events', async t => {
   const all = { privileges: privileges('KILL', 'NET_RAW', 'NET_ADMIN', 'SYS_ADMIN', 'SYS_PTRACE') }
   const rows: readonly [Changes, string, string][] = [
     [{}, 'CAP_KILL', ''],
@@ -72,10 +77,10 @@ t.test('what is withheld is told', async t => {
     t.strictSame([spec.process.capabilities.bounding.join(' '), events.map(({ reason }) => reason).join()], [capabilities, reasons])
   }
   const { linux } = made({ config: { ...all, isPrivileged: true } }).spec
-  t.strictSame(linux, made({}).spec.linux, 'a privileged container has the same masks and filter')
+  t.strictSame(linux, made({}).spec.linux, 'a privileged container has the same masked paths and seccomp filter')
 })
 
-t.test('what is refused', async t => {
+t.test('unsupported settings, reserved mount paths and vulnerable runc versions are detected', async t => {
   t.match(attempt({ image: { entrypoint: [], cmd: [] } }), /no command specified/)
   t.match(attempt({ user: user(70_000, 0) }), /^user 70000 .* end at 65535.*subuid/)
   t.match(attempt({ user: user(1, 0, 70_000) }), /^group 70000 .*subgid/)
@@ -85,7 +90,7 @@ t.test('what is refused', async t => {
   t.strictSame(['1.1.5+ds1', '1.2.7', '1.2.8', '1.3.2', '1.3.3', '1.4.1'].filter(hasKnownRaces), ['1.1.5+ds1', '1.2.7', '1.3.2'])
 })
 
-t.test('mounts, namespaces and sysctls', async t => {
+t.test('the spec has the right mount order, namespaces and sysctls', async t => {
   const mount = (destination: string, source = '') => ({ destination, source, type: 'bind', options: [] })
   const { mounts } = made({ mounts: [mount('/dev/shm', 'pod'), mount('/a/b'), mount('/a'), mount('/dev/shm', 'volume')] }).spec
   t.equal(mounts.map(({ destination }) => destination).join(' '), '/a /a/b /proc /dev /dev/pts /dev/mqueue /sys /dev/shm')
@@ -93,10 +98,10 @@ t.test('mounts, namespaces and sysctls', async t => {
   const sysctls = [{ name: 'net/ipv4/conf/a.1/x', value: '1' }]
   const { linux } = made({ namespaces: { uts: '/uts', pid: '/pid' }, sandbox: { hostNetwork: true, sysctls } }).spec
   t.strictSame(linux.namespaces, [{ type: 'mount' }, { type: 'cgroup' }, { type: 'uts', path: '/uts' }, { type: 'pid', path: '/pid' }])
-  t.strictSame(linux.sysctl, { 'net.ipv4.conf.a/1.x': '1' }, 'nothing is set in the network of the cluster')
+  t.strictSame(linux.sysctl, { 'net.ipv4.conf.a/1.x': '1' }, 'the default network sysctls are not set with hostNetwork')
 })
 
-t.test('users', async t => {
+t.test('the user and groups are resolved from the pod and the image', async t => {
   const files = { passwd: 'root:x:0:0::/:\n# note\napp:x:10:20::/:\n', group: 'root:x:0:\nown:x:20:\nstaff:x:30:other,app\n' }
   const rows: readonly [string, ContainerConfig['runAs'], object | RegExp][] = [
     ['', {}, user(0, 0)],
@@ -114,11 +119,11 @@ t.test('users', async t => {
   for (const [name, runAs, wanted] of rows) {
     const found = userOf(runAs, { user: name, ...files })
     if (wanted instanceof RegExp) t.match(found, wanted)
-    else t.strictSame(found, wanted, `${name} ${JSON.stringify(runAs)}`)
+    else t.strictSame(found, wanted, `USER ${name} with ${JSON.stringify(runAs)} resolves correctly`)
   }
 })
 
-t.test('signals', async t => {
+t.test('signal names and numbers are parsed', async t => {
   const wanted = { SIGQUIT: 3, term: 15, 9: 9, SIGWINCH: 28, 'SIGRTMIN+3': 37, 'SIGRTMAX-1': 63 }
   for (const [name, number] of Object.entries(wanted)) t.equal(signalNumber(name), number, name)
   for (const name of ['', '0', '65', 'SIGNONE', 'SIGTERM+1']) t.equal(signalNumber(name), undefined, name)

@@ -1,4 +1,4 @@
-// Volumes: nothing that is done in a volume follows a link out of it, also while another thread swaps a directory for a link.
+// Tests that no volume operation follows a symlink out of the volume, even while another thread swaps a directory for a symlink.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -20,7 +20,7 @@ import { whyNoContainers } from '../../e2e/containers/system.js'
 const skip = process.platform !== 'linux' && 'NO /proc/self/fd HERE'
 const raceRounds = 300
 
-/** A volume, and beside it a folder that stands for the host's files. */
+/** Creates a volume, and a folder next to it that represents the host's files. */
 function folders(t: Test) {
   const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-directories-'))
   t.teardown(() => fs.rmSync(home, { recursive: true }))
@@ -32,7 +32,7 @@ function folders(t: Test) {
   return { volume, outside, isUntouched: () => t.strictSame(seen(), ['secret 100600']) }
 }
 
-t.test('a file of variables is read only within its volume', { skip }, async t => {
+t.test('an env file cannot be read from outside its volume', { skip }, async t => {
   const { volume, outside } = folders(t)
   fs.writeFileSync(`${volume}/a/env`, 'abc')
   for (const [name, target] of Object.entries({ own: '/a/env', up: '../outside', far: outside }))
@@ -43,7 +43,7 @@ t.test('a file of variables is read only within its volume', { skip }, async t =
   for (const at of ['up/secret', 'far/secret']) await t.rejects(readPlainFile(volume, at, 1 << 20), /no such file/)
 })
 
-t.test('where a subPath leads', { skip }, async t => {
+t.test('a subPath resolves inside its volume or is rejected', { skip }, async t => {
   const { volume, outside, isUntouched } = folders(t)
   const links = { near: 'a/b', up: '../outside', far: outside, loop: 'loop', 'a/back': '..', 'a/own': '/a/b', 'a/gone': '../new' }
   for (const [name, target] of Object.entries(links)) fs.symlinkSync(target, `${volume}/${name}`)
@@ -70,11 +70,11 @@ t.test('where a subPath leads', { skip }, async t => {
     if (typeof leadsTo === 'string') t.equal(follow(), leadsTo)
     else t.throws(follow, leadsTo, subPath)
   }
-  t.notOk(fs.existsSync(`${volume}/new`), 'nothing is made beside the base')
+  t.notOk(fs.existsSync(`${volume}/new`), 'nothing is created outside the base directory')
   isUntouched()
 })
 
-t.test('the types of hostPaths', { skip }, async t => {
+t.test('hostPath types are checked, and the OrCreate types create the path', { skip }, async t => {
   const { volume } = folders(t)
   const provide = (at: string, type: string) => () => provideHostPath(volume, { isNode: true, at }, type)
   t.throws(provide('/c/d', 'Directory'), /hostPath type check failed: \/c\/d is not a directory/)
@@ -84,7 +84,7 @@ t.test('the types of hostPaths', { skip }, async t => {
   t.throws(provide('/c/d/e', 'Socket'), /is not a socket file/)
 })
 
-t.test('a tree that is deeper than a path can be, with odd names, is removed', { skip }, async t => {
+t.test('a tree with non-UTF-8 names that is deeper than the path limit is removed', { skip }, async t => {
   const { volume, outside, isUntouched } = folders(t)
   fs.symlinkSync(outside, Buffer.concat([Buffer.from(`${volume}/a/`), Buffer.of(0xff)]))
   for (let level = 0; level < 1100; level++) {
@@ -97,7 +97,7 @@ t.test('a tree that is deeper than a path can be, with odd names, is removed', {
   isUntouched()
 })
 
-t.test('a directory that is swapped for a link again and again', { skip }, async t => {
+t.test('operations stay inside the volume while a directory is repeatedly swapped for a symlink', { skip }, async t => {
   const { volume, outside, isUntouched } = folders(t)
   const swap = `const fs = require('node:fs'), { volume, outside } = require('node:worker_threads').workerData
     const steps = [() => fs.mkdirSync(volume + '/d'), () => fs.symlinkSync(outside, volume + '/l'),
@@ -121,7 +121,7 @@ t.test('a directory that is swapped for a link again and again', { skip }, async
   isUntouched()
 })
 
-t.test("a stand-in's path holds its directory", { skip }, async t => {
+t.test("a stand-in's path still refers to its directory after that is swapped for a symlink", { skip }, async t => {
   const { volume, outside, isUntouched } = folders(t)
   const at = (sharedTreeOf(volume, Date.now).root.entries.get('a') as HostDirectory).pathOf('written')
   fs.renameSync(`${volume}/a`, `${volume}/moved`)
@@ -131,7 +131,7 @@ t.test("a stand-in's path holds its directory", { skip }, async t => {
   isUntouched()
 })
 
-t.test('projected files are replaced behind one link', { skip }, async t => {
+t.test('projected files are replaced atomically through the ..data symlink', { skip }, async t => {
   const at = `${folders(t).volume}/projected`
   writeAtomically(at, { files: { old: '1', 'in/side': '2', constructor: '3' }, modes: { old: 0o400 } })
   t.equal(fs.statSync(`${at}/old`).mode & 0o777, 0o400)
@@ -141,13 +141,13 @@ t.test('projected files are replaced behind one link', { skip }, async t => {
   t.strictSame([fs.readlinkSync(`${at}/in`), fs.readFileSync(`${at}/in/side`, 'utf8')], ['..data/in', '4'])
 })
 
-t.test('owners that the namespace has no id for', async t => {
+t.test('an unmapped fsGroup is rejected, or ignored if the namespace has one ID', async t => {
   const volume = { name: 'a', files: {}, kept: true, group: 70_000 }
   t.throws(() => withMappedOwners(volume, { kind: 'subordinate', uids: 65_537, gids: 65_537 }), /fsGroup 70000 is outside .*subgid/)
   t.equal(withMappedOwners(volume, { kind: 'single', uids: 1, gids: 1 }).group, undefined)
 })
 
-t.test("a pod's mounts in the kernel, from their making to their removal", { skip: whyNoContainers() ?? false }, async t => {
+t.test("a pod's volumes are mounted safely in the kernel and removed afterwards", { skip: whyNoContainers() ?? false }, async t => {
   const fixture = fileURLToPath(new URL('fixture-volumes.js', import.meta.url))
   const { seen, ...rest } = JSON.parse(await runInUserNamespace([process.execPath, fixture, folders(t).volume]))
   t.match(seen, /^node tmpfs\ntmpfs [12]\n$/)

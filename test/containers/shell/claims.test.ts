@@ -1,4 +1,4 @@
-// What scripts see of volumes that last.
+// Tests persistent volumes from scripts in the simulated shell.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -9,7 +9,7 @@ const shell = await ShellTest.start()
 t.teardown(() => shell.port.kill())
 const mountsOf = (volume: string) => ({ mounts: [{ path: '/data', volume }] })
 
-t.test('a claim holds what it says, and who writes more is told', async t => {
+t.test('a claim enforces its capacity, and writes beyond it fail', async t => {
   await shell.port.must('openVolume', { name: 'large', files: {}, lasts: true, bytesMax: 1 << 30 })
   const script = [
     'cd /data; truncate -s 980M holes; dd if=/dev/zero of=a bs=1M count=40 conv=fsync 2>/dev/null; echo $?; stat -c %s a',
@@ -22,7 +22,7 @@ t.test('a claim holds what it says, and who writes more is told', async t => {
   await shell.port.must('removeVolume', { name: 'large' })
 })
 
-t.test('a volume whose directory is gone fails its readers and writers, and is not mounted again', async t => {
+t.test('a volume whose directory was deleted fails reads and writes, and cannot be mounted again', async t => {
   const volume = { name: 'gone', files: { a: 'x' }, lasts: true }
   await shell.port.must('openVolume', volume)
   const folder = path.join(shell.port.dataDir, 'disks/worker-1/volumes')
@@ -33,7 +33,7 @@ t.test('a volume whose directory is gone fails its readers and writers, and is n
   t.match(again.ok ? '' : again.error.detail, /^the volume is damaged: .* is missing/)
 })
 
-t.test('a file may be called as a member of every object is', async t => {
+t.test('a file can be named after an Object property such as constructor', async t => {
   await shell.port.must('volume', { name: 'keys', files: { constructor: 'x' }, modes: {}, owners: {} })
   t.equal((await shell.whole('stat -c "%a %u" /data/constructor', mountsOf('keys'))).stdout, '644 0\n')
 })

@@ -1,4 +1,4 @@
-// What containers see of files: volumes and their links, owners, roots that cannot be written.
+// Tests the files of stand-in containers, including volumes, symlinks, ownership and read-only roots.
 
 import { readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { limitMs, ShellTest } from './harness.js'
 const shell = await ShellTest.start()
 t.teardown(() => shell.port.kill())
 
-t.test('volumes and exec', async t => {
+t.test('a container and its exec commands see the mounted volumes', async t => {
   await shell.port.must('volume', { name: 'config', files: { 'a.txt': 'one', 'sub/b.txt': 'two' } })
   await shell.port.must('volume', { name: 'shared', files: {}, bytesMax: 1000 })
   const mounts = [
@@ -32,10 +32,10 @@ t.test('volumes and exec', async t => {
   t.strictSame(text(await exec('cat', '/none')).slice(0, 1), [1])
   t.strictSame(text(await exec('nosuch')).slice(0, 1), [127])
   t.strictSame(text(await within(300, 'sleep', '100')), [137, '', true])
-  t.strictSame(text(await within(300, 'sh', '-c', 'while :; do :; done')), [137, '', true], 'a loop without end holds nobody up')
+  t.strictSame(text(await within(300, 'sh', '-c', 'while :; do :; done')), [137, '', true], 'an infinite loop is killed at the timeout')
   const other = await shell.whole('ls /data; printf "%02000d" 0 > /data/big; echo $?', { mounts })
-  t.match(other.stdout, /^ready\n/, 'a volume is shared')
-  t.notMatch(other.stdout, /\n0\n$/, 'and bounded')
+  t.match(other.stdout, /^ready\n/, 'containers share a volume')
+  t.notMatch(other.stdout, /\n0\n$/, 'a volume enforces its size limit')
   const made = { mounts: [{ path: '/data', volume: 'shared', subPath: 'a/b' }], env: { 'data-1': 'x', B: 'y' } }
   t.equal(
     (await shell.whole('ls -d /data; env | grep -E "^(data-1|B)=" | sort; printenv data-1', made)).stdout,
@@ -45,9 +45,9 @@ t.test('volumes and exec', async t => {
   const token = await shell.whole(`cat ${at}/a.txt; ls ${at} /var/run/secrets`, {
     mounts: [{ path: at, volume: 'config', readOnly: true }]
   })
-  t.match(token, { stdout: /^one(.|\n)*kubernetes.io\n/, exit: { code: 0 } }, 'deep mounts show on the way')
+  t.match(token, { stdout: /^one(.|\n)*kubernetes.io\n/, exit: { code: 0 } }, 'the parent directories of a deep mount are listed')
   await shell.port.must('volume', { name: 'config', files: { 'a.txt': 'changed' } })
-  t.strictSame(text(await exec('cat', '/etc/config/a.txt')), [0, 'changed', false], 'a changed ConfigMap is seen')
+  t.strictSame(text(await exec('cat', '/etc/config/a.txt')), [0, 'changed', false], 'a ConfigMap update is visible')
   t.strictSame(
     await shell.port.must('readFile', { id, path: '/etc/config/a.txt' }).then(bytes => Buffer.from(bytes as Uint8Array).toString()),
     'changed'
@@ -62,13 +62,13 @@ t.test('volumes and exec', async t => {
   })
   t.hasStrict(await shell.port.must('look', { id, path: '/etc/config/a.txt' }), { kind: 'file', bytes: Buffer.from('changed') })
   await t.rejects(shell.port.must('look', { id, path: '/none' }), /open \/none: no such file or directory/)
-  t.equal(await shell.port.must('written', { id }), 0, 'what is in volumes is not its own')
+  t.equal(await shell.port.must('written', { id }), 0, "writes to volumes do not count towards the container's own usage")
   await shell.port.must('exec', { id, argv: ['sh', '-c', 'echo 12345 > /tmp/own'], timeoutMs: limitMs })
   t.equal(await shell.port.must('written', { id }), 6)
   await shell.port.must('signal', { id, signal: 'SIGKILL' })
 })
 
-t.test('a projected volume: links as upstream’s, all files replaced at once, modes', async t => {
+t.test("a projected volume has upstream's symlinks and modes, and is updated atomically", async t => {
   const project = (files: Record<string, string>): Promise<unknown> =>
     shell.port.must('volume', { name: 'projected', isProjected: true, files, modes: { a: 0o400, 'sub/b': 0o640 } })
   await project({ a: '1', 'sub/b': '1' })
@@ -90,7 +90,7 @@ t.test('a projected volume: links as upstream’s, all files replaced at once, m
   t.equal((await shell.whole('cat /conf/a', { mounts })).stdout, '5')
 })
 
-t.test('who owns files, and who may do what', async t => {
+t.test('file ownership and permissions are enforced', async t => {
   await shell.port.must('volume', { name: 'home', files: { mine: 'x', secret: 'y' }, modes: { secret: 0o600 }, owners: { mine: 1000 } })
   await shell.port.must('volume', { name: 'team', files: {}, group: 2000 })
   await shell.port.must('volume', { name: 'inner', files: { a: 'in' } })
@@ -121,7 +121,7 @@ t.test('who owns files, and who may do what', async t => {
   t.match((await shell.whole(links)).stdout, /^1\n1\n1\n2\n.* l -> a\n$/s)
 })
 
-t.test('what a node has at a path', async t => {
+t.test("hostPath types are checked against the node's files", async t => {
   const volume = { name: 'node', files: { 'etc/hosts': 'x', 'tmp/': '' }, lasts: true }
   const rows: [path: string, type: string, fault: string | undefined][] = [
     ['/etc/hosts', 'File', undefined],
@@ -136,17 +136,20 @@ t.test('what a node has at a path', async t => {
   ]
   for (const [path, type, fault] of rows) {
     const provided = await shell.port.ask('provide', { volume: { ...volume, ifAbsent: true }, path, type })
-    t.equal(provided.ok ? undefined : provided.error.detail, fault, `${type} ${path}`)
+    t.equal(provided.ok ? undefined : provided.error.detail, fault, `the type ${type} is checked for ${path}`)
   }
   await shell.whole('echo 12345 > /n/kept; ln -s /tmp/b /n/link', { mounts: [{ path: '/n', volume: 'node', subPath: 'tmp' }] })
-  t.ok((await shell.port.ask('provide', { volume: { ...volume, ifAbsent: true }, path: '/tmp/link', type: 'Directory' })).ok, 'a link')
+  t.ok(
+    (await shell.port.ask('provide', { volume: { ...volume, ifAbsent: true }, path: '/tmp/link', type: 'Directory' })).ok,
+    'a symlink to a directory counts as a directory'
+  )
   t.strictSame(await shell.port.must('measure', { names: ['node', 'none'] }), { node: 7, none: 0 })
   const read = async (path: string, bytesMax: number) =>
     (await shell.port.must('readVolumeFile', { volume: 'node', path, bytesMax }))?.length
   t.strictSame([await read('tmp/kept', 6), await read('tmp/kept', 5), await read('tmp', 9999)], [6, undefined, undefined])
 })
 
-t.test('subPaths that links lead out of a volume', async t => {
+t.test('a subPath that escapes its volume through a symlink is rejected', async t => {
   const volume = { name: 'linked', files: { 'in/f': 'x' }, ifAbsent: true }
   await shell.port.must('volume', volume)
   const script =
@@ -170,12 +173,16 @@ t.test('subPaths that links lead out of a volume', async t => {
     ['/none', 'f', false]
   ]
   for (const [base, subPath, isOut] of rows) {
-    t.equal(await shell.port.must('provideSubPath', { volume, base, subPath }), !isOut, `${base} ${subPath}`)
+    t.equal(
+      await shell.port.must('provideSubPath', { volume, base, subPath }),
+      !isOut,
+      `the subPath ${subPath} under ${base} is accepted only if it stays inside`
+    )
   }
   t.equal((await shell.whole('ls /v/in/new', { mounts: [{ path: '/v/', volume: 'linked' }] })).stdout, 'deep\n')
 })
 
-t.test('a root that cannot be written, and last words', async t => {
+t.test('a read-only root rejects writes but still allows a termination message', async t => {
   await shell.port.must('volume', { name: 'scratch', files: {} })
   const mounts = [{ path: '/tmp/scratch', volume: 'scratch' }]
   const run = { readOnlyRoot: true, lastWordsPath: '/dev/termination-log', mounts }
@@ -190,13 +197,13 @@ t.test('a root that cannot be written, and last words', async t => {
   t.equal(words((await shell.whole('exit 1', run)).exit?.lastWords), '')
   const inside = { ...run, lastWordsPath: '/tmp/scratch/words' }
   t.equal(words((await shell.whole('echo x >> /tmp/scratch/words', inside)).exit?.lastWords), 'x\n')
-  t.equal(words((await shell.whole('true', inside)).exit?.lastWords), '', 'each run begins with an empty one')
+  t.equal(words((await shell.whole('true', inside)).exit?.lastWords), '', 'each run starts with an empty termination log')
 })
 
-t.test('a volume whose files are the host’s: each side sees what the other does, and links lead nowhere else', async t => {
+t.test('a host-backed volume shares changes both ways, and its symlinks cannot escape', async t => {
   const top = t.testdir({ data: { old: 'from the host\n', sub: { deep: '1' } }, outside: { secret: 'not yours' } })
   const data = join(top, 'data')
-  symlinkSync(data, join(top, 'target')) // As a driver publishes that cannot mount.
+  symlinkSync(data, join(top, 'target')) // A driver that cannot mount publishes its volume as a symlink.
   symlinkSync('../outside', join(data, 'up'))
   await shell.port.must('volume', { name: 'host', files: {}, folder: join(top, 'target') })
   const mounts = [
@@ -211,7 +218,7 @@ t.test('a volume whose files are the host’s: each side sees what the other doe
   ]
   const ran = await shell.whole(script.join('; '), { mounts })
   t.equal(ran.stdout, 'from the host\nold\nsub\nup\n1from the host\n600 1000 7 9\nnew\n')
-  t.match(ran.stderr, /up\/secret: No such file/, 'a link is followed in the container')
+  t.match(ran.stderr, /up\/secret: No such file/, 'a symlink is resolved inside the container')
   t.equal(readFileSync(join(data, 'other/moved'), 'utf8'), 'new\nmore\n')
   t.strictSame(readdirSync(data).sort(), ['copy', 'link', 'old', 'other', 'same', 'sub', 'up'])
   t.equal(readFileSync(join(data, 'copy/deep'), 'utf8'), '1')
@@ -220,16 +227,16 @@ t.test('a volume whose files are the host’s: each side sees what the other doe
   const swap =
     'cat /data/same; cat /data/other/moved; rm -r /data/sub; ln -s ../outside /data/sub; ls /deep; cat /deep/secret; echo 1 > /deep/x'
   const other = await shell.whole(swap, { mounts, uid: 7 })
-  t.equal(other.stdout, 'changed', 'what is another’s stays so')
+  t.equal(other.stdout, 'changed', "another user's files stay protected")
   t.strictSame(readdirSync(join(top, 'outside')), ['secret'])
   const root = await shell.whole(swap, { mounts })
-  t.equal(root.stdout, 'changednew\nmore\n', 'a link in place of a directory that is mounted leads nowhere')
+  t.equal(root.stdout, 'changednew\nmore\n', 'a symlink that replaces a mounted directory is not followed')
   t.strictSame(readdirSync(join(top, 'outside')), ['secret'])
   await shell.port.must('removeVolume', { name: 'host' })
-  t.equal(readFileSync(join(data, 'old'), 'utf8'), 'changed', 'the files stay')
+  t.equal(readFileSync(join(data, 'old'), 'utf8'), 'changed', "removing the volume keeps the host's files")
 })
 
-t.test('block devices and other files that are no plain ones', async t => {
+t.test('block devices, character devices and FIFOs behave as special files', async t => {
   const disk = { name: 'disk', files: {}, devices: { device: 8192 }, lasts: true, ifAbsent: true }
   await shell.port.must('volume', disk)
   const mounts = [{ path: '/dev/xvda', volume: 'disk', subPath: 'device' }]
@@ -253,10 +260,10 @@ t.test('block devices and other files that are no plain ones', async t => {
   const script =
     '[ -b /dev/x ] && blockdev --getsize64 /dev/x; printf R | dd of=/dev/x status=none; printf 123456789 | dd of=/dev/x; cat /dev/x'
   t.equal((await shell.whole(script, { mounts: [{ path: '/dev/x', volume: 'published' }] })).stdout, '8\nRaw data')
-  t.equal(readFileSync(join(top, 'image'), 'utf8'), 'Raw data', 'a file that a driver publishes is a device')
+  t.equal(readFileSync(join(top, 'image'), 'utf8'), 'Raw data', 'a file that a driver publishes acts as a block device')
 })
 
-t.test('another root: chroot and nsenter', async t => {
+t.test("chroot and nsenter switch to the node's root filesystem", async t => {
   await shell.port.must('volume', { name: 'machine', isNode: true, files: { 'etc/hostname': 'worker-1\n' } })
   const mounts = [
     { path: '/host', volume: 'machine' },
@@ -276,5 +283,5 @@ t.test('another root: chroot and nsenter', async t => {
     ['chroot /none ls; echo $?; chroot /rootfs sh -c "echo z > /made/file"; cat /host/made/file', '125\ny\n']
   ]
   for (const [script, said] of rows) t.match((await shell.whole(script, { mounts, files })).stdout, said, script)
-  t.match((await shell.whole('nsenter -t 1 -m ls')).stderr, /Permission denied/, 'without privileges')
+  t.match((await shell.whole('nsenter -t 1 -m ls')).stderr, /Permission denied/, 'nsenter fails without privileges')
 })

@@ -1,4 +1,4 @@
-// Shell harness: the simulated shell behind its port, as a kubelet uses it.
+// Drives the simulated shell through its port, as a kubelet does.
 
 import type { ShellProtocol, ShellRun } from '../../../lib/containers/shell/index.js'
 import { loadShell } from '../../../lib/containers/shell/node/port.js'
@@ -18,7 +18,7 @@ export class ShellTest {
   readonly seen = new Map<number, Seen>()
   port!: PortHarness
   names: Record<string, string[]> = {}
-  readonly called: string[] = [] // What was written by then, and the command.
+  readonly called: string[] = [] // Each call of the image's program, with the output that preceded it.
   #idLast = 0
 
   static async start(): Promise<ShellTest> {

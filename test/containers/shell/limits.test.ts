@@ -1,4 +1,4 @@
-// What the simulated shell cannot do it names, and what one script does ends no other.
+// Tests that the simulated shell reports unsupported features, and that one script cannot bring down another.
 
 import t from 'tap'
 import { FileTree, root } from '../../../lib/containers/filesystem/file-tree.js'
@@ -11,8 +11,8 @@ process.on('warning', ({ name }) => warnings.push(name))
 const shell = await ShellTest.start()
 t.teardown(() => shell.port.kill())
 
-t.test('no program ignores an option that it does not know', async t => {
-  // These take every word as an operand, as the real ones do.
+t.test('every program rejects an unknown option', async t => {
+  // Like the real programs, these treat every argument as an operand.
   const withoutOptions = new Set('echo printf yes true false test [ expr clear stty'.split(' '))
   const ignoring: string[] = []
   for (const name of [...programs.keys()].filter(name => !withoutOptions.has(name))) {
@@ -23,7 +23,7 @@ t.test('no program ignores an option that it does not know', async t => {
   t.strictSame(ignoring, [])
 })
 
-t.test('what is not built is named', async t => {
+t.test('an unsupported feature fails with an error that names it', async t => {
   const rows: [script: string, named: string][] = [
     ['select x in a; do :; done', '"select"'],
     ['coproc cat', '"coproc"'],
@@ -52,7 +52,7 @@ t.test('what is not built is named', async t => {
   }
 })
 
-t.test('a script that allocates ends alone', { skip: unlessLong }, async t => {
+t.test('a script that exceeds its memory limit is killed without affecting others', { skip: unlessLong }, async t => {
   const bystander = await shell.begin('x=kept; trap "echo \\$x; exit" TERM; echo up; sleep 1000 & wait')
   await shell.until(bystander, ({ stdout }) => stdout === 'up\n')
   const greedy = [
@@ -73,40 +73,44 @@ t.test('a script that allocates ends alone', { skip: unlessLong }, async t => {
     t.match(stderr, /^Out of memory: .* 1 MiB, the container's limit\n$/)
   }
   const probe = await shell.port.must('exec', { id: bystander, argv: ['sh', '-c', 'printf "%999999999d" 1'], timeoutMs: limitMs })
-  t.equal(probe.code, 137, 'an exec ends without its container')
+  t.equal(probe.code, 137, 'an exec that runs out of memory is killed without its container')
   t.match(Buffer.from(probe.stderr).toString(), /128 MiB, what kabuki's simulated shell allows/)
   await shell.port.must('signal', { id: bystander, signal: 'SIGTERM' })
   t.equal((await shell.until(bystander, ({ exit }) => exit !== undefined)).stdout, 'up\nkept\n')
   const steady = await shell.whole('x=$(yes | head -c 50000); for i in $(seq 40); do f() { local y=$x; }; f; z=$(echo "$x"); done', {
     memoryBytesMax: 4 << 20
   })
-  t.strictSame(steady.exit, { code: 0 }, 'what is let go is counted no more')
+  t.strictSame(steady.exit, { code: 0 }, 'freed memory does not count towards the limit')
 })
 
-t.test('a script that recurses, forks or loops ends with a message, or can be ended', { skip: unlessLong }, async t => {
-  const rows: [script: string, said: RegExp][] = [
-    ['f() { f; }; f', /maximum nesting level exceeded/],
-    ['x=x; echo $((x))', /recursion level exceeded/],
-    ['while :; do sleep 1000 & done', /can't fork: a container may have 512 processes/],
-    ['echo {1..99999999}', /braces may make 100000 words/],
-    [`echo ${'$('.repeat(500)}`, /nesting deeper than 200 levels/],
-    ['yes > /tmp/f', /No space left on device/],
-    ['touch $(printf "%0300d" 1)', /File name too long/]
-  ]
-  for (const [script, said] of rows) {
-    const { stderr, exit } = await shell.whole(['bash', '-c', script])
-    t.match(stderr, said)
-    t.not(exit?.code, 0)
+t.test(
+  'a script that recurses, forks or loops without limit either fails with a message or can be killed',
+  { skip: unlessLong },
+  async t => {
+    const rows: [script: string, said: RegExp][] = [
+      ['f() { f; }; f', /maximum nesting level exceeded/],
+      ['x=x; echo $((x))', /recursion level exceeded/],
+      ['while :; do sleep 1000 & done', /can't fork: a container may have 512 processes/],
+      ['echo {1..99999999}', /braces may make 100000 words/],
+      [`echo ${'$('.repeat(500)}`, /nesting deeper than 200 levels/],
+      ['yes > /tmp/f', /No space left on device/],
+      ['touch $(printf "%0300d" 1)', /File name too long/]
+    ]
+    for (const [script, said] of rows) {
+      const { stderr, exit } = await shell.whole(['bash', '-c', script])
+      t.match(stderr, said)
+      t.not(exit?.code, 0)
+    }
+    for (const script of ['while :; do :; done', 'awk "BEGIN { for (;;); }"', 'echo | sed ":a; ba"', 'cat /dev/zero > /dev/null']) {
+      const id = await shell.begin(`echo up; ${script}`)
+      await shell.until(id, ({ stdout }) => stdout === 'up\n')
+      await shell.port.must('signal', { id, signal: 'SIGKILL' })
+      t.equal((await shell.until(id, ({ exit }) => exit !== undefined)).exit?.code, 137, script)
+    }
+    const hard = `x=${'a'.repeat(60)}; echo $x | grep -E '(a*)*b'; case $x in ${'*a'.repeat(25)}b) ;; *) echo over;; esac`
+    t.equal((await shell.whole(hard)).stdout, 'over\n', 'no pattern takes exponential time')
   }
-  for (const script of ['while :; do :; done', 'awk "BEGIN { for (;;); }"', 'echo | sed ":a; ba"', 'cat /dev/zero > /dev/null']) {
-    const id = await shell.begin(`echo up; ${script}`)
-    await shell.until(id, ({ stdout }) => stdout === 'up\n')
-    await shell.port.must('signal', { id, signal: 'SIGKILL' })
-    t.equal((await shell.until(id, ({ exit }) => exit !== undefined)).exit?.code, 137, script)
-  }
-  const hard = `x=${'a'.repeat(60)}; echo $x | grep -E '(a*)*b'; case $x in ${'*a'.repeat(25)}b) ;; *) echo over;; esac`
-  t.equal((await shell.whole(hard)).stdout, 'over\n', 'no pattern takes exponential time')
-})
+)
 
 t.test('a filesystem in memory has a bounded number of files', async t => {
   const tree = new FileTree(1, () => 0)
@@ -117,7 +121,7 @@ t.test('a filesystem in memory has a bounded number of files', async t => {
   t.doesNotThrow(() => add('more'))
 })
 
-t.test('what the snippets cannot compare', async t => {
+t.test("envsubst, jq, special files and signals to the image's program work", async t => {
   const rows: [script: string, stdout: string][] = [
     [`export A=1 B=2; echo '$A \${B} $C' | envsubst; echo '$A $B' | envsubst '$A'`, '1 2 \n1 $B\n'],
     [`echo '{"a":{"b":"é"}}' | jq -r .a.b; jq -nc --arg v '"x' --argjson n 1 '{v: $v, n: $n}'`, 'é\n{"v":"\\"x","n":1}\n'],
@@ -133,5 +137,5 @@ t.test('what the snippets cannot compare', async t => {
     shell.port.must('exec', { id, argv: ['sh', '-c', 'sleep 0.01 & sleep 0.01'], timeoutMs: limitMs })
   )
   await Promise.all(probes)
-  t.strictSame(warnings, [], 'many waits at once make Node warn of nothing')
+  t.strictSame(warnings, [], 'many concurrent waits cause no Node warnings')
 })

@@ -1,4 +1,4 @@
-// Commands about what is mounted, in a container that may do all, and in one that may not.
+// Tests the mount commands of the simulated shell in privileged and unprivileged containers.
 
 import t from 'tap'
 import { ShellTest } from './harness.js'
@@ -7,7 +7,7 @@ const shell = await ShellTest.start()
 t.teardown(() => shell.port.kill())
 const files = { '/proc/1/status': 'CapEff:\t000001ffffffffff\n' }
 
-t.test('mount, umount, findmnt, df', async t => {
+t.test('mount, umount, findmnt and df work in a privileged container', async t => {
   await shell.port.must('volume', { name: 'machine', isNode: true, files: { 'mnt/': '' }, lasts: true })
   await shell.port.must('volume', { name: 'quick', files: {}, filesystem: 'tmpfs', bytesMax: 10 << 20 })
   const mounts = [
@@ -36,10 +36,14 @@ t.test('mount, umount, findmnt, df', async t => {
     else t.match(seen.stdout, said, script)
   }
   const weak = await shell.whole('mount -t tmpfs x /mnt; umount /quick', { mounts })
-  t.match(weak.stderr, /permission denied \(are you root\?\)\n(.|\n)*Operation not permitted/, 'who may not')
+  t.match(
+    weak.stderr,
+    /permission denied \(are you root\?\)\n(.|\n)*Operation not permitted/,
+    'an unprivileged container cannot mount or unmount'
+  )
 })
 
-t.test('files as devices, and filesystems on them', async t => {
+t.test('a file can be attached as a loop device, formatted and mounted', async t => {
   const script = [
     'cd /tmp; dd if=/dev/zero of=disk bs=4096 count=256 status=none; losetup -f --show /tmp/disk; losetup | grep /tmp/disk | cut -d" " -f1',
     '[ -b /dev/loop0 ] && blockdev --getsize64 /dev/loop0; mkdir m; mount /dev/loop0 m 2>/dev/null; echo $?',
@@ -51,7 +55,7 @@ t.test('files as devices, and filesystems on them', async t => {
   t.equal((await shell.whole(script.join('\n'), { files })).stdout, said)
 })
 
-t.test('a device whose filesystem a pod wants', async t => {
+t.test('a block device is formatted and mounted once for a pod', async t => {
   const volume = { name: 'machine', isNode: true, files: {}, lasts: true, ifAbsent: true }
   const provide = (path: string) => shell.port.ask('provide', { volume, path, type: 'xfs', mountAt: '/var/mounted' })
   t.hasStrict(await provide('/tmp'), { ok: false, error: { detail: '/tmp is not a block device' } })
@@ -64,7 +68,7 @@ t.test('a device whose filesystem a pod wants', async t => {
   t.equal((await shell.whole('cat /host/var/mounted/f; grep -c loop0 /host/proc/mounts', run)).stdout, '1\n1\n')
 })
 
-t.test('what the node sees of its pods', async t => {
+t.test("a pod's volumes appear under /var/lib/kubelet/pods on the node", async t => {
   const machine = { name: 'machine', isNode: true, files: {}, lasts: true, ifAbsent: true }
   await shell.port.must('volume', machine)
   const run = { files, mounts: [{ path: '/pods', volume: 'machine', subPath: '/var/lib/kubelet/pods', propagation: 'slave' as const }] }
@@ -77,11 +81,11 @@ t.test('what the node sees of its pods', async t => {
   await shell.whole('echo 1 > /cache/f', { mounts: [{ path: '/cache', volume: 'u1/cache' }] })
   t.equal(await look('cat /pods/u1/volumes/*/cache/f; findmnt -n -o FSTYPE /pods/u1/volumes/kubernetes.io~empty-dir/cache'), '1\ntmpfs\n')
   await shell.port.must('removeVolume', { name: 'u1/cache' })
-  t.equal(await look('ls /pods'), '', 'it goes with the volume')
+  t.equal(await look('ls /pods'), '', "the pod's directory is removed with the volume")
   await shell.port.must('signal', { id, signal: 'SIGKILL' })
 })
 
-t.test('what containers share of mounts', async t => {
+t.test('a mount in one container propagates to the slave and shared mounts of others', async t => {
   await shell.port.must('volume', { name: 'common', files: { 'in/': '' } })
   const see = (propagation?: 'slave' | 'shared') => ({
     files,
@@ -102,5 +106,5 @@ t.test('what containers share of mounts', async t => {
     ['', 'seen\n', 'seen\n']
   )
   for (const id of ids) await shell.port.must('signal', { id, signal: 'SIGKILL' })
-  t.equal((await shell.whole('cat /v/in/f', see())).stdout, 'seen\n', 'it stays when its container is over')
+  t.equal((await shell.whole('cat /v/in/f', see())).stdout, 'seen\n', 'the mount remains after its container exits')
 })

@@ -1,4 +1,4 @@
-// What containers run: scripts, programs, signals, the network; and what bounds them.
+// Tests scripts, programs, signals, networking and limits in the simulated shell.
 
 import * as http from 'node:http'
 import type * as net from 'node:net'
@@ -9,15 +9,15 @@ import { limitMs, ShellTest } from './harness.js'
 const shell = await ShellTest.start()
 t.teardown(() => shell.port.kill())
 
-// What `kubectl cp` sends of a directory with `bin/f -> ../f` and `h -> /etc/hosts`.
+// The archive that `kubectl cp` sends for a directory with the symlinks `bin/f -> ../f` and `h -> /etc/hosts`.
 const linked =
   'H4sIAAAAAAACA+3WzQoCIRiFYdddhVfg55g/11NRTJuCNOjys1kOQzELJZj32SiuxMP50IhqzlYphGmt5uvCPlrvlA6qg2cuh4fWaqOMHK83+bv840D+HfO/tM8/pRX5p/2n/86Yxjcj/w4vPGUbvf+Sv5v339Ujbel/c6+dwoYZGfv8/9bM/8EOLtb5L+dykvGeS6b/AAAAAAAAAAAAAPDDG1oqx3wAKAAA'
 
 const scripts: [name: string, script: string | string[], stdout: string | RegExp, code?: number, stderr?: string | RegExp][] = [
   ['echo', 'echo hello; echo world', 'hello\nworld\n'],
   ['exit code', 'echo a; exit 3; echo b', 'a\n', 3],
-  ['last status', 'false', '', 1],
-  ['not found', 'nosuch; echo $?', '127\n', 0, 'sh: nosuch: not found\n'],
+  ['the exit code is that of the last command', 'false', '', 1],
+  ['an unknown command returns 127', 'nosuch; echo $?', '127\n', 0, 'sh: nosuch: not found\n'],
   ['&& and ||', 'true && echo yes || echo no; false && echo yes || echo no; [ -f /none ] && echo f || echo nf', 'yes\nno\nnf\n'],
   ['variables and $( )', 'x=$(echo sub); y="<$x>"; echo $y $((2*3)) `echo bt`', '<sub> 6 bt\n'],
   [
@@ -40,24 +40,24 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
     'e\n'
   ],
   [
-    'places of every image',
+    'the standard directories exist and are writable',
     `sh -ec 'touch /var/tmp/ready; [[ "$( cat /var/tmp/ready )" == "" ]]' && touch /opt/a /srv/a /mnt/a /var/lib/a /var/cache/a /usr/local/bin/a && echo ready`,
     'ready\n'
   ],
   ['2>&1', 'ls /none 2>&1 | grep -c none; ls /none 2>/dev/null; (echo s; echo t >&2) 2>&1', '1\ns\nt\n'],
   [
-    '2>&1 of compounds',
+    '2>&1 applies to compound commands',
     'for i in 1; do echo $i; ls /none; done 2>&1; { ls /none; } 2>/dev/null; f() { ls /none; }; f 2>/dev/null; f 2>&1 | grep -c none; echo e',
     /^1\nls: .*\n1\ne\n$/
   ],
   [
-    'links of an archive',
+    'tar extracts symlinks',
     `mkdir /tmp/b; echo ${linked} | base64 -d | gunzip | tar xmf - -C /tmp/b && cd /tmp/b && readlink bin/f h && cat bin/f`,
     '../f\n/etc/hosts\nx\n'
   ],
   ['exec', 'echo a; exec echo b; echo c', 'a\nb\n'],
   [
-    'computed names',
+    'a command name can come from an expansion',
     'f() { echo "f$1"; }; c="echo a"; $c b; set -- $c z; "$@"; x=$("$@" y); echo "<$x>"; g=f; $g 1; $g 2 | cat; $none echo d; $(echo echo) e; exec "$@" !',
     'a b\na z\n<a z y>\nf1\nf2\nd\ne\na z !\n'
   ],
@@ -66,7 +66,7 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ['if, case', 'if [ a = a ]; then echo y; else echo n; fi; case abc in a*) echo a;; *) echo other;; esac', 'y\na\n'],
   ['quotes', `echo 'single $x' "double $HOME" it\\'s`, "single $x double /root it's\n"],
   ['background and wait', 'echo a & wait; (sleep 0.01; echo b) & p=$!; wait $p; echo "c$?"', 'a\nb\nc0\n'],
-  ['kill of a job', 'sleep 100 & kill $!; wait $!; echo over $?', 'over 143\n'],
+  ['kill stops a background job', 'sleep 100 & kill $!; wait $!; echo over $?', 'over 143\n'],
   [
     'set -x',
     'set -x; for i in 1 2; do echo $i 2>&1; done; echo off >/tmp/x 2>&1; set +x; cat /tmp/x',
@@ -79,27 +79,31 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ['arguments', ['/bin/sh', '-c', 'echo $0 $1 $#', 'name', 'a b', 'c'], 'name a b 2\n'],
   ['$0', 'f() { echo $0; }; f; sh -c "echo \\$0" job; sh /opt/run.sh x; echo "echo \\$0 \\$1" | sh -s y', 'sh\njob\nran x\nsh y\n'],
   ['env', 'A=1; export B=2; env', /^(?=.*^B=2$)(?=.*^HOME=\/root$)(?!.*(^A=|IFS|OPTIND|SHELLOPTS|kabuki|\?=)).*$/ms],
-  ['env: HOME is the last, as runtimes add it', 'export A=1; env', /^A=1$(.|\n)*^HOME=\/root\n$/m],
+  ['env lists HOME last, because runtimes append it', 'export A=1; env', /^A=1$(.|\n)*^HOME=\/root\n$/m],
   ['env as the command', ['env', '-i', 'A=1', 'sh', '-c', 'echo $A; env | grep -v -e PWD -e SHLVL'], '1\nA=1\n'],
   ['printenv', 'export A=1; printenv A NONE; echo $?; env -u A printenv A; echo $?; A=3 sh -c "printenv A"', '1\n1\n1\n3\n'],
   ['set and export -p', 'A=1; set | grep -c kabuki; set | grep ^A=; export -p | grep -c "A="', "0\nA='1'\n0\n", 1],
   ['processes', 'echo $$ $PPID; sh -c "echo \\$\\$ \\$PPID"; sh -c "kill \\$\\$; echo no"; echo $?', '1 0\n2 1\n143\n'],
   [
-    'processes by their names',
+    'pgrep, pkill and killall find processes by name',
     'sleep 90 & a=$!; sleep 91 & b=$!; pgrep sleep; pgrep -c sleep; pkill -n sleep; wait $b; echo $?; pgrep -a sleep; killall -9 sleep; wait $a; pgrep sleep; echo $?; killall none',
     '2\n3\n2\n143\n2 sleep 90\n1\n',
     1,
     'killall: none: no process killed\n'
   ],
   ['busybox', ['/bin/busybox', 'sh', '-c', 'busybox echo applet'], 'applet\n'],
-  ['a command', ['echo', 'a  b', '$HOME', "it's"], "a  b $HOME it's\n"],
+  ['a command runs without shell expansion', ['echo', 'a  b', '$HOME', "it's"], "a  b $HOME it's\n"],
   ['a script file', ['/opt/run.sh', 'x'], 'ran x\n'],
-  ['sh of a file', ['sh', '/opt/run.sh', 'y'], 'ran y\n'],
+  ['sh runs a script file', ['sh', '/opt/run.sh', 'y'], 'ran y\n'],
   ['nested shell', 'sh -c "echo in; exit 5"; echo $?', 'in\n5\n'],
-  ['who and where', 'hostname; uname -sn; whoami; id -u; pwd; echo $HOSTNAME', 'pod-1\nLinux pod-1\nroot\n0\n/\npod-1\n'],
+  [
+    'hostname, uname, whoami, id and pwd describe the container',
+    'hostname; uname -sn; whoami; id -u; pwd; echo $HOSTNAME',
+    'pod-1\nLinux pod-1\nroot\n0\n/\npod-1\n'
+  ],
   ['trap EXIT', 'trap "echo bye" EXIT; echo hi; exit 2', 'hi\nbye\n', 2],
   ['kill $$ and a trap', 'trap "echo got" USR1; kill -USR1 1; echo on', 'got\non\n'],
-  ['status survives the look for signals', 'trap "" TERM; false; echo $?; true; echo $?', '1\n0\n'],
+  ['checking for signals preserves $?', 'trap "" TERM; false; echo $?; true; echo $?', '1\n0\n'],
   ['syntax error', 'echo (', '', 2, /syntax error/],
   ['date', 'date -u +%Y | wc -c; date +%s%3N | grep -c "^[0-9]\\{13\\}$"', '5\n1\n'],
   ['timeout', 'timeout 0.05 sleep 10; echo $?', '143\n'],
@@ -107,13 +111,19 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ['hexdump', 'printf "hi\\n" | hexdump -C', `00000000  68 69 0a${' '.repeat(42)}|hi.|\n00000003\n`],
   ['hexdump -e', `printf 'ab\\001' | hexdump -n 100 -e '100 "%_p"'; printf 'ab' | hexdump -e '1/1 "%02x "'`, 'ab.61 62 '],
   [
-    'bytes beside messages',
+    'binary output is not corrupted by stderr messages',
     `echo //79 | base64 -d > /tmp/b; dd if=/tmp/b 2>/dev/null | od -An -tx1; dd if=/tmp/b | wc -c`,
     ' ff fe fd\n3\n',
     0,
     /records out/
   ],
-  ['rm of a link', 'mkdir /tmp/r; touch /tmp/r/f; ln -s r /tmp/s; rm /tmp/s; ls /tmp/r; rm /tmp/s; echo $?', 'f\n1\n', 0, /No such file/],
+  [
+    'rm removes a symlink and not its target',
+    'mkdir /tmp/r; touch /tmp/r/f; ln -s r /tmp/s; rm /tmp/s; ls /tmp/r; rm /tmp/s; echo $?',
+    'f\n1\n',
+    0,
+    /No such file/
+  ],
   [
     'dd',
     'dd if=/dev/zero of=/tmp/d bs=1k count=3 conv=fsync; wc -c < /tmp/d; echo abcdef | dd bs=1 skip=1 count=3 status=none; dd bs=2M',
@@ -134,7 +144,7 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ['free', `free -m | awk '/Mem/ {print $2}'`, '16384\n'],
   ['df and mount', 'df /etc | tail -n1; mount', /^overlay +32768 +\d+ .*\/\noverlay on \/ type overlay \(rw,relatime\)\n/],
   [
-    'packages',
+    'package managers accept only built-in packages',
     'apt-get update && apt-get install -y curl && apk add --no-cache bind-tools; apt-get install mysql-client; echo $?',
     /curl is already the newest version(.|\n)*\n100\n$/,
     0,
@@ -142,19 +152,19 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ],
   ['less, top and watch in a pipe', 'seq 2 | less; top -b | grep -c "0:00 top -b$"; watch -n 9 echo x & sleep 0.01; kill $!', /^1\n2\n1\n/],
   [
-    'sizes',
+    'truncate and fallocate set file sizes',
     'truncate -s 3M /tmp/a; fallocate -l 10 /tmp/b; wc -c < /tmp/a; wc -c < /tmp/b; ls -lh /tmp/a | grep -c 3.0M',
     '3145728\n10\n1\n'
   ],
   ['xargs', 'printf "a b c" | xargs -n1 echo x; echo d | xargs -I{} echo {}{}', 'x a\nx b\nx c\ndd\n'],
   ['od and xxd', 'echo hi | od -An -c; echo hi | od -tx1; echo hi | xxd -p | xxd -r -p', '   h   i  \\n\n0000000 68 69 0a\n0000003\nhi\n'],
-  ['the first process', `tr '\\0' ' ' < /proc/1/cmdline; tr '\\0' '\\n' < /proc/1/environ | wc -l`, /^sh -c tr .* 0\n$/],
-  ['a socket', 'nc -lU /tmp/s & until [ -S /tmp/s ]; do sleep 0.01; done; kill $!; stat -c %F /tmp/s', 'socket\n'],
-  ['what there is not', 'ping -c1 a; echo $?', '127\n', 0, /nc -zv/],
+  ['/proc/1 describes the main process', `tr '\\0' ' ' < /proc/1/cmdline; tr '\\0' '\\n' < /proc/1/environ | wc -l`, /^sh -c tr .* 0\n$/],
+  ['nc creates a Unix socket', 'nc -lU /tmp/s & until [ -S /tmp/s ]; do sleep 0.01; done; kill $!; stat -c %F /tmp/s', 'socket\n'],
+  ['an unavailable command suggests an alternative', 'ping -c1 a; echo $?', '127\n', 0, /nc -zv/],
   ['sleep, wrongly', 'sleep abc; echo $?', '1\n', 0, /invalid number/]
 ]
 
-t.test('scripts', async t => {
+t.test('scripts produce the expected output and exit codes', async t => {
   const files = {
     '/opt/run.sh': '#!/bin/sh\necho ran $1\n',
     '/proc/sys/kernel/shm_rmid_forced': '1\n'
@@ -163,13 +173,13 @@ t.test('scripts', async t => {
     const seen = await shell.whole(script, { files })
     if (typeof stdout === 'string') t.equal(seen.stdout, stdout, name)
     else t.match(seen.stdout, stdout, name)
-    t.equal(seen.exit?.code, code, `${name}: code`)
-    if (typeof stderr === 'string') t.equal(seen.stderr, stderr, `${name}: stderr`)
-    else t.match(seen.stderr, stderr, `${name}: stderr`)
+    t.equal(seen.exit?.code, code, `${name}: the exit code matches`)
+    if (typeof stderr === 'string') t.equal(seen.stderr, stderr, `${name}: stderr matches`)
+    else t.match(seen.stderr, stderr, `${name}: stderr matches`)
   }
 })
 
-t.test('another user, and a standard input that is open', async t => {
+t.test('commands run as a non-root user, and wait for input while stdin is open', async t => {
   const user = { uid: 1000, gid: 3000, groups: [2000], podIp: '127.0.0.1' }
   const cases: [string, string, number][] = [
     ['ip -4 addr show eth0 | grep -o "inet [0-9.]*"; ip route', 'inet 127.0.0.1\ndefault via 127.0.0.1 dev eth0\n', 0],
@@ -179,7 +189,7 @@ t.test('another user, and a standard input that is open', async t => {
   ]
   for (const [script, stdout, code] of cases) t.hasStrict(await shell.whole(script, user), { stdout, exit: { code } }, script)
   for (const argv of [['sh'], ['/bin/bash', '-i'], ['cat']]) {
-    t.hasStrict((await shell.whole(argv)).exit, { code: 0 }, `${argv} ends with its input`)
+    t.hasStrict((await shell.whole(argv)).exit, { code: 0 }, `${argv} exits when stdin is closed`)
     const id = await shell.begin(argv, { stdin: true })
     t.strictSame(await shell.port.must('exec', { id, argv: ['echo'], timeoutMs: limitMs }).then(result => (result as ExecResult).code), 0)
     t.equal(shell.of(id).exit, undefined, `${argv} waits for input`)
@@ -188,7 +198,7 @@ t.test('another user, and a standard input that is open', async t => {
   }
 })
 
-t.test('a program of the owner', async t => {
+t.test("a script can call the image's program through the port's owner", async t => {
   const volume = { name: 'signs', files: {} }
   await shell.port.must('volume', volume)
   const id = await shell.begin(
@@ -202,7 +212,7 @@ t.test('a program of the owner', async t => {
   t.hasStrict(seen, { stdout: 'before\n3\n143\n', exit: { code: 0 } })
 })
 
-t.test('a command that is named by a variable', async t => {
+t.test('a command name can come from a variable', async t => {
   const cases: [script: string, stdout: string, code: number][] = [
     ['x="echo a b"; $x c; $x | cat; y=$($x d); echo "$y"', 'a b c\na b\na b d\n', 0],
     ['set -- echo "a  b"; "$@"; retry() { "$@" && $1 again; }; retry echo "c  d"', 'a  b\nc  d\nagain\n', 0],
@@ -228,7 +238,7 @@ t.test('a command that is named by a variable', async t => {
   t.hasStrict(await shell.whole(['sh', '-c', 'exec "$@"', 'sh', 'echo', 'a  b']), { stdout: 'a  b\n' })
 })
 
-t.test('output comes as it is written', async t => {
+t.test('output is streamed as it is written', async t => {
   const scripts = [
     'while true; do date +%s; echo hello; sleep 0.05; done',
     'main() { while true; do echo tick; echo hello; sleep 0.05; done; }; main'
@@ -236,14 +246,14 @@ t.test('output comes as it is written', async t => {
   for (const script of scripts) {
     const id = await shell.begin(script)
     const seen = await shell.until(id, ({ stdout }) => (stdout.match(/hello/g)?.length ?? 0) >= 4)
-    t.ok(seen.lines.length >= 4, 'each round is told by itself')
+    t.ok(seen.lines.length >= 4, 'each loop iteration arrives as separate output')
     t.equal(seen.exit, undefined)
     t.strictSame(await shell.port.ask('signal', { id, signal: 'SIGTERM' }), { ok: true, value: true })
     t.hasStrict((await shell.until(id, ({ exit }) => exit !== undefined)).exit, { code: 143, signal: 'SIGTERM' })
   }
 })
 
-t.test('signals', async t => {
+t.test('signals terminate a script or run its traps', async t => {
   const cases: [string, string, string, object][] = [
     ['echo up; sleep infinity', 'SIGKILL', 'up\n', { code: 137, signal: 'SIGKILL' }],
     ['echo up; while :; do :; done', 'SIGTERM', 'up\n', { code: 143, signal: 'SIGTERM' }],
@@ -268,7 +278,7 @@ t.test('signals', async t => {
   t.strictSame(await shell.port.ask('signal', { id: 99_999, signal: 'SIGTERM' }), { ok: true, value: false })
 })
 
-t.test('sleeps are on the clock of the cluster', async t => {
+t.test("sleep follows the cluster's clock", async t => {
   const id = await shell.begin('echo up; sleep 3600; date -u +%H; sleep 1d')
   await shell.until(id, seen => seen.stdout === 'up\n')
   await new Promise(resolve => setTimeout(resolve, 20))
@@ -277,7 +287,7 @@ t.test('sleeps are on the clock of the cluster', async t => {
   await shell.port.must('signal', { id, signal: 'SIGKILL' })
 })
 
-t.test('a log that is followed by a sidecar', async t => {
+t.test('a sidecar can follow a log file with tail -F', async t => {
   await shell.port.must('volume', { name: 'logs', files: {} })
   const mounts = [{ path: '/var/log', volume: 'logs' }]
   const writer = await shell.begin('i=0; while true; do echo "line $i" >> /var/log/1.log; i=$((i+1)); sleep 0.02; done', { mounts })
@@ -286,11 +296,11 @@ t.test('a log that is followed by a sidecar', async t => {
   const seen = await shell.until(reader, ({ stdout }) => stdout.includes('line 12\n'))
   t.match(seen.stdout, /^line 0\nline 1\n/)
   const adapted = await shell.until(adapter, ({ stdout }) => stdout.includes('21: line\n'))
-  t.match(adapted.stdout, /^1: line\n10: line\n11: line\n(1\d: line\n){8}21: line\n/, 'each line once, through the whole pipe')
+  t.match(adapted.stdout, /^1: line\n10: line\n11: line\n(1\d: line\n){8}21: line\n/, 'each line passes through the pipeline exactly once')
   for (const id of [writer, reader, adapter]) await shell.port.must('signal', { id, signal: 'SIGKILL' })
 })
 
-t.test('the network', async t => {
+t.test('wget, curl, nc and the DNS tools reach servers in the cluster', async t => {
   const server = http.createServer((request, response) => {
     if (request.url === '/redirect') response.writeHead(302, { location: '/' })
     else if (request.url === '/missing') response.writeHead(404)
@@ -299,7 +309,7 @@ t.test('the network', async t => {
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   t.teardown(() => [server.closeAllConnections(), server.close()])
   const { port } = server.address() as net.AddressInfo
-  shell.port.addresses.note('TCP', '127.0.0.1', port, port) // As a pod does that listens.
+  shell.port.addresses.note('TCP', '127.0.0.1', port, port) // Register the listener, as a pod would.
   t.teardown(() => shell.port.addresses.note('TCP', '127.0.0.1', port, null))
   shell.names['web.default.svc.cluster.local'] = ['127.0.0.1']
   const files = {
@@ -369,7 +379,7 @@ t.test('the network', async t => {
   }
 })
 
-t.test('the ports of a pod', async t => {
+t.test("ss and netstat list the pod's listening ports", async t => {
   const [tcp, all] = ['LISTEN 0 0 0.0.0.0:8097 0.0.0.0:*\n', 'tcp LISTEN 0 0 0.0.0.0:8097 0.0.0.0:*\n']
   const head = 'State Recv-Q Send-Q Local Address:Port Peer Address:Port Process\n'
   const cases: [command: string, stdout: string][] = [
@@ -395,7 +405,7 @@ t.test('the ports of a pod', async t => {
   await shell.port.must('signal', { id, signal: 'SIGKILL' })
 })
 
-t.test('interfaces of a container that may add them', async t => {
+t.test('a container with NET_ADMIN can add dummy interfaces', async t => {
   const files = { '/proc/1/status': `CapEff:\t${(1 << 12).toString(16).padStart(16, '0')}\n` }
   const cases: [string, string, number][] = [
     [
@@ -411,7 +421,7 @@ t.test('interfaces of a container that may add them', async t => {
   for (const [script, stdout, code] of cases) t.hasStrict(await shell.whole(script, { files }), { stdout, exit: { code } }, script)
 })
 
-t.test('bounds and refusals', async t => {
+t.test('output is rate-limited, and invalid run requests are rejected', async t => {
   const id = await shell.begin(
     'yes | head -n 0; while :; do echo 0123456789012345678901234567890123456789012345678901234567890123456789; done'
   )
@@ -419,7 +429,7 @@ t.test('bounds and refusals', async t => {
   const [startMs, before] = [performance.now(), shell.of(id).stdout.length]
   await new Promise(resolve => setTimeout(resolve, 300))
   const rate = (shell.of(id).stdout.length - before) / (performance.now() - startMs)
-  t.ok(rate < 2000, `${rate.toFixed()} kB/s`)
+  t.ok(rate < 2000, `the output rate of ${rate.toFixed()} kB/s is below the limit`)
   await shell.until(id, ({ stdout }) => stdout.length > before)
   t.hasStrict(await shell.port.ask('run', { id, argv: ['true'], env: {}, cwd: '/', hostname: '' }), {
     ok: false,

@@ -1,9 +1,11 @@
-// Snippets of the sort that charts have in init containers, probes and hooks: the simulated shell against what real shells gave.
+// Compares the simulated shell with recorded results from real shells, on snippets like those in the init containers,
+// probes and hooks of Helm charts.
 //
-// A paragraph of snippets/*.txt is one snippet. It runs in Debian's bash and in BusyBox's sh, unless its first line is `# bash` or `# ash`.
-// Compared are its output, its exit code, and whether it wrote to standard error. To record those that the record lacks, as root on Debian:
+// Each paragraph of snippets/*.txt is one snippet. It runs in Debian's bash and BusyBox's sh, unless its first line is
+// `# bash` or `# ash`. The test compares stdout, the exit code, and whether anything was written to stderr. To record
+// new snippets, run this as root on Debian:
 //
-//   KABUKI_RECORD=1 BUSYBOX=/path/to/busybox node dist/test/containers/shell/snippets.test.js
+// KABUKI_RECORD=1 BUSYBOX=/path/to/busybox node dist/test/containers/shell/snippets.test.js
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -66,14 +68,14 @@ async function simulated({ shell: dialect, script }: Snippet): Promise<Result & 
   return { stdout, code: exit?.code, complains: stderr !== '', stderr }
 }
 
-t.test('the simulated shell gives what the real ones gave', async t => {
+t.test('the simulated shell matches the recorded results of real shells', async t => {
   const lines = readFileSync(recordFile, 'utf8').trimEnd().split('\n')
   const recorded = lines.map(line => JSON.parse(line) as Snippet & Result)
-  t.ok(scripts.length >= 300, `${scripts.length} snippets`)
+  t.ok(scripts.length >= 300, `there are at least 300 snippets (${scripts.length})`)
   t.strictSame(
     recorded.map(({ shell, script }) => ({ shell, script })),
     snippets,
-    'the record is of these snippets'
+    'record.jsonl covers exactly the current snippets'
   )
   const differences: object[] = []
   const compareRest = async (): Promise<void> => {

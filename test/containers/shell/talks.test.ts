@@ -1,4 +1,4 @@
-// Talks: commands of a container that somebody speaks with, as `kubectl exec` and `attach` do: over a pipe, and at a terminal.
+// Tests interactive sessions with a container, as in `kubectl exec` and `kubectl attach`, both over pipes and on a terminal.
 
 import t from 'tap'
 import type { ShellProtocol, ShellTalk } from '../../../lib/containers/shell/index.js'
@@ -11,7 +11,7 @@ import { PortHarness } from '../../io/port-harness.js'
 const limitMs = 60_000
 const clientAddress = 'worker-1/client'
 
-/** The other end: what it sends is heard, what the command writes comes here. */
+/** A fake client that sends input to a command and collects its output. */
 class Client {
   said = ''
   end: string | undefined
@@ -103,28 +103,28 @@ function talk(run: number, how: Partial<ShellTalk>): Client {
 const first = await run(['sleep', 'infinity'])
 const end: Heard = { kind: 'end' }
 
-t.test('over a pipe', async t => {
+t.test('an exec session without a terminal passes input, output and the exit code', async t => {
   const rows: [name: string, argv: readonly string[], sent: readonly (string | Heard)[], said: string, code: string][] = [
     ['output and exit code', ['sh', '-c', 'echo out; echo err >&2; exit 3'], [], 'out\nerr\n', '3'],
     ['cat', ['cat'], ['one\n', 'two', end], 'one\ntwo', '0'],
-    ['input into a file', ['sh', '-c', 'cat > /tmp/f; wc -c < /tmp/f'], ['1234', '5678', end], '8\n', '0'],
+    ['stdin can be redirected to a file', ['sh', '-c', 'cat > /tmp/f; wc -c < /tmp/f'], ['1234', '5678', end], '8\n', '0'],
     [
-      'read, and the rest',
+      'read consumes one line and leaves the rest',
       ['sh', '-c', 'read a b; echo "[$a][$b]"; while read l; do echo "<$l>"; done'],
       ['x y z\n1\n', '2\n', end],
       '[x][y z]\n<1>\n<2>\n',
       '0'
     ],
     [
-      'a shell reads its lines',
+      'sh runs commands from stdin',
       ['sh'],
       ['x=5; f() { echo "f$x"; }\n', 'f; cd /tmp; false\n', 'echo $? $PWD\n', 'exit 4\n'],
       'f5\n1 /tmp\n',
       '4'
     ],
-    ['a line that goes on', ['sh'], ['for i in 1 2\ndo\necho $i\n', 'done\ncat <<E\nhere\nE\n', end], '1\n2\nhere\n', '0'],
+    ['a command can span several lines', ['sh'], ['for i in 1 2\ndo\necho $i\n', 'done\ncat <<E\nhere\nE\n', end], '1\n2\nhere\n', '0'],
     [
-      'no such command',
+      'an unknown command fails the exec',
       ['nosuch'],
       [],
       '',
@@ -141,10 +141,10 @@ t.test('over a pipe', async t => {
   await hung.until(() => hung.said === 'up\n')
   hung.send({ kind: 'gone' })
   await hung.until(() => hung.end !== undefined)
-  t.equal(hung.end, '137', 'who hangs up ends the command')
+  t.equal(hung.end, '137', 'a client that disconnects kills the command')
 })
 
-t.test('an upload is written as it comes, and outlasts a client that hangs up', async t => {
+t.test('an upload is written as it arrives, and completes even if the client disconnects', async t => {
   const uploaded = async (): Promise<string> =>
     Buffer.from((await port.must('readFile', { id: first, path: '/tmp/upload' })) ?? []).toString()
   const client = talk(first, { argv: ['sh', '-c', 'cat - > /tmp/upload'] })
@@ -157,7 +157,7 @@ t.test('an upload is written as it comes, and outlasts a client that hangs up', 
   t.strictSame([(await uploaded()).length, client.end], [300_005, '0'])
 })
 
-t.test('the shells that k9s and Lens open', async t => {
+t.test('the shell commands that k9s and Lens use open a working terminal', async t => {
   for (const script of ['command -v bash >/dev/null && exec bash || exec sh', 'clear; (bash || ash || sh)']) {
     const client = talk(first, { argv: ['sh', '-c', script], tty: true })
     await client.until(() => client.said.endsWith('root@pod-1:/# '))
@@ -171,7 +171,7 @@ t.test('the shells that k9s and Lens open', async t => {
   }
 })
 
-t.test('Ctrl-C before a command has begun ends the line', async t => {
+t.test('Ctrl-C during a command substitution aborts the whole line', async t => {
   const client = talk(first, { argv: ['bash'], tty: true })
   await client.until(() => client.said.endsWith('/# '))
   client.send('sleep 1000 $(echo $((6*7)) >&2; sleep 1000); echo late\r')
@@ -183,7 +183,7 @@ t.test('Ctrl-C before a command has begun ends the line', async t => {
   t.equal(client.end, '130')
 })
 
-t.test('at a terminal', async t => {
+t.test('a terminal session supports resizing, line editing, history, completion and Ctrl-C', async t => {
   const client = talk(first, { argv: ['sh'], tty: true })
   const type = async (keys: string, until: string): Promise<void> => {
     const from = client.said.length
@@ -194,9 +194,9 @@ t.test('at a terminal', async t => {
   client.send({ kind: 'resize', columns: 111, rows: 33 })
   await type('stty size\r', '33 111\r\n/ # ')
   await type('x=1; cd /tmp; echo abX\x7fc\r', 'abc\r\n/tmp # ')
-  await type('\x1b[A\x01\x1b[C\r', '/tmp # ') // Up, Home, Right, Enter: the same again.
+  await type('\x1b[A\x01\x1b[C\r', '/tmp # ') // These keys are Up, Home, Right and Enter, which repeat the last command.
   await type('export a=1; export; cd /nowhere\r', 'No such file or directory\r\n/tmp # ')
-  t.match(client.said, /export a='1'\r\n/, 'what the shell itself writes is there at once, too')
+  t.match(client.said, /export a='1'\r\n/, 'the output of builtins appears immediately')
   await type('sleep 1000\r', 'sleep 1000\r\n')
   await type('\x03', '^C\r\n/tmp # ')
   await type('echo $x $?\r', '1 130\r\n/tmp # ')
@@ -213,10 +213,10 @@ t.test('at a terminal', async t => {
   await type('\x03', '# ')
   client.send('\x04')
   await client.until(() => client.end !== undefined)
-  t.equal(client.end, '0', 'Ctrl-D ends it')
+  t.equal(client.end, '0', 'Ctrl-D exits the shell')
 })
 
-t.test('the container’s own program', async t => {
+t.test("several clients can attach to a container's main process", async t => {
   const id = await run(['sh'], { stdin: true, tty: true })
   await port.must('look', { id, path: '/' })
   const one = talk(id, { tty: true })
@@ -227,11 +227,11 @@ t.test('the container’s own program', async t => {
   await other.until(() => other.said.includes('/ # '))
   other.send('exit 5\r')
   await one.until(() => one.end !== undefined && other.end !== undefined)
-  t.strictSame([one.end, other.end], ['5', '5'], 'all that are attached hear of its end')
-  t.match(logs[id], /hello\r\n/, 'and the log has it')
+  t.strictSame([one.end, other.end], ['5', '5'], 'every attached client receives the exit code')
+  t.match(logs[id], /hello\r\n/, "the output also goes to the container's log")
 })
 
-t.test('what a script within a script writes is there at once', async t => {
+t.test('the output of a nested script is streamed immediately', async t => {
   const files = { '/run.sh': '#!/bin/sh\nfor i in 1 2; do echo s$i; done\nsleep 1000\n' }
   for (const script of ['/run.sh', 'sh /run.sh', 'sh -c "echo s1; echo s2; sleep 1000"', 'f() { sh /run.sh; }; f']) {
     const id = await run(['sh', '-c', script], { files })

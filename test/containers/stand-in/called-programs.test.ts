@@ -1,4 +1,4 @@
-// What a container's shell gets of the image's program that it calls by name, and what goes to the container's log.
+// Tests whether the output of an image's program goes to the calling shell or to the container's log.
 
 import t from 'tap'
 import type { Image, Process } from '../../../lib/containers/images/index.js'
@@ -25,7 +25,7 @@ function called(begin: (process: Process) => object, isExec: boolean) {
   return seen
 }
 
-t.test('one that ends answers the shell, which may pass it on: x=$(redis-cli ping)', async t => {
+t.test('the output of a program that exits goes to the shell, as in x=$(redis-cli ping)', async t => {
   const answers = (process: Process) => {
     process.out('PONG')
     process.exit(0)
@@ -35,7 +35,7 @@ t.test('one that ends answers the shell, which may pass it on: x=$(redis-cli pin
     t.match(called(answers, isExec), { log: /^$/, ended: [{ id: 1, call: 7, code: 0, stdout: 'PONG\n', stderr: /^$/ }] })
 })
 
-t.test('one that goes on writes to the log, unless somebody waits for it', async t => {
+t.test('the output of a long-running program goes to the log, unless it was started by exec', async t => {
   let server: Process | undefined
   const serves = (process: Process) => {
     server = process

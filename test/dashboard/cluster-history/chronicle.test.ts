@@ -1,4 +1,4 @@
-// The chronicle: whatever the order in which records come, it answers as if they had come in the order of time; and it has a limit.
+// Tests that the cluster history gives the same results in whatever order the records arrive, and that its size is bounded.
 
 import t from 'tap'
 import { eventsMax, messagesMax, statesMax } from '../../../lib/dashboard/cluster-history/chronicle.js'
@@ -45,14 +45,14 @@ const records = [
   message(2, 5, 20),
   actor(20, 'down'),
   pod(25, 2),
-  message(3, 18, 900_000), // To somebody who was paused.
+  message(3, 18, 900_000), // This message is delayed because its receiver was paused.
   gone(40, 3),
   { what: 'gap', atUs: 50, sinceUs: 45, messages: 3 },
   { what: 'network', atUs: 60, cuts: [], slowMs: {} },
   note(60)
 ]
 
-/** All orders would be too many: so many by a generator that is the same each time. */
+/** Yields a deterministic sample of orderings, because there are too many to test them all. */
 function* orders(of) {
   yield of
   yield [...of].reverse()
@@ -65,7 +65,7 @@ function* orders(of) {
       .map(([, one]) => one)
 }
 
-t.test('it answers for any moment, in whatever order it was told', async t => {
+t.test('queries return the same results in whatever order the records were added', async t => {
   for (const order of orders(records)) {
     const chronicle = new Chronicle()
     for (const record of order) chronicle.add([record])
@@ -103,7 +103,7 @@ t.test('it answers for any moment, in whatever order it was told', async t => {
   }
 })
 
-t.test('what came after a moment can be taken back', async t => {
+t.test('truncating the history discards all later records', async t => {
   const chronicle = new Chronicle()
   chronicle.add(records)
   chronicle.truncate(20)
@@ -114,13 +114,13 @@ t.test('what came after a moment can be taken back', async t => {
   t.strictSame(chronicle.objectsAt(1e9), fresh.objectsAt(1e9))
   t.strictSame(chronicle.actorsAt(1e9), fresh.actorsAt(1e9))
   t.strictSame([chronicle.untilUs, chronicle.message(3), chronicle.gaps], [20, undefined, []])
-  t.strictSame(chronicle.messagesBetween(0, 1e9).length, 2, 'nor what was still under way')
+  t.strictSame(chronicle.messagesBetween(0, 1e9).length, 2, 'messages that were still in flight are discarded too')
   chronicle.reach(30)
   chronicle.reach(25)
   t.equal(chronicle.untilUs, 30)
 })
 
-t.test('over its limit it forgets the oldest, and still knows how everything was since', async t => {
+t.test('a full history evicts its oldest records and keeps the later state complete', async t => {
   const chronicle = new Chronicle()
   chronicle.add([pod(1, 1, 'stays'), pod(2, 2, 'goes'), gone(3, 3, 'goes'), actor(1, 'running')])
   const piece = 50_000
@@ -129,8 +129,8 @@ t.test('over its limit it forgets the oldest, and still knows how everything was
   t.ok(chronicle.messages.length <= messagesMax)
   t.equal(chronicle.message(1), undefined)
   const [first] = chronicle.messages
-  t.hasStrict(chronicle.gaps, [{ sinceUs: 10, atUs: first.atUs - 1, messages: first.id - 1 }], 'how many messages there were')
-  t.hasStrict(chronicle.objectAt('pods/default/goes', 2), { metadata: { name: 'goes' } }, 'states are known for longer')
+  t.hasStrict(chronicle.gaps, [{ sinceUs: 10, atUs: first.atUs - 1, messages: first.id - 1 }], 'a gap record counts the evicted messages')
+  t.hasStrict(chronicle.objectAt('pods/default/goes', 2), { metadata: { name: 'goes' } }, 'states are retained longer than messages')
   chronicle.add(
     Array.from({ length: eventsMax + 1 }, (_, at) => ({ what: 'note', atUs: 1_000_000 + at, address: 'a/x', event: 'e', fields: {} }))
   )
@@ -140,7 +140,7 @@ t.test('over its limit it forgets the oldest, and still knows how everything was
   t.equal(chronicle.actorAt('a/x', chronicle.sinceUs)?.state, 'running')
 })
 
-t.test('former states have a limit too, those that are true now have none', async t => {
+t.test('past states are limited, but current states are never evicted', async t => {
   const chronicle = new Chronicle()
   const versions = Array.from({ length: statesMax * 2 }, (_, at) => pod(at, at + 1, `web-${at % 10}`))
   for (let first = 0; first < versions.length; first += 10_000) chronicle.add(versions.slice(first, first + 10_000))
@@ -153,7 +153,7 @@ t.test('former states have a limit too, those that are true now have none', asyn
   t.equal(large.objectsAt(large.untilUs).length, statesMax * 1.5)
 })
 
-t.test('objects are read from what stores tell, each once', async t => {
+t.test('each object revision in store messages is reported exactly once', async t => {
   const told = []
   const teller = new ObjectTeller(record => told.push([record.key, record.revision, record.object?.metadata.resourceVersion]))
   const value = object => new TextEncoder().encode(typeof object === 'string' ? object : JSON.stringify(object))
@@ -181,5 +181,5 @@ t.test('objects are read from what stores tell, each once', async t => {
     ['pods/default/web', 7, undefined]
   ])
   for (const body of [undefined, null, 'x', 7, [null, 1, { events: 'x' }], { kvs: 'x' }]) t.doesNotThrow(() => hear('items', body))
-  t.equal(storedObject(1, put('pods/default/web', 3, '{"kind":"Pod"}')), undefined, 'what has no name is none')
+  t.equal(storedObject(1, put('pods/default/web', 3, '{"kind":"Pod"}')), undefined, 'a value without a name is not an object')
 })

@@ -1,4 +1,4 @@
-// An object as a line of a trace: cut out of its text, it says what reading it would.
+// Tests that a trace line built from an object's stored text equals the line built by parsing the object.
 
 import t from 'tap'
 import { objectLine, storedObject } from '../../../lib/dashboard/cluster-history/index.js'
@@ -18,7 +18,7 @@ const kvOf = (value: unknown) => ({
   lease: 0
 })
 
-t.test('it says what is stored, without managed fields and with its revision', async t => {
+t.test('a trace line has the stored object and its revision, without managed fields', async t => {
   const data = { 'a"b': '\\', text: '"managedFields":[1]', 'ü\u2028': '{' }
   const objects = [
     object({ name: 'a' }),
@@ -36,7 +36,7 @@ t.test('it says what is stored, without managed fields and with its revision', a
   }
 })
 
-t.test('what has secrets, or was written by somebody else, is to be read', async t => {
+t.test('the fast path skips Secrets and values that an apiserver did not write', async t => {
   const others = [
     object({ name: 'a' }, { data: { password: 'eA==' } }, 'Secret'),
     '{"a":1}',

@@ -1,4 +1,5 @@
-// The playground in a real browser: it plays what Node plays, a person breaks it, and a link brings back the same picture.
+// Tests the playground in a real browser. It must produce the same runs as Node, accept faults from the user, and
+// restore a view from a link.
 
 import { readFileSync } from 'node:fs'
 import type { AddressInfo, Socket } from 'node:net'
@@ -19,7 +20,7 @@ import { cast, web } from './cast.js'
 import { exampleFile, failingRun } from './examples.js'
 
 const timeout = 120_000
-const idleMs = 3_500 // By then the page has asked for what it loads unasked: `later.tsx`.
+const idleMs = 3_500 // By this time, the dashboard has requested everything that it preloads (see `later.tsx`).
 
 const textOf = (name: string): string => {
   const content = pageFolder().get(name)
@@ -27,13 +28,13 @@ const textOf = (name: string): string => {
   return 'text' in content ? content.text : readFileSync(content.file, 'utf8')
 }
 
-t.test('the document names each part that its script needs, so that they come side by side', async t => {
+t.test('index.html lists every chunk that the script imports, so that they load in parallel', async t => {
   const parts = textOf('page.js').match(/(?<=(?:from|import)"\.\/)part-\w+\.js/g) ?? []
   t.ok(parts.length > 0)
   for (const name of parts) t.match(textOf('index.html'), name)
 })
 
-/** All that the sources tell until the moment of the piece is there. */
+/** Runs the unbundled playground up to the run's target time, and returns its records. */
 function playSources(piece: Piece): readonly TraceRecord[] {
   const told: TraceRecord[] = []
   let isThere = false
@@ -52,27 +53,31 @@ function playSources(piece: Piece): readonly TraceRecord[] {
   return told
 }
 
-t.test('what is built for browsers tells the same as its sources', async t => {
+t.test('the browser bundle produces the same records as the source code', async t => {
   const piece = { seed: 7, deeds: [{ atUs: 1_000_000, deed: { action: 'apply', text: web } }], at: { atUs: 1_500_000 } } as const
   const told = playSources(piece)
   const built = await playBuilt(piece, piece.at.atUs)
-  t.ok(built.length > 1_000, 'a cluster played')
-  // One by one: where they differ first is what one wants to know.
+  t.ok(built.length > 1_000, 'the run produced a substantial number of records')
+  // Compare record by record, so that a failure shows the first difference.
   const different = told.findIndex((record, at) => JSON.stringify(record) !== JSON.stringify(built[at]))
-  t.equal(different, -1, `${JSON.stringify(told[different])} became ${JSON.stringify(built[different])}`)
+  t.equal(
+    different,
+    -1,
+    `the source record ${JSON.stringify(told[different])} equals the bundle's record ${JSON.stringify(built[different])}`
+  )
   t.equal(built.length, told.length)
 })
 
-t.test('the cluster goes on from the recorded opening, with nothing missing and nothing twice', async t => {
+t.test('the simulation continues from the prerecorded startup without missing or repeating records', async t => {
   const told = playSources({ seed: 7, deeds: [], at: { atUs: 60_000 } })
   const built = await playBuilt({ seed: 7, deeds: [] }, 60_000, 30)
-  t.ok(told.length > 50, 'it is beyond the election')
+  t.ok(told.length > 50, 'the run extends beyond the election')
   t.equal(JSON.stringify(built.slice(0, told.length)), JSON.stringify(told))
 })
 
 const phone = { viewport: { width: 390, height: 740 }, hasTouch: true, reducedMotion: 'reduce' } as const
 
-/** In the page: each frame lets as much time pass as the page allows, so a minute of the tour takes seconds. */
+/** Runs in the browser. It advances each frame by the maximum time that the dashboard allows, so a minute of the tour takes seconds. */
 function hurry(): void {
   const request = requestAnimationFrame
   let aheadMs = 0
@@ -83,11 +88,11 @@ function hurry(): void {
     })
 }
 
-/** What the store's members say of themselves, as the ring names them. */
+/** Returns the labels of the store members in the Raft ring. */
 const membersOn = (page: Page): Promise<string[]> =>
   page.locator('.seat button').evaluateAll(all => all.map(({ ariaLabel }) => String(ariaLabel).replace(/:.*/, '')))
 
-t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
+t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
   const folder = pageFolder()
   const server = await serveFolder(folder, 0)
   const browser = await openChromium()
@@ -97,7 +102,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
   })
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
   const open = async (t: Test, link: string, at = address, options: BrowserContextOptions = {}) => {
-    // A context of its own: it remembers nothing of others. What is left open plays on.
+    // Each test gets its own context, so that no state is shared. It must be closed, because an open page keeps simulating.
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options })
     t.teardown(() => context.close())
     await context.addInitScript(hurry)
@@ -112,7 +117,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     return { page, faults, loaded }
   }
 
-  await t.test('it begins by itself, and loads under 350 kB before the first click, which brings the cluster', async t => {
+  await t.test('the tour starts with under 350 kB loaded, and the first click loads the cluster', async t => {
     const fetched: string[] = []
     const sockets = new Set<Socket>()
     server.on('request', ({ url = '', socket }) => {
@@ -123,18 +128,19 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     const offer = (name: string) => page.getByRole('region', { name: 'Tour' }).getByRole('button', { name })
     await Promise.all([offer('Cut its power').waitFor(), page.waitForTimeout(idleMs)])
     await page.waitForLoadState('networkidle')
-    const bytes = [...sockets].reduce((sum, { bytesWritten }) => sum + bytesWritten, 0) // With headers, and what workers fetch.
-    t.ok(bytes < 350_000, `${Math.round(bytes / 1000)} kB in ${fetched.length} requests`)
-    t.notOk(fetched.includes('/schemas.json'), 'the cluster is not among them')
+    // This includes headers and the requests of workers.
+    const bytes = [...sockets].reduce((sum, { bytesWritten }) => sum + bytesWritten, 0)
+    t.ok(bytes < 350_000, `the initial load is under 350 kB (${Math.round(bytes / 1000)} kB in ${fetched.length} requests)`)
+    t.notOk(fetched.includes('/schemas.json'), "the cluster's schemas are not loaded yet")
     await offer('Cut its power').click()
     await page.waitForFunction(() => location.hash.includes('deeds='))
     t.ok(fetched.includes('/schemas.json'))
     t.strictSame(faults, [])
   })
 
-  // A whole cluster takes half a minute: npm run test:long.
+  // A whole cluster takes half a minute, so it is tested only by `npm run test:long`.
   for (const workload of ['kv', ...(isLong ? ['kubernetes'] : [])])
-    await t.test(`seed 7 of ${workload} has the hash that it has in Node`, async t => {
+    await t.test(`seed 7 of ${workload} has the same trace hash as in Node`, async t => {
       const { page, faults } = await open(t, `#sim=${workload}:7`)
       await page.waitForFunction(() => document.documentElement.dataset.traceHash)
       const { traceHash } = (workload === 'kv' ? runStore : runCluster)(7, { workload, options: {} })
@@ -142,7 +148,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
       t.strictSame(faults, [])
     })
 
-  await t.test('the tour leads to an election and a split vote, and the link shows the same to somebody else', async t => {
+  await t.test('the tour shows an election and a split vote, and its link reproduces them in another session', async t => {
     const { page, faults } = await open(t, '')
     const offer = (name: string) => page.getByRole('region', { name: 'Tour' }).getByRole('button', { name })
     await offer('Cut its power').click()
@@ -154,9 +160,9 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.strictSame(await membersOn(page), ['control-0, down, term 1', 'control-1, candidate, term 2', 'control-2, candidate, term 2'])
     await offer('Continue').click()
     await offer('Restart control-0').waitFor()
-    t.match((await membersOn(page)).join('; '), /leader, term 3/, 'nobody ever leads term 2')
+    t.match((await membersOn(page)).join('; '), /leader, term 3/, 'the next leader is elected in term 3')
     await page.waitForFunction(() => /deeds=[\d.]+:kill:control-0:power:down,[\d.]+:timeout:.+&at=.+&span=/.test(location.hash))
-    // The address follows once a second.
+    // The URL is updated once a second.
     await page.waitForTimeout(1_500)
     const time = (of: typeof page) => of.locator('output').first().textContent()
     const stage = (of: typeof page) => of.getByRole('navigation', { name: 'Machines' }).textContent()
@@ -177,7 +183,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.strictSame([...faults, ...other.faults], [])
   })
 
-  await t.test('on a phone the tour stands below the ring; who skips it is not asked again', async t => {
+  await t.test('on a phone, the tour appears below the ring and does not reopen after being skipped', async t => {
     const { page, faults } = await open(t, '', address, phone)
     await page.getByRole('button', { name: 'Cut its power' }).waitFor()
     const [ring, tour] = [await page.locator('.ring').boundingBox(), await page.locator('.tour').boundingBox()]
@@ -191,7 +197,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.strictSame(faults, [])
   })
 
-  await t.test('on a phone without motion: a member is timed out, and a dropped vote leaves the candidate without a majority', async t => {
+  await t.test('on a phone with reduced motion, a user can force a timeout and drop the deciding vote', async t => {
     const { page, faults } = await open(t, '#seed=7&deeds=450:kill:control-0:power:down&at=550&view=raft', address, phone)
     const button = (name: string | RegExp) => page.getByRole('button', { name })
     const sentence = page.getByRole('region', { name: 'Steps' }).locator('[aria-live]')
@@ -201,7 +207,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
       await page.waitForFunction(text => document.querySelector('.raft-steps [aria-live]')?.textContent !== text, before)
       return String(await sentence.textContent())
     }
-    await page.waitForFunction(() => location.hash.includes('span=')) // Its moment is there.
+    await page.waitForFunction(() => location.hash.includes('span=')) // The run has reached the link's time.
     await button(/^control-1, follower, term 1: time out now/).tap()
     await button(/^control-1, timed out/).waitFor()
     await button('Play').focus()
@@ -209,7 +215,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     for (let steps = 0; steps < 40 && (await vote.count()) === 0; steps++) await step('ArrowRight')
     const said = await sentence.textContent()
     t.not(await step('ArrowLeft'), said)
-    t.equal(await step('ArrowRight'), said, 'a step back and one on lead to the same')
+    t.equal(await step('ArrowRight'), said, 'stepping back and forward returns to the same step')
     await vote.tap()
     await button(/“yes, you have my vote”, lost/).waitFor()
     t.match(await step('ArrowRight'), /control-1's timer expires again/)
@@ -219,7 +225,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.strictSame(faults, [])
   })
 
-  await t.test('a fault of the catalogue is injected with its options, and stands in the link', async t => {
+  await t.test('a fault from the catalogue is injected with its options and recorded in the link', async t => {
     const { page, faults } = await open(t, '#seed=7&at=100')
     await page
       .getByRole('navigation', { name: 'Machines' })
@@ -236,7 +242,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
 
   const onlyLong = { skip: unlessLong, timeout: 2 * timeout }
 
-  await t.test('a workload is scaled and restarted, a fault is listed and ended, and the link does it again', onlyLong, async t => {
+  await t.test('a user can scale and restart a workload and end a fault, and the link replays these actions', onlyLong, async t => {
     const { page, faults } = await open(t, '#seed=7&at=2000&view=objects')
     const press = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click()
     await press('Start with an example…')
@@ -252,7 +258,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     await page.getByLabel('Fault type').selectOption('terminate')
     await page.locator('[name=word]').fill('worker-1')
     await press('Inject')
-    await page.locator('.notice .bad').waitFor() // No cloud runs these nodes.
+    await page.locator('.notice .bad').waitFor() // The fault is rejected because these nodes have no cloud provider.
     await page.getByLabel('Fault type').selectOption('pause')
     await page.locator('[name=word]').fill('worker-1')
     await press('Inject')
@@ -266,7 +272,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.strictSame([...faults, ...other.faults], [])
   })
 
-  await t.test('an experiment has the verdict and the hash that it has in Node', onlyLong, async t => {
+  await t.test('an experiment has the same verdict and trace hash as in Node', onlyLong, async t => {
     const { page, faults } = await open(t, '#seed=7&at=100&view=experiments')
     const file = 'paused-leader.yaml'
     await page.getByLabel('Experiment', { exact: true }).selectOption(file)
@@ -282,7 +288,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.strictSame(faults, [])
   })
 
-  await t.test('a user’s system opens at the moment of its failure, and goes on otherwise from before it', async t => {
+  await t.test('a user’s system opens at its failure, and can be rewound and given a different fault', async t => {
     const file = exampleFile('lock')
     const { failure, link } = await failingRun(file)
     const own = await serveFolder(await systemPage(file, link), 0)
@@ -306,7 +312,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.strictSame(faults, [])
   })
 
-  await t.test('a link that cannot be opened says so', async t => {
+  await t.test('an unsupported link shows an error message', async t => {
     const { page } = await open(t, '#seed=7&colour=red')
     await page.getByText(/needs a newer version of kabuki/).waitFor()
     t.pass()

@@ -1,4 +1,4 @@
-// Built world: the script in which a cluster plays in browsers, run in a thread here, with what a browser's worker would give it.
+// Runs the playground's browser bundle in a Node worker thread that provides the globals of a web worker.
 
 import { Worker } from 'node:worker_threads'
 import type { Piece } from '../../../lib/dashboard/playground/index.js'
@@ -11,7 +11,7 @@ interface FromWorld {
   readonly reason?: string
 }
 
-/** The schemas are held back until the test lets them come, as by a slow network. */
+/** The script delays the schemas until the test releases them, to simulate a slow network. */
 const scope = `
   const { parentPort, workerData } = require('node:worker_threads')
   const allowed = new Promise(resolve => parentPort.on('message', data => (data === 'arrive' ? resolve() : undefined)))
@@ -23,7 +23,10 @@ const scope = `
     parentPort.postMessage({ type: 'loaded' })
   })`
 
-/** All that it tells until `untilUs`. The cluster's code is there after `lateBatches` batches; from then on time goes at its real pace. */
+/**
+ * Returns all records up to `untilUs`. The cluster's code finishes loading after `lateBatches` batches, and the run
+ * then continues at real speed.
+ */
 export async function playBuilt(piece: Piece, untilUs: number, lateBatches = 0): Promise<readonly TraceRecord[]> {
   const worker = new Worker(scope, { eval: true, workerData: new URL('../../../resources/page/world.js', import.meta.url).href })
   const told: TraceRecord[] = []

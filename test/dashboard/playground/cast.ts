@@ -1,4 +1,4 @@
-// The cast of the playground's tests: that of `kabuki sim`, in the shape that the page has.
+// Fixtures for the playground's tests. They use the actors of `kabuki sim` with the playground's cluster configuration.
 
 import { playgroundShape } from '../../../lib/dashboard/playground/index.js'
 import { cast as simulated } from '../../../lib/simulation/node/cluster-seed.js'

@@ -1,4 +1,4 @@
-// `kabuki playground`: served to this machine alone, or written as a folder; links and traces; where a browser is opened.
+// Tests how `kabuki playground` serves or exports the site, validates links and traces, and opens a browser.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ t.teardown(() => rmSync(directory, { recursive: true }))
 const trace = join(directory, 'a run #1.trace')
 writeFileSync(trace, '{"what":"trace"}\n')
 
-/** What the page at that address answers to somebody who says he came by `host`. */
+/** Sends a request, optionally with a different Host header, and returns the response's status and text. */
 const answerOf = (url: string, host?: string, method = 'GET') =>
   new Promise(resolve => {
     get(url, { method, ...(host === undefined ? {} : { headers: { host } }) }, async response => {
@@ -27,7 +27,7 @@ const answerOf = (url: string, host?: string, method = 'GET') =>
     })
   })
 
-t.test('it is served to this machine alone, until it is interrupted', async t => {
+t.test('the playground is served only to localhost, and exits cleanly on SIGINT', async t => {
   const child = spawn(process.execPath, [command, 'playground', trace, '--no-open', '-o', 'json'], { stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))
   let said = ''
@@ -49,7 +49,7 @@ t.test('it is served to this machine alone, until it is interrupted', async t =>
   t.equal(await ended, 0)
 })
 
-t.test('it is written as a folder, and again over an older one, but never among other files', async t => {
+t.test('the --out flag overwrites an earlier export, but rejects a folder with other files', async t => {
   const site = join(directory, 'site')
   for (const _ of [1, 2]) t.equal(playground('--out', site).status, 0)
   writeFileSync(join(site, 'part-OLD.js'), '')
@@ -66,7 +66,7 @@ t.test('it is written as a folder, and again over an older one, but never among 
   t.match(playground('--out', site), { status: 1, stderr: /contains thesis\.txt, which is not a playground file/ })
 })
 
-t.test('what cannot be shown is refused at once', async t => {
+t.test('invalid links and files are rejected immediately', async t => {
   const rows = [
     [['#seed=x'], /invalid: seed/],
     [['http://127.0.0.1:7500/#seed=7&colour=red'], /newer version of kabuki/],
@@ -79,7 +79,7 @@ t.test('what cannot be shown is refused at once', async t => {
   for (const [args, reason] of rows) t.match(playground(...args, '--no-open'), { status: 1, stderr: reason })
 })
 
-t.test('a browser is opened where somebody sits', async t => {
+t.test('a browser is opened only from an interactive terminal on a local desktop', async t => {
   const url = 'http://127.0.0.1:1/#seed=7&at=1'
   const rows = [
     [{ DISPLAY: ':0' }, 'linux', true, 'xdg-open'],
@@ -93,6 +93,6 @@ t.test('a browser is opened where somebody sits', async t => {
   for (const [environment, platform, isTerminal, program] of rows) {
     const found = browserOf(url, { environment, platform, isTerminal })
     t.equal(found?.[0], program)
-    if (found !== undefined) t.equal(found.at(-1), url, 'whole, and as one word')
+    if (found !== undefined) t.equal(found.at(-1), url, 'the URL is passed as a single argument')
   }
 })

@@ -1,4 +1,4 @@
-// Elections in the playground: the tour, a dropped vote and a forced timeout, judged by what the real stores then say to each other.
+// Tests the playground's election tour, dropped votes and forced timeouts by checking the messages that the store members exchange.
 
 import t from 'tap'
 import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
@@ -37,7 +37,7 @@ const textIn = (...span) =>
     .map(({ text }) => text)
     .join('\n')
 
-/** As the page does it: time runs to each stop, and the visitor accepts what is offered there. */
+/** Follows the tour as the dashboard does. It runs to each stop and accepts the action offered there. */
 function takeTour(seed) {
   const stops = []
   let run = play([], 0, seed)
@@ -58,7 +58,7 @@ function takeTour(seed) {
 }
 
 for (const seed of seeds)
-  t.test(`the tour of seed ${seed} ends in a real split vote, and chance ends that`, async t => {
+  t.test(`the tour with seed ${seed} causes a real split vote, which random timeouts resolve`, async t => {
     const { stops, chronicle, refusals } = takeTour(seed)
     t.strictSame(refusals, [])
     t.match(
@@ -78,7 +78,7 @@ for (const seed of seeds)
       split.map(({ from, text }) => [from, /\bvoteResponse[^;]*/.exec(text)[0]]).sort(),
       stops[3].about.map(from => [from, 'voteResponse term 2 granted false'])
     )
-    t.notOk(termsLed(chronicle).includes(2), 'nobody ever leads term 2')
+    t.notOk(termsLed(chronicle).includes(2), 'no leader is elected in term 2')
     t.match(ringAt(chronicle, stops[3].us), { headline: /^Split vote in term 2/ })
     t.ok(ringAt(chronicle, stops[3].us).messages.some(({ word }) => word === 'no, I voted for myself'))
     const { members } = ringAt(chronicle, stops[5].us)
@@ -94,20 +94,20 @@ for (const seed of seeds)
 const silence = { atUs: 450 * ms, deed: { action: 'kill', targets: ['control-0'], power: true, stayDown: true } }
 const usual = play([silence], 1200 * ms)
 
-t.test('a timer is set back by a heartbeat, and the member campaigns when it ends', async t => {
+t.test('a heartbeat resets the election timer, and a member campaigns when its timer expires', async t => {
   const { chronicle } = usual
   const timerOf = (address, us) => ringAt(chronicle, us).members.find(member => member.address === address).timer
   const beat = said(chronicle, /^heartbeat /, 400 * ms).find(({ to }) => to === c1)
   const leftOf = us => (timerOf(c1, us).untilUs - us) / (timerOf(c1, us).untilUs - timerOf(c1, us).sinceUs)
   t.ok(leftOf(beat.atUs - 1) < 0.75)
-  t.ok(leftOf(beat.atUs) > 0.88, 'full, but for the part of a tick that has passed')
-  t.equal(timerOf(c0, beat.atUs), undefined, 'a leader has none')
+  t.ok(leftOf(beat.atUs) > 0.88, 'the timer is full, except for the elapsed part of a tick')
+  t.equal(timerOf(c0, beat.atUs), undefined, 'a leader has no election timer')
   const [first] = said(chronicle, /^preVote /, silence.atUs)
   t.ok(Math.abs(timerOf(first.from, 500 * ms).untilUs - first.sentUs) <= 2)
   t.ok(timerOf(first.from === c1 ? c2 : c1, 500 * ms).untilUs > first.sentUs)
 })
 
-t.test('an election can be stepped through both ways, and each step says why', async t => {
+t.test('an election can be stepped through in both directions, with an explanation for each step', async t => {
   const { chronicle } = usual
   const span = [chronicle, 400 * ms, 1100 * ms]
   const steps = stepsIn(...span, 'message')
@@ -118,7 +118,7 @@ t.test('an election can be stepped through both ways, and each step says why', a
   )
   for (const step of steps) t.strictSame(stepAt(chronicle, step.atUs), step)
   const unseen = steps.filter(({ atUs, message }) => message && !ringAt(chronicle, atUs).messages.some(({ id }) => id === message))
-  t.strictSame(unseen, [], 'a message is in sight at its step')
+  t.strictSame(unseen, [], 'each message is visible at its step')
   const story =
     /heartbeat.*goes down.*expires with no message from control-0.*would vote.*starts term 2.*votes for.*2 of 3 votes.*commits it/s
   t.match(textIn(...span, 'message'), story)
@@ -128,7 +128,7 @@ t.test('an election can be stepped through both ways, and each step says why', a
   )
 })
 
-t.test('a dropped vote costs the term, and the link plays the same run', async t => {
+t.test('dropping a vote leaves the term without a leader, and the link replays the same run', async t => {
   const [vote] = said(usual.chronicle, /^voteResponse term 2 granted true/)
   const { atUs } = stepAt(usual.chronicle, vote.atUs - 1)
   const { drop } = ringAt(usual.chronicle, atUs).messages.find(({ id }) => id === vote.id)
@@ -148,7 +148,7 @@ t.test('a dropped vote costs the term, and the link plays the same run', async t
   t.equal(play(deeds, 1500 * ms).playground.hash, playground.hash)
 })
 
-t.test('who times out while the leader is well disturbs nobody; what has no timer is refused', async t => {
+t.test('a forced timeout does not disrupt a healthy leader, and is rejected for a member without a timer', async t => {
   const { playground, chronicle } = play([], 300 * ms)
   const rows = [
     [{ action: 'timeout', targets: [c1, c0] }, /control-0\/store is the leader/],
@@ -158,7 +158,11 @@ t.test('who times out while the leader is well disturbs nobody; what has no time
   for (const [action, text] of rows) t.match(playground.perform(action).value, { ok: false, text })
   t.hasStrict(playground.perform({ action: 'timeout', targets: [c1] }).value, { ok: true })
   playground.run(440 * ms)
-  t.equal(said(chronicle, /^preVote term 2/).filter(({ sentUs }) => sentUs < 301 * ms).length, 2, 'it asks both others at once')
+  t.equal(
+    said(chronicle, /^preVote term 2/).filter(({ sentUs }) => sentUs < 301 * ms).length,
+    2,
+    'the member sends pre-votes to both peers immediately'
+  )
   t.strictSame(said(chronicle, /VoteResponse|^vote/, 300 * ms), [])
   t.match(textIn(chronicle, 300 * ms, 310 * ms, 'election'), /control-2 does not respond to control-1: it heard from control-0/)
   t.hasStrict(ringAt(chronicle, 440 * ms).members, [
@@ -169,7 +173,7 @@ t.test('who times out while the leader is well disturbs nobody; what has no time
   t.match(playground.perform({ action: 'timeout', targets: [c2] }).value, { ok: false, text: /is paused/ })
 })
 
-t.test('a member that missed an entry is refused, and the reason is its log', async t => {
+t.test('a member that missed an entry is denied a vote because its log is shorter', async t => {
   const script = [
     { atUs: 500 * ms, deed: { action: 'cut', targets: ['control-0', 'control-1'] } },
     { ...silence, atUs: 600 * ms },
@@ -184,13 +188,13 @@ t.test('a member that missed an entry is refused, and the reason is its log', as
   t.match(ringAt(chronicle, 715 * ms).headline, /^control-2 is the leader of term 2: you forced it to time out/)
 })
 
-t.test('being looked at changes nothing', async t => {
+t.test('recording a run does not change its trace hash', async t => {
   const { world } = new SimulatedCluster({ cast, seed: 7 })
   world.run(400)
   t.equal(play([], 400 * ms).playground.hash, world.trace.hash)
 })
 
-t.test('the cluster plays ahead as far as it is asked to, and stands', async t => {
+t.test('the player fast-forwards to the requested time and then pauses', async t => {
   const reached = []
   const audience = { batch: (_records, nowUs) => reached.push(nowUs), paced() {}, told() {}, did() {}, answered() {} }
   const conductor = new Conductor(playgroundsOf(cast), { seed: 7, deeds: [] }, audience)

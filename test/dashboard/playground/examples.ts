@@ -1,4 +1,4 @@
-// The examples of `kabuki/actors`, for the playground's tests: each with its first failing run, as `kabuki sim` finds it.
+// Loads an example of `kabuki/actors` for the playground's tests, and finds its first failing run as `kabuki sim` does.
 
 import { fileURLToPath } from 'node:url'
 import { supervisorOf } from '../../../actors/supervisor.js'

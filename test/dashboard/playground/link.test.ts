@@ -1,4 +1,4 @@
-// Links: what they say comes back, whatever was written; damaged ones, and those of a later kabuki, are refused with a sentence.
+// Tests that playground links round-trip, and that invalid links and links from a newer version are rejected with an explanation.
 
 import t from 'tap'
 import { linkText, readLink } from '../../../lib/dashboard/playground/index.js'
@@ -96,18 +96,18 @@ const links = [
   }
 ]
 
-t.test('what a link says comes back', async t => {
+t.test('formatting and parsing a link returns the original run', async t => {
   for (const { text, link } of links) {
     t.equal(linkText(link), text)
     t.strictSame(readLink(`#${text}`), link, text)
   }
   const written = { seed: 7, deeds: [at(1, { action: 'apply', text: nasty })] }
-  t.strictSame(readLink(linkText(written)), written, 'any text')
-  t.match(linkText(written), /^[\x21-\x7e]+$/, 'in signs that every program leaves alone')
-  t.strictSame(readLink(''), { seed: 7, deeds: [] }, 'no link: what everybody sees first')
+  t.strictSame(readLink(linkText(written)), written, 'arbitrary text round-trips')
+  t.match(linkText(written), /^[\x21-\x7e]+$/, 'a link contains only printable ASCII characters')
+  t.strictSame(readLink(''), { seed: 7, deeds: [] }, 'an empty link selects the default seed')
 })
 
-t.test('one that cannot be opened is refused with what to do', async t => {
+t.test('an invalid link is rejected with a specific error message', async t => {
   const rows = [
     ['seed=x', /invalid: seed must be a whole number/],
     ['seed=4294967296', /invalid: seed/],
@@ -144,7 +144,7 @@ t.test('one that cannot be opened is refused with what to do', async t => {
   }
 })
 
-t.test('what is too much for a link has none', async t => {
+t.test('no link is produced for a run that exceeds the limits', async t => {
   const deeds = Array.from({ length: 201 }, () => at(1000, { action: 'heal', targets: [], all: true }))
   t.equal(linkText({ seed: 7, deeds }), undefined)
   t.equal(linkText({ seed: 7, deeds: [at(1, { action: 'apply', text: 'é'.repeat(5_000) })] }), undefined)

@@ -1,4 +1,4 @@
-// The playground: the same seed and deeds give the same records; going back and on gives what a run without it gives.
+// Tests that the playground is deterministic for a given seed and actions, and that a rewound run equals one that was never rewound.
 
 import t from 'tap'
 import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
@@ -10,7 +10,7 @@ const second = 1_000_000
 const tenth = second / 10
 const upUs = 2 * second
 
-/** Plays, and keeps what is told. */
+/** Creates a playground and collects its records and rejections. */
 function newPlayground(script = [], seed = 7) {
   const chronicle = new Chronicle()
   const records = []
@@ -34,7 +34,7 @@ const readyPods = chronicle =>
     .filter(pod => pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
 const leadersOf = records => records.filter(({ what, event }) => what === 'note' && event === 'became leader').map(({ address }) => address)
 
-t.test('a person plays: objects are applied, a leader is killed and another is elected, objects are deleted', async t => {
+t.test('a user can apply objects, kill the leader to cause an election, and delete objects', async t => {
   const { playground, chronicle, records } = newPlayground()
   playground.run(upUs)
   t.strictSame(answerOf(playground, playground.perform({ action: 'apply', text: web })), { ok: true, text: 'Deployment web was applied.' })
@@ -45,7 +45,7 @@ t.test('a person plays: objects are applied, a leader is killed and another is e
   const killed = playground.perform({ action: 'kill', targets: [first], power: true })
   t.match(killed.value, { ok: true, text: /restarts in 1 s/ })
   playground.run(playground.nowUs + 3 * second)
-  t.equal(leadersOf(records).length, 2, 'another leads')
+  t.equal(leadersOf(records).length, 2, 'a new leader is elected')
   t.not(leadersOf(records)[1], first)
   t.hasStrict(
     records.filter(({ what }) => what === 'deed').map(({ text, isHarm }) => [text, isHarm]),
@@ -53,19 +53,19 @@ t.test('a person plays: objects are applied, a leader is killed and another is e
       ['You apply objects', false],
       [`You cut the power of ${first}`, true]
     ],
-    'each deed is told once, in its own words'
+    'each action is recorded once with its description'
   )
 
   t.hasStrict(answerOf(playground, playground.perform({ action: 'remove', key: 'deployments/default/web' })), { ok: true })
   playground.run(playground.nowUs + 40 * second)
-  t.strictSame(readyPods(chronicle), [], 'what it owned is gone')
+  t.strictSame(readyPods(chronicle), [], "the Deployment's pods are deleted")
   t.match(playground.perform({ action: 'remove', key: 'deployments/default/web' }).value, {
     ok: false,
     text: /deployments\/default\/web no longer exists/
   })
 })
 
-t.test('a machine that loses its power comes back; one that is to stay down waits', async t => {
+t.test('a machine restarts after a power loss, but waits to be resumed if stayDown is set', async t => {
   const { playground, chronicle } = newPlayground()
   const stateOf = address => chronicle.actorAt(address, chronicle.untilUs)?.state
   playground.run(upUs)
@@ -83,11 +83,11 @@ t.test('a machine that loses its power comes back; one that is to stay down wait
     t.equal(stateOf(actor), 'down', `${target} stays down`)
     playground.perform({ action: 'resume', targets: [target] })
     playground.run(playground.nowUs + 3 * second)
-    t.equal(stateOf(actor), 'running', `${target} is back`)
+    t.equal(stateOf(actor), 'running', `${target} is running again`)
   }
 })
 
-t.test('nobody hears from what has no power: the others elect when their time is up', async t => {
+t.test('a leader that loses power goes silent, and is replaced only after an election timeout', async t => {
   for (const part of ['machine', 'thread']) {
     const { playground, records } = newPlayground()
     playground.run(upUs)
@@ -100,13 +100,13 @@ t.test('nobody hears from what has no power: the others elect when their time is
     t.strictSame(
       said.filter(({ to }) => to !== `root/${machine}`),
       [],
-      `only its supervisor hears of the ${part}`
+      `only the supervisor is notified that the ${part} is down`
     )
     t.ok(records.findLast(({ event }) => event === 'became leader').atUs > upUs + 0.2 * second)
   }
 })
 
-t.test('a controller that is to stay down does, also when its manager starts again', async t => {
+t.test('a controller killed with stayDown stays down when the controller manager restarts', async t => {
   const { playground, chronicle } = newPlayground()
   const target = 'control-0/deployment-controller'
   const after = deed => {
@@ -129,7 +129,7 @@ t.test('a controller that is to stay down does, also when its manager starts aga
   }
 })
 
-t.test('machines are cut off, slowed and healed', async t => {
+t.test('machines can be partitioned, slowed down and healed', async t => {
   const { playground, chronicle } = newPlayground()
   playground.run(upUs)
   playground.perform({ action: 'cut', targets: ['worker-1', 'control-0'] })
@@ -143,7 +143,7 @@ t.test('machines are cut off, slowed and healed', async t => {
   t.equal(chronicle.actorAt('control-1/store', upUs)?.state, 'running')
 })
 
-t.test('a fault on a role waits for the election, is told before what comes of it, and ends in virtual time', async t => {
+t.test('a fault on a role waits for the election, is recorded before its effects, and expires in virtual time', async t => {
   const { playground, chronicle, records } = newPlayground()
   t.hasStrict(answerOf(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
   playground.run(playground.nowUs + 0.9 * second)
@@ -161,7 +161,7 @@ t.test('a fault on a role waits for the election, is told before what comes of i
   t.hasStrict(records.slice(from), [{ what: 'deed' }, { what: 'actor', state: 'paused' }])
 })
 
-t.test('what cannot be done is refused, and is not told as done', async t => {
+t.test('an invalid action is rejected and not recorded', async t => {
   const { playground, records } = newPlayground()
   playground.run(upUs)
   const rows = [
@@ -183,7 +183,7 @@ const script = [
   { atUs: 4 * second, deed: { action: 'heal', targets: [], all: true } }
 ]
 
-t.test('the same seed and deeds give the same records, however often it stops on the way', async t => {
+t.test('the same seed and actions give the same records, however often the run pauses', async t => {
   const once = newPlayground(script)
   once.playground.run(8 * second)
   const again = newPlayground(script)
@@ -196,7 +196,7 @@ t.test('the same seed and deeds give the same records, however often it stops on
   t.not(other.playground.hash, once.playground.hash)
 })
 
-t.test('a deed waits for words, and the same at the time when they were said gives the same run', async t => {
+t.test('an action with a word cue gives the same run as that action at the time of the match', async t => {
   const kill = { action: 'kill', targets: ['control-0/scheduler'] }
   const words = 'scheduler POST bind'
   const planned = [
@@ -215,29 +215,29 @@ t.test('a deed waits for words, and the same at the time when they were said giv
     while (again.playground.nowUs < upUs + tenth) again.playground.run(Math.min(upUs + tenth, again.playground.nowUs + 777))
     t.equal(again.playground.hash, once.playground.hash)
   }
-  t.notOk(once.playground.reach({ words: 'became leader' }, 5 * second), 'the script comes first')
+  t.notOk(once.playground.reach({ words: 'became leader' }, 5 * second), 'a cue is not matched before the script has finished')
   once.playground.run(70 * second)
   t.match(once.refusals, [/no message or event matched “no such thing” within 60 s/])
   t.equal(deeds.length, 2)
 })
 
-t.test('what is done has a limit', async t => {
+t.test('a run is limited to 1000 actions', async t => {
   const { playground } = newPlayground()
   for (let deeds = 0; deeds < 1000; deeds++) playground.perform({ action: 'heal', targets: [], all: true })
   t.match(playground.perform({ action: 'heal', targets: [], all: true }).value, { ok: false, text: /limited to 1000 actions/ })
   t.equal(playground.deeds.length, 1000)
 })
 
-t.test('a script with something that cannot be done says so and goes on', async t => {
+t.test('a script reports an invalid action and continues', async t => {
   const { playground, refusals } = newPlayground([{ atUs: second, deed: { action: 'kill', targets: ['moon'] } }, ...script])
   playground.run(upUs + 1)
   t.match(refusals, [/moon/])
   t.equal(playground.deeds.length, 1)
 })
 
-// The conductor --------------------------------------------------------------------------------------
+// The player
 
-/** Somebody who takes everything in at once, and knows it by moment. */
+/** Creates a player whose listener adds each batch to a history and acknowledges it immediately. */
 function newShow(piece) {
   const show = { chronicle: new Chronicle(), answers: new Map(), speeds: [], told: [], deeds: [], longest: 0 }
   const audience = {
@@ -269,7 +269,7 @@ const contentOf = (chronicle, us) => ({
   network: chronicle.networkAt(us)
 })
 
-t.test('it goes back and on from there, as if what came later had never been', async t => {
+t.test('a rewound run continues as if the discarded part had never happened', async t => {
   const show = newShow({ seed: 7, deeds: script.slice(0, 2), at: { atUs: 5 * second } })
   t.ok(show.until(() => show.conductor.nowUs >= 5 * second))
   const us = 3 * second
@@ -286,7 +286,7 @@ t.test('it goes back and on from there, as if what came later had never been', a
   t.strictSame(contentOf(show.chronicle, 6 * second), contentOf(fresh.chronicle, 6 * second))
 })
 
-t.test('it advises no command, since none reaches it', async t => {
+t.test('action results in the playground do not suggest CLI commands', async t => {
   const show = newShow({ seed: 7, deeds: [], at: { atUs: tenth } })
   show.conductor.perform(1, { action: 'lose', targets: ['worker-1'] })
   show.conductor.perform(2, { action: 'kill', targets: ['worker-7'] })
@@ -295,17 +295,17 @@ t.test('it advises no command, since none reaches it', async t => {
   t.match(show.answers.get(2).text, /the nearest are [^`]+$/)
 })
 
-t.test('it begins with an election in slow motion; who causes one sees it so too', async t => {
+t.test('the first election and elections caused by the user play in slow motion', async t => {
   const show = newShow({ seed: 7, deeds: [] })
   t.ok(show.until(() => show.speeds.length > 0))
-  t.ok(show.speeds[0] < 0.01, 'slow')
+  t.ok(show.speeds[0] < 0.01, 'playback starts slowly')
   t.strictSame(
     show.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).filter(({ event }) => event === 'became leader'),
     [],
-    'nobody leads yet'
+    'there is no leader yet'
   )
   t.ok(show.until(() => show.speeds.length === 3))
-  t.strictSame([...show.speeds].sort(), show.speeds, 'faster and faster')
+  t.strictSame([...show.speeds].sort(), show.speeds, 'the speed increases at each change')
   const [usual] = show.speeds.slice(-1)
   const { address } = show.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).find(({ event }) => event === 'became leader')
   show.conductor.perform(1, { action: 'kill', targets: [address] })
@@ -314,18 +314,18 @@ t.test('it begins with an election in slow motion; who causes one sees it so too
   t.equal(show.speeds[4], usual)
 })
 
-t.test('who stops in the opening goes on with it; who chooses a pace keeps it', async t => {
+t.test('pausing keeps the automatic speed changes, and choosing a speed disables them', async t => {
   const show = newShow({ seed: 7, deeds: [] })
   t.ok(show.until(() => show.speeds.length > 0))
   const [first] = show.speeds
   show.conductor.setSpeed(0)
   const { nowUs } = show.conductor
   show.until(() => false, 100)
-  t.equal(show.conductor.nowUs, nowUs, 'time stands')
+  t.equal(show.conductor.nowUs, nowUs, 'time does not advance while paused')
   show.conductor.setSpeed(first)
   t.ok(
     show.until(() => show.speeds.length > 1),
-    'it goes on, and becomes faster by itself'
+    'playback speeds up automatically after resuming'
   )
   show.conductor.setSpeed(1)
   const told = show.speeds.length
@@ -333,7 +333,7 @@ t.test('who stops in the opening goes on with it; who chooses a pace keeps it', 
   t.equal(show.speeds.length, told)
 })
 
-t.test('the moment that a link names is reached, also if nothing happens right before it', async t => {
+t.test('the player reaches the time in a link even if nothing happens just before it', async t => {
   for (const atMs of [1_000, 1_020, 1_045, 1_061, 1_080]) {
     const show = newShow({ seed: 7, deeds: [], at: { atUs: atMs * 1000 } })
     for (let turns = 0; turns < 100; turns++) show.conductor.advance(16, () => true) // One step at a time.
@@ -341,7 +341,7 @@ t.test('the moment that a link names is reached, also if nothing happens right b
   }
 })
 
-t.test('a page that takes nothing in has a cluster that waits', async t => {
+t.test('the simulation waits while the listener does not acknowledge batches', async t => {
   const batches = []
   const silent = { batch: records => batches.push(records), paced() {}, told() {}, did() {}, answered() {} }
   const conductor = new Conductor(playgroundsOf(cast), { seed: 7, deeds: [], at: { atUs: 20 * second } }, silent)

@@ -1,4 +1,5 @@
-// A user's system in the playground: a link of `kabuki sim` is that run, and the page's views tell of it in its own words.
+// Tests a user's system in the playground. A link from `kabuki sim` must reproduce that run, and the views must show
+// the system's own facts and logs.
 
 import t from 'tap'
 import { supervisorOf } from '../../../actors/supervisor.js'
@@ -9,7 +10,7 @@ import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import { exampleFile, failingRun } from './examples.js'
 
 for (const name of ['lock', 'failover'])
-  t.test(`the link of ${name} has the same failure at its moment, and none before`, async t => {
+  t.test(`the link for the ${name} example reproduces its failure at the same time, and no earlier`, async t => {
     const { system, failure, link } = await failingRun(exampleFile(name))
     const { seed, deeds: script } = readLink(link) as PlaygroundLink
     const chronicle = new Chronicle()
@@ -20,7 +21,7 @@ for (const name of ['lock', 'failover'])
     t.match(playground.perform({ action: 'apply', text: 'kind: Pod' }).value, { ok: false, text: /needs Kubernetes/ })
   })
 
-t.test('actors that are named like ours are still the user’s', async t => {
+t.test('a user’s actor with the name of a built-in component is still shown as a user’s actor', async t => {
   const own = { what: 'actor', address: 'client/store', actor: 'own:client/store', thread: '', state: 'running', reason: '' } as const
   const records: TraceRecord[] = [
     { ...own, atUs: 1, facts: { role: 'leader', count: 1 } },

@@ -1,4 +1,4 @@
-// The aftermath of a fault: its four times, and what is said when one of them never comes.
+// Tests the four milestones in a fault's impact report, and the text for milestones that are never reached.
 
 import t from 'tap'
 import { milestoneLines, verdictLines } from '../../../bin/format/story.js'
@@ -32,7 +32,7 @@ const back = store(faultUs + 300 * ms, 'a', 'follower', 'b')
 const written = { isConcerned: true, atUs: faultUs + 9 * ms }
 const rejected = { isConcerned: true, failure: 'connection refused' }
 
-/** `endUs` null: the fault is in force. */
+/** Pass null as `endUs` for a fault that is still active. */
 function accountOf(
   records: readonly TraceRecord[],
   endUs: number | null = faultUs,
@@ -46,13 +46,13 @@ function accountOf(
 
 const told = (account: FaultAccount, inForce: string[] = []): string[] => [...milestoneLines(account), ...verdictLines(account, inForce)]
 
-t.test('a leader is killed and comes back', async t => {
+t.test('all four milestones are reported when a leader is killed and restarts', async t => {
   const account = accountOf([...election, wrote(faultUs + ms / 2), wrote(faultUs + 9 * ms), back])
   t.strictSame(told(account), ['noticed after 2 ms', 'new leader after 6 ms: b/store', 'first write after 9 ms', 'recovered after 300 ms'])
   t.ok(isSettled(account))
 })
 
-t.test('what never happens is said so', async t => {
+t.test('the report names each milestone that was not reached', async t => {
   const account = accountOf(election.slice(0, 1), null, kill, rejected)
   t.strictSame(told(account, ['kill-1']), [
     'not noticed: there was no election, and no node or workload was marked',
@@ -65,27 +65,27 @@ t.test('what never happens is said so', async t => {
   t.notOk(isSettled(account))
 })
 
-t.test('all is well only from the last problem on, and not before the fault has ended', async t => {
+t.test('recovery is dated after both the last problem and the end of the fault', async t => {
   t.equal(accountOf([...election, back, web(faultUs + 900 * ms, 0), web(faultUs + 950 * ms, 1)]).wellUs, faultUs + 950 * ms)
   t.equal(accountOf([], faultUs + 700 * ms).wellUs, faultUs + 700 * ms)
   t.equal(accountOf([], null).wellUs, undefined)
 })
 
-t.test('what was wrong before is waited for only by whoever heals', async t => {
+t.test('existing problems delay recovery after a heal, but not after a fault', async t => {
   const records = [web(9, 0), ...election, back]
   const lines = ['recovered after 300 ms', 'problems that began before the fault:', '  StatefulSet web: 0 of 1 ready']
   t.strictSame(verdictLines(accountOf(records), []), lines)
   t.equal(accountOf(records, faultUs, { ...kill, deed: 'heal', isHarm: false }).wellUs, undefined)
 })
 
-t.test('all is not well before a write through the API succeeds, whatever the store acknowledges', async t => {
+t.test('recovery requires a successful write through the API, not only one to the store', async t => {
   const records = [...election, wrote(faultUs + 9 * ms), back]
   t.equal(accountOf(records, faultUs, kill, rejected).wellUs, undefined)
   const late = accountOf(records, faultUs, kill, { ...rejected, atUs: faultUs + 800 * ms })
   t.strictSame(told(late).slice(2), ['first write after 800 ms', 'recovered after 800 ms'])
 })
 
-t.test('lines that cannot apply to a fault are left out', async t => {
+t.test('the report omits milestones that do not apply to the fault', async t => {
   const linesOf = (target: string, isConcerned: boolean): string[] =>
     milestoneLines(accountOf([web(faultUs + 20 * ms, 0)], null, { ...kill, targets: target.split(' ') }, { ...written, isConcerned }))
   t.strictSame(linesOf('a/apiserver', true), ['first write after 9 ms'])
@@ -95,7 +95,7 @@ t.test('lines that cannot apply to a fault are left out', async t => {
   t.strictSame(linesOf('pod/default/web-0', false), ['noticed after 20 ms'])
 })
 
-t.test('a stream that lags gives no verdict on what it has not seen', async t => {
+t.test('recovery is not reported while the stream lags behind the fault', async t => {
   const aftermath = new Aftermath()
   aftermath.add([...before, kill, message(faultUs + 5_000 * ms, {})])
   t.equal(aftermath.accountOf(kill, faultUs, { isConcerned: false }, faultUs - ms).wellUs, undefined)

@@ -1,11 +1,11 @@
-// What logs and terminals show: the containers of a pod, the lines of a log, and how a shell ended.
+// Tests the models of the log and terminal panes: a pod's containers, log lines and shell exit messages.
 
 import t from 'tap'
 import { containersOf, LogLines, logLinesMax, refusalIn, shellEndIn } from '../../../lib/dashboard/views/index.js'
 import { logLengthMax, logLineLengthMax } from '../../../lib/dashboard/views/objects/log-lines.js'
 import { conclusionOf } from '../../../lib/io/http/index.js'
 
-t.test('the containers of a pod, the default one first', async t => {
+t.test('the containers of a pod are listed with their state, the default container first', async t => {
   const crashing = { name: 'app', restartCount: 2, state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: {} } }
   const containers = containersOf({
     apiVersion: 'v1',
@@ -28,7 +28,7 @@ t.test('the containers of a pod, the default one first', async t => {
   )
 })
 
-/** Each answer is the run that the pod's status names, and its pieces. */
+/** Each response consists of the container run from the pod's status, followed by the chunks of text. */
 function linesOf(...answers: readonly (readonly [run: string, ...pieces: string[]])[]): string[] {
   const log = new LogLines()
   for (const [run, ...pieces] of answers) {
@@ -39,14 +39,26 @@ function linesOf(...answers: readonly (readonly [run: string, ...pieces: string[
   return log.lines.map(({ text }) => text)
 }
 
-t.test('the lines of a log', async t => {
+t.test('log lines are assembled from overlapping responses without duplicates', async t => {
   const again = 'The container restarted.'
-  t.strictSame(linesOf(['a', '1 o', 'ne\r\n2 \n3 \u001b[1;31mlast\u001b[0m']), ['one', '', 'last'], 'pieces, colours, no last newline')
-  t.strictSame(linesOf(['a', '1 x\n2 y\n'], ['a', '0 w\n1 x\n2 y\n2 y\n3 z\n']), ['x', 'y', 'y', 'z'], 'after an interruption')
-  t.strictSame(linesOf(['a', '5 x\n4 y\n']), ['x', 'y'], 'a clock that is set back')
-  t.strictSame(linesOf(['a', '5 x\n'], ['b', '1 x\n']), ['x', again, 'x'], 'also before a restart')
-  t.strictSame(linesOf(['a', '1 x\n'], ['b', '1 x\n'], ['c', '2 y\n']), ['x', again, 'y'], 'a status that was behind')
-  t.strictSame(linesOf(['a', '1 x\n'], ['a', '2 y\n'], ['b', '2 y\n3 z\n']), ['x', again, 'y', 'z'], 'and does not know of the restart')
+  t.strictSame(
+    linesOf(['a', '1 o', 'ne\r\n2 \n3 \u001b[1;31mlast\u001b[0m']),
+    ['one', '', 'last'],
+    'chunks are joined, colours are removed, and the last line needs no newline'
+  )
+  t.strictSame(
+    linesOf(['a', '1 x\n2 y\n'], ['a', '0 w\n1 x\n2 y\n2 y\n3 z\n']),
+    ['x', 'y', 'y', 'z'],
+    'repeated lines are skipped after an interruption'
+  )
+  t.strictSame(linesOf(['a', '5 x\n4 y\n']), ['x', 'y'], 'lines are kept if the clock is set back')
+  t.strictSame(linesOf(['a', '5 x\n'], ['b', '1 x\n']), ['x', again, 'x'], 'lines are kept if the clock is set back across a restart')
+  t.strictSame(linesOf(['a', '1 x\n'], ['b', '1 x\n'], ['c', '2 y\n']), ['x', again, 'y'], 'a stale pod status does not duplicate lines')
+  t.strictSame(
+    linesOf(['a', '1 x\n'], ['a', '2 y\n'], ['b', '2 y\n3 z\n']),
+    ['x', again, 'y', 'z'],
+    'a restart is detected before the pod status shows it'
+  )
   const log = new LogLines()
   for (const text of ['1 x\n2 unfinish', '9 y\n']) {
     log.begin('a')
@@ -55,11 +67,11 @@ t.test('the lines of a log', async t => {
   t.strictSame(
     log.lines.map(({ text }) => text),
     ['x', 'Some lines are missing.', 'y'],
-    'after a long interruption'
+    'a note marks missing lines after a long interruption'
   )
 })
 
-t.test('a log is bounded', async t => {
+t.test('a log is limited in line count, line length and total size', async t => {
   const many = linesOf(['a', Array.from({ length: 3 * logLinesMax }, (_, n) => `1 ${n}\n`).join('')])
   t.strictSame([many.length, many.at(-1)], [logLinesMax, String(3 * logLinesMax - 1)])
   const long = 'x'.repeat(logLineLengthMax)
@@ -67,7 +79,7 @@ t.test('a log is bounded', async t => {
   t.equal(linesOf(['a', `1 ${long}\n`.repeat(100)]).join('').length, logLengthMax)
 })
 
-t.test('how a shell ended', async t => {
+t.test('a shell exit is described by its exit code or error', async t => {
   const said = (end: number | string) => shellEndIn(JSON.stringify(conclusionOf(end).status), { namespace: 'n', pod: 'p', container: 'c' })
   t.equal(said(0), 'The shell exited with code 0.')
   t.equal(said(137), 'The shell exited with code 137.')

@@ -1,4 +1,4 @@
-// Diagram: which messages are wanted, what is drawn of them, how actors were, and where the times stand.
+// Tests the message diagram's filters, arrows, actor states and time ticks.
 
 import t from 'tap'
 import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
@@ -22,7 +22,7 @@ import { message, raft, store } from './talk.js'
 const all = new Set(topics)
 const alone = key => ({ key, machine: key.split('/')[0], actors: [key] })
 
-t.test('a message is of one topic', async t => {
+t.test('each message is assigned one topic', async t => {
   const cases = [
     [raft('a/store', 'b/store', 'preVote term 2 lastIndex 0 lastTerm 0'), 'vote'],
     [raft('a/store', 'b/store', 'heartbeat term 1 commit 3 round 1'), 'log'],
@@ -38,7 +38,7 @@ t.test('a message is of one topic', async t => {
   for (const [one, topic] of cases) t.equal(topicOf(one), topic, `${one.kind} ${one.text}`)
 })
 
-t.test('what is wanted: topic, words and who takes part; never what somebody says to itself', async t => {
+t.test('the filter matches by topic, search terms and participant, and excludes messages within an actor', async t => {
   const get = message('worker-1/kubelet', 'control-0/apiserver', { text: 'GET /api/v1/nodes' })
   const cases = [
     [{}, true],
@@ -55,7 +55,7 @@ t.test('what is wanted: topic, words and who takes part; never what somebody say
   t.equal(wisher({ topics: all, text: '' })(message('a/store', 'a/store:disk')), false)
 })
 
-t.test('who takes part: who speaks or hears, and the few that die', async t => {
+t.test('the participants are the senders, the receivers and up to three actors that died', async t => {
   const gone = message('a/x', 'c/z', { kind: 'down', type: '' })
   const parties = messages => [...talkIn(messages, 0, messages.length, () => true).keys()]
   t.strictSame(parties([message('a/x', 'b/y:disk'), gone]), ['a/x', 'b/y'])
@@ -68,10 +68,10 @@ t.test('who takes part: who speaks or hears, and the few that die', async t => {
   ])
   t.strictSame(struckIn(chronicle, { fromUs: 50, toUs: 300 }), ['a/store'])
   t.strictSame(struckIn(chronicle, { fromUs: 150, toUs: 300 }), [])
-  t.strictSame(struckIn(chronicle, { fromUs: 400, toUs: 600 }), [], 'too many')
+  t.strictSame(struckIn(chronicle, { fromUs: 400, toUs: 600 }), [], 'no actors are added if too many died')
 })
 
-t.test('arrows go from line to line; who has none of its own belongs to its machine, or to the others', async t => {
+t.test('an actor without its own lane uses the lane of its machine, or else the shared lane', async t => {
   const lanes = [alone('a/one'), { key: 'b', machine: 'b', actors: ['b/x', 'b/y'] }, { key: 'others', machine: 'others', actors: [] }]
   const messages = [message('a/one', 'b/z'), message('b/x', 'b/y'), message('c/far', 'a/one'), message('c/far', 'd/far')]
   t.hasStrict(arrowsOf(messages, placesOf(lanes)), [
@@ -80,7 +80,7 @@ t.test('arrows go from line to line; who has none of its own belongs to its mach
   ])
 })
 
-t.test('too many to be arrows: one stroke for each column, pair of lines and topic, with their number', async t => {
+t.test('dense messages are aggregated by column, pair of lanes and topic', async t => {
   const places = placesOf([alone('a/one'), alone('b/two')])
   const messages = [0, 10, 20, 1000, 1010].flatMap(sentUs => [message('a/one', 'b/two', { sentUs }), message('b/two', 'a/one', { sentUs })])
   const strokes = strokesOf(arrowsOf(messages, places), 0, 500)
@@ -90,7 +90,7 @@ t.test('too many to be arrows: one stroke for each column, pair of lines and top
   ])
 })
 
-t.test('a line tells how its actor was, within what is seen', async t => {
+t.test('a lane shows the states of its actor within the visible time span', async t => {
   const states = [
     store('a/store', 100),
     store('a/store', 200, { role: 'leader' }),
@@ -104,10 +104,10 @@ t.test('a line tells how its actor was, within what is seen', async t => {
     ['down', 300, 400]
   ])
   t.strictSame(look(210, 260), [['leads', 210, 260]])
-  t.strictSame(look(0, 50), [], 'it was not there yet')
+  t.strictSame(look(0, 50), [], 'an actor has no state before it starts')
 })
 
-t.test('where messages are missing', async t => {
+t.test('only the gaps that overlap the time span are returned', async t => {
   const gaps = [100, 300, 500].map(atUs => ({ what: 'gap', atUs, sinceUs: atUs - 50, messages: 9 }))
   const ends = (fromUs, toUs) => gapsIn(gaps, { fromUs, toUs }).map(({ atUs }) => atUs)
   t.strictSame(ends(0, 1000), [100, 300, 500])
@@ -115,22 +115,22 @@ t.test('where messages are missing', async t => {
   t.strictSame(ends(310, 440), [])
 })
 
-t.test('times are round, few enough, and told apart', async t => {
+t.test('ticks fall on round times, are limited in number and have distinct labels', async t => {
   t.strictSame(ticksIn({ fromUs: 0, toUs: 10_000_000 }, 5), [0, 2_000_000, 4_000_000, 6_000_000, 8_000_000, 10_000_000])
   for (const span of [1_000, 16_000, 470_000, 60_000_000]) {
     const ticks = ticksIn({ fromUs: 12_345_678, toUs: 12_345_678 + span }, 7)
-    t.ok(ticks.length > 1 && ticks.length <= 8, `${ticks.length} in ${span}`)
+    t.ok(ticks.length > 1 && ticks.length <= 8, `a span of ${span} µs has 2 to 8 ticks (got ${ticks.length})`)
     t.equal(new Set(ticks.map(us => tickText(us, ticks))).size, ticks.length)
   }
   const late = [2_383_000_000, 2_383_500_000]
   t.strictSame(
     late.map(us => tickText(us, late)),
     ['39:43.0', '39:43.5'],
-    'as the moment looked at is written'
+    'ticks use the same format as the displayed time'
   )
 })
 
-t.test('times of day are round on the clock, and begin anew at midnight', async t => {
+t.test('time-of-day ticks fall on round clock times and wrap at midnight', async t => {
   const originUs = Date.UTC(2026, 0, 1, 23, 59, 58, 300) * 1000
   const ticks = ticksIn({ fromUs: 0, toUs: 3_000_000 }, 3, originUs)
   t.strictSame(

@@ -1,4 +1,4 @@
-// Elections: who said no, and why; who said nothing, and why; from messages made by hand.
+// Tests the explanations for denied and unanswered vote requests, using handwritten messages.
 
 import t from 'tap'
 import { campaignsIn } from '../../../lib/dashboard/views/index.js'
@@ -7,7 +7,7 @@ import { chronicleOf, raft, store } from './talk.js'
 const [a, b, c] = ['c0/store', 'c1/store', 'c2/store']
 const second = 1_000_000
 
-/** It asks two others; they answer with those texts, if at all. */
+/** Builds the vote requests from member `a` to its two peers, and a response for each text provided. */
 function asked(type, term, answers, more = {}) {
   const sentUs = more.sentUs ?? second
   const questions = [b, c].map(to => raft(a, to, `${type} term ${term} lastIndex 9 lastTerm 1`, { sentUs, ...more }))
@@ -24,25 +24,25 @@ const ballotsOf = (records, kind = 'vote') =>
 
 const stores = (bFacts = {}, cFacts = {}) => [store(a, 0), store(b, 0, bFacts), store(c, 0, cFacts)]
 
-t.test('every no has its reason', async t => {
+t.test('each denied vote is shown with its reason', async t => {
   const cases = [
     [
-      'it is in a later term',
+      'the voter is in a later term',
       [...stores(), ...asked('vote', 2, ['term 5 granted false', 'term 2 granted true'])],
       ['no: it is already in term 5', 'yes']
     ],
     [
-      'it follows a leader',
+      'the voter follows a leader',
       [...stores({ leader: c }), ...asked('vote', 2, ['term 2 granted false'])],
       ['no: it follows c2/store', 'silent']
     ],
     [
-      'its log is longer',
+      'the voter has a longer log',
       [...stores({ logIndex: 12 }), ...asked('vote', 2, ['term 2 granted false', 'term 2 granted false'])],
       ['no: its log is longer and ends at entry 12', 'no: its log is newer']
     ],
     [
-      'it is a candidate itself',
+      'the voter is a candidate itself',
       [
         ...stores(),
         raft(b, c, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second - 10 }),
@@ -54,7 +54,7 @@ t.test('every no has its reason', async t => {
   for (const [name, records, ballots] of cases) t.strictSame(ballotsOf(records), ballots, name)
 })
 
-t.test('and every silence', async t => {
+t.test('an unanswered vote request is shown with its reason, if one is known', async t => {
   const down = store(b, 10, {}, 'down')
   t.strictSame(ballotsOf([...stores(), down, ...asked('vote', 2, [])]), ['silent: it is down', 'silent'])
   t.strictSame(ballotsOf([...stores({ leader: c }), ...asked('vote', 2, [])]), ['silent: it still follows c2/store', 'silent'])
@@ -64,7 +64,7 @@ t.test('and every silence', async t => {
   ])
 })
 
-t.test('a vote belongs to the pre-vote before it; the same pre-vote again is one more try', async t => {
+t.test('a vote is grouped with its pre-vote, and repeated pre-votes count as retries', async t => {
   const again = [1, 2, 3].flatMap(at => asked('preVote', 2, [], { sentUs: at * 100_000 }))
   const won = [
     ...asked('preVote', 2, ['term 2 granted true'], { sentUs: 400_000 }),

@@ -1,4 +1,4 @@
-// Following: from one message to everything it came of and everything that came of it, in a whole cluster that plays.
+// Tests tracing a message's causes and effects in a complete simulated cluster.
 
 import t from 'tap'
 import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
@@ -23,7 +23,7 @@ function played(seed) {
   playground.run(6 * second)
   return { chronicle, leader }
 }
-/** The first run in which the votes do not split: what follows is about an election that is decided at once. */
+/** Returns the first run without a split vote, because the tests below assume an election that is decided in one term. */
 function decidedAtOnce(seed = 7) {
   const run = played(seed)
   return leadersIn(run.chronicle).at(-1).term === 2 || seed === 16 ? run : decidedAtOnce(seed + 1)
@@ -31,7 +31,7 @@ function decidedAtOnce(seed = 7) {
 const { chronicle, leader } = decidedAtOnce()
 const textsOf = chain => stepsOf(chronicle, chain).steps.map(({ actor, text }) => `${actor} ${text}`)
 
-t.test("a Deployment's creation leads to its containers' start", async t => {
+t.test('the causal chain of creating a Deployment leads to the start of its containers', async t => {
   const maker = makerOf(chronicle, 'deployments/default/web')
   t.hasStrict(maker, { from: 'root/you', type: 'request' })
   const chain = chainOf(chronicle, maker.id)
@@ -45,22 +45,22 @@ t.test("a Deployment's creation leads to its containers' start", async t => {
     /kubelet patches the status of .*pods.*: running and ready/
   ]
   const places = told.map(step => texts.findIndex(text => step.test(text)))
-  t.notOk(places.includes(-1), `all of it is told: ${texts.join('\n')}`)
+  t.notOk(places.includes(-1), `the chain has all expected steps: ${texts.join('\n')}`)
   t.strictSame(
     places,
     places.toSorted((a, b) => a - b),
-    'in that order'
+    'the steps are in causal order'
   )
   const pods = chronicle.objectsAt(chronicle.untilUs, 'pods/')
   const started = chain.messages.filter(({ text }) => /^PATCH .*pods\/web-.*status/.test(text))
   for (const { metadata } of pods)
     t.ok(
       started.some(({ text }) => text.includes(metadata.name)),
-      `${metadata.name} came of it`
+      `the chain includes the start of ${metadata.name}`
     )
 })
 
-t.test('from the start of one container back to who asked for it', async t => {
+t.test('the start of a container is traced back to the request that created its Deployment', async t => {
   const last = chronicle.messages.findLast(({ text }) => /^PATCH .*pods\/web-.*status/.test(text))
   const pod = /pods\/([^/]+)/.exec(last.text)[1]
   const texts = textsOf(chainOf(chronicle, last.id))
@@ -71,24 +71,24 @@ t.test('from the start of one container back to who asked for it', async t => {
   )
 })
 
-t.test('an event is followed through every watch that got it', async t => {
+t.test('the chain of a watch event includes the watchers that received it', async t => {
   const isOfPod = ({ kind, from, text }) => kind === 'items' && from.endsWith('/store') && text.includes('put /registry/pods/')
   const told = chronicle.messages.find(isOfPod)
   const heard = chainOf(chronicle, told.id).messages.filter(({ kind, cause }) => kind === 'items' && cause === told.id)
-  t.ok(heard.length >= 3, `${heard.length} were told`)
+  t.ok(heard.length >= 3, `at least 3 watchers were notified (got ${heard.length})`)
   t.ok(heard.some(({ to }) => to.endsWith('/scheduler')))
 })
 
-t.test('a heartbeat leads to its answer and nothing else', async t => {
+t.test('the chain of a heartbeat ends with its response', async t => {
   const beat = chronicle.messages.findLast(
     ({ text, from, atUs }) => /^heartbeat term 1/.test(text) && from === leader && atUs < 2.9 * second
   )
   const { messages } = chainOf(chronicle, beat.id)
   t.ok(messages.length <= 4, messages.map(message => `${message.from} ${saying(message)}`).join('\n'))
-  t.equal(chainOf(chronicle, 999_999_999), undefined, 'nobody knows that one')
+  t.equal(chainOf(chronicle, 999_999_999), undefined, 'an unknown message has no chain')
 })
 
-t.test('the election that follows, vote by vote', async t => {
+t.test('the election after the leader is killed has a pre-vote round and a vote round', async t => {
   const last = campaignsIn(chronicle, 4 * second, 6 * second).find(({ outcome }) => outcome === 'elected')
   t.hasStrict(last, { term: 2, triesBefore: 0 })
   t.not(last.candidate, leader)
@@ -103,7 +103,7 @@ t.test('the election that follows, vote by vote', async t => {
   ])
 })
 
-t.test('members as they are: who leads has the longest log, who is down has what it had', async t => {
+t.test('the leader has the longest log, and a member that is down keeps its last state', async t => {
   const members = membersAt(chronicle, 6 * second)
   t.equal(members.length, 3)
   const now = members.find(({ role, state }) => role === 'leader' && state === 'running')

@@ -1,11 +1,11 @@
-// What became of an object, and how it is written.
+// Tests an object's change history, diffs and YAML formatting.
 
 import t from 'tap'
 import { parse } from 'yaml'
 import { differences, historyOf, isWhole, statedOf, traitsOf, yamlOf } from '../../../lib/dashboard/views/index.js'
 import { object, removed, second, stored } from './records.js'
 
-t.test('differences are short lines', t => {
+t.test('a diff lists the path, old value and new value of each changed field', t => {
   const table: readonly (readonly [unknown, unknown, readonly string[]])[] = [
     [{ spec: { replicas: 3 } }, { spec: { replicas: 5 } }, ['spec.replicas 3 → 5']],
     [{ a: 1 }, { a: 1, b: [] }, ['b  → []']],
@@ -27,7 +27,7 @@ t.test('differences are short lines', t => {
   t.end()
 })
 
-t.test('history: the last first, only what was by then, nothing that only beats', t => {
+t.test('the history lists changes up to the given time, newest first, and skips versions without differences', t => {
   const web = (replicas: number) => object('Deployment', 'web', { spec: { replicas } })
   const versions = [stored(1, 1, web(1)), stored(2, 2, web(1)), stored(3, 3, web(2)), removed(4, 4, web(2)), stored(5, 5, web(7))]
   const told = (us: number, since = 0) => historyOf(versions, us, since).map(({ atUs, what }) => `${atUs} ${what}`)
@@ -37,7 +37,7 @@ t.test('history: the last first, only what was by then, nothing that only beats'
   t.end()
 })
 
-t.test('YAML is read back as the same', t => {
+t.test('formatted YAML parses back to the same values', t => {
   const values = {
     texts: [
       '',
@@ -73,12 +73,16 @@ t.test('YAML is read back as the same', t => {
   t.end()
 })
 
-t.test('what one edits is what was asked for', t => {
+t.test('the editable manifest omits the status and server-generated metadata', t => {
   const one = object('ConfigMap', 'c', { metadata: { resourceVersion: '4', labels: { a: 'b' } }, status: { x: 1 } })
   const stated = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c', namespace: 'default', labels: { a: 'b' } } }
   t.strictSame(parse(yamlOf(statedOf({ ...one, data: { k: 'v' } }))), { ...stated, data: { k: 'v' } })
   t.equal(isWhole({ ...object('Secret', 's'), data: { password: 'c2VjcmV0' } }), true)
-  t.equal(isWhole({ ...object('Secret', 's'), data: { password: '(not shown)' } }), false, 'who applied that would lose it')
+  t.equal(
+    isWhole({ ...object('Secret', 's'), data: { password: '(not shown)' } }),
+    false,
+    'a redacted Secret is detected, because applying it would lose its values'
+  )
   t.hasStrict(traitsOf({ ...one, data: { k: 'v' } }), [
     { name: 'status.x', text: '1' },
     { name: 'data.k', text: 'v' },

@@ -1,11 +1,11 @@
-// Labels: what an arrow is called, and where that has room.
+// Tests the text and placement of the labels on message arrows.
 
 import t from 'tap'
 import { distanceTo, labelsOf, namesOf } from '../../../lib/dashboard/views/index.js'
 import { digest } from '../../../lib/runtime/trace/index.js'
 import { message, raft } from './talk.js'
 
-t.test('a message has names for more room and for less', async t => {
+t.test('a message has a list of labels from longest to shortest', async t => {
   const cases = [
     [raft('a/store', 'b/store', 'vote term 3 lastIndex 9 lastTerm 2'), ['vote for me in term 3?', 'vote for me?', 'vote?']],
     [raft('a/store', 'b/store', 'append term 3 prevIndex 32 entries 1'), ['entry 33']],
@@ -20,7 +20,7 @@ t.test('a message has names for more room and for less', async t => {
   for (const [one, names] of cases) t.strictSame(namesOf(message('a/x', 'b/y', one)), names)
 })
 
-t.test('a response that is a list is named after its request', async t => {
+t.test('a list response is labelled after its request', async t => {
   const request = message('b/y', 'a/x', { kind: 'ask', type: 'listeners', text: '' })
   const cases = [
     [digest([{}, {}, {}]), request, ['listeners: 3 items', 'listeners']],
@@ -34,7 +34,7 @@ t.test('a response that is a list is named after its request', async t => {
 const room = { box: { x1: 0, y1: 0, x2: 400, y2: 200 }, ys: [0, 200], widthOf: text => text.length * 6 }
 const down = (x, names, more = {}) => ({ x1: x, y1: 0, x2: x, y2: 200, names, isAnswer: false, ...more })
 
-t.test('a question stands left of its answer, level where there is room and else along the arrow', async t => {
+t.test('a request is labelled left of its response, horizontally if there is space and otherwise along the arrow', async t => {
   const [question, answer] = labelsOf([down(200, ['acquire']), down(201, ['token 1'], { y1: 200, y2: 0, isAnswer: true })], room)
   t.strictSame([question.text, answer.text], ['acquire ↓', 'token 1 ↑'])
   t.ok(question.x2 < 200 && answer.x1 > 201)
@@ -43,7 +43,7 @@ t.test('a question stands left of its answer, level where there is room and else
   t.equal(between.x1, between.x2)
 })
 
-t.test('in less room it has a shorter name, or none', async t => {
+t.test('an arrow with little space gets a shorter label or none', async t => {
   const textsAt = (gap, y2) =>
     labelsOf([down(200, ['vote for me in term 3?', 'vote?'], { y2 }), down(200 - gap, []), down(200 + gap, [])], room)
   t.hasStrict(textsAt(25, 200), [{ text: 'vote for me in term 3?' }])
@@ -51,7 +51,7 @@ t.test('in less room it has a shorter name, or none', async t => {
   t.strictSame(textsAt(10, 200), [])
 })
 
-t.test('no label leaves the picture, or touches an arrow or another label', async t => {
+t.test('no label leaves the diagram or touches an arrow or another label', async t => {
   const arrows = Array.from({ length: 14 }, (_, at) =>
     down((at * 97) % 380, ['a longer name', 'short'], {
       x2: ((at * 97) % 380) + (at % 4) * 9,
@@ -68,6 +68,6 @@ t.test('no label leaves the picture, or touches an arrow or another label', asyn
         arrows.every(arrow => distanceTo(arrow, x, y) >= 3) &&
         labels.every(other => other === label || distanceTo(other, x, y) >= 12)
     )
-  t.ok(labels.length > 7, `${labels.length} labels`)
+  t.ok(labels.length > 7, `more than 7 labels are placed (got ${labels.length})`)
   t.ok(labels.every(isClear))
 })

@@ -1,4 +1,4 @@
-// Lanes: machines stay together, the order never changes, and there is never more than there is room for.
+// Tests that the diagram's lanes are grouped by machine, keep a stable order and never exceed the limit.
 
 import t from 'tap'
 import { lanesOf, othersInWords, othersKey, sharersInWords } from '../../../lib/dashboard/views/index.js'
@@ -33,7 +33,7 @@ const order = [
   'control-1/store'
 ]
 
-t.test('lines stand as a request goes, whoever speaks how much and whatever stood before', async t => {
+t.test('lanes are ordered along the request path, regardless of traffic and the previous order', async t => {
   for (let chosen = 1; chosen < 2 ** order.length; chosen += 37) {
     const some = order.filter((_, at) => chosen & (1 << at))
     const spoken = new Map(some.toReversed().map((actor, at) => [actor, 1 + ((at * chosen) % 50)]))
@@ -44,7 +44,7 @@ t.test('lines stand as a request goes, whoever speaks how much and whatever stoo
   }
 })
 
-t.test('where there is no room the quietest of a machine share a line, then the quietest of all', async t => {
+t.test('when lanes run short, the least active actors are merged per machine and then across machines', async t => {
   const lanes = lanesOf(talk({ ...cluster, 'c0/api c0/one': 2, 'c0/api c0/two': 1 }), new Set(), 7)
   t.equal(lanes.length, 7)
   t.hasStrict(
@@ -56,16 +56,16 @@ t.test('where there is no room the quietest of a machine share a line, then the 
   t.equal(few.length, 6)
   t.ok(
     few.some(({ key }) => key === 'w5/kubelet'),
-    'who is chosen keeps a line of its own'
+    'a pinned actor keeps its own lane'
   )
   t.ok(
     few.some(({ key }) => key === 'w999/kubelet'),
-    'as do those that speak most'
+    'the busiest actors keep their own lanes'
   )
   t.equal(few.find(({ key }) => key === othersKey).actors.length, 996)
 })
 
-t.test('many that are alike share a line, though there would be room for some of them', async t => {
+t.test('many actors of one kind share a lane, even if some could have their own', async t => {
   const alike = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`c0/api w${at}/kubelet`, 30 + (at % 7)]))
   const lanes = lanesOf(talk({ ...alike, 'c0/api c0/scheduler': 2, 'c0/api w7/kubelet': 900 }), new Set(['w5/kubelet']), 12)
   t.strictSame(lanes.map(({ key }) => key).sort(), ['c0/api', 'c0/scheduler', othersKey, 'w5/kubelet', 'w7/kubelet'])
@@ -76,16 +76,16 @@ t.test('many that are alike share a line, though there would be room for some of
       .map(({ key }) => key)
       .sort(),
     ['c0/api', 'c0/scheduler', othersKey],
-    'who has its turn now stands for nothing'
+    'a periodic burst does not give an actor its own lane'
   )
 })
 
-t.test('nobody speaks: there are only those that are kept', async t => {
+t.test('without messages, only pinned actors have lanes', async t => {
   t.strictSame(keysOf({}), [])
   t.strictSame(keysOf({}, 20, ['c0/store']), ['c0/store'])
 })
 
-t.test('a shared lane is named after its actors, whichever is busiest', async t => {
+t.test('the label of a shared lane does not depend on which actor is busiest', async t => {
   const actors = ['w1/kube-proxy', 'w1/kubelet', 'w1/containers']
   for (const order of [actors, actors.toReversed()])
     t.equal(sharersInWords({ key: 'w1', machine: 'w1', actors: order }), 'kubelet, containers, kube-proxy')

@@ -1,4 +1,4 @@
-// Load: how much, how long, and what was done meanwhile.
+// Tests the throughput, latency and thread charts, and their markers.
 
 import t from 'tap'
 import { amount, loadOf } from '../../../lib/dashboard/views/index.js'
@@ -10,7 +10,7 @@ function asked(atUs: number, tookUs: number, text: string): TraceRecord[] {
   return [ask, message(atUs + tookUs, 'b/apiserver', 'a/x', 'answer', '', { cause: ask.id })]
 }
 
-t.test('latency by kind of request; an answer to nobody known counts as a message only', t => {
+t.test('latency is charted by request kind, and a response without a known request counts only as a message', t => {
   const records = [
     ...asked(0, 1_000, 'GET /api/v1/pods'),
     ...asked(second, 3_000, 'GET /api/v1/pods'),
@@ -32,7 +32,7 @@ t.test('latency by kind of request; an answer to nobody known counts as a messag
   t.end()
 })
 
-t.test('messages that were not kept are counted where they were', t => {
+t.test('unrecorded messages are counted in the time range of their gap', t => {
   const gap = { what: 'gap', sinceUs: second, atUs: 3 * second, messages: 400 } as const
   const [chart] = loadOf(chronicleOf([message(5, 'a/x', 'b/y'), gap]), 0, 4 * second).charts
   t.equal(chart?.summary, '401 messages, 400 not recorded')
@@ -41,7 +41,7 @@ t.test('messages that were not kept are counted where they were', t => {
   t.end()
 })
 
-t.test('threads: busy by what they did since, and from zero after a restart', t => {
+t.test('thread utilization is computed between reports, and skips the interval with a restart', t => {
   const load = (atUs: number, busyMs: number, waiting: number): TraceRecord => ({
     what: 'load',
     atUs,
@@ -62,7 +62,7 @@ t.test('threads: busy by what they did since, and from zero after a restart', t 
   t.end()
 })
 
-t.test('nothing known is no failure, deeds and broken promises are marked', t => {
+t.test('an empty history still has a chart, and actions and violated guarantees get markers', t => {
   t.equal(loadOf(chronicleOf([]), 0, 1).charts.length, 1)
   const records: readonly TraceRecord[] = [
     { what: 'deed', atUs: 5, deed: 'pause', text: 'You pause a', targets: ['a'], isHarm: true },

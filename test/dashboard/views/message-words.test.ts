@@ -1,11 +1,11 @@
-// Message words: what a message says, from the little that a trace keeps of it.
+// Tests the descriptions that are built from the message summaries in a trace.
 
 import t from 'tap'
 import { chainOf, saying, stepsOf } from '../../../lib/dashboard/views/index.js'
 import { apiCallIn, keyOfCall } from '../../../lib/dashboard/views/messages/api-call.js'
 import { chronicleOf, message, raft } from './talk.js'
 
-t.test('what is asked of the apiserver', async t => {
+t.test('an API request is parsed into its verb and object key', async t => {
   const cases = [
     ['GET /api/v1/nodes?limit=500', 'list nodes'],
     ['GET /api/v1/nodes/worker-1', 'read nodes/worker-1'],
@@ -23,7 +23,7 @@ t.test('what is asked of the apiserver', async t => {
   for (const text of ['', 'status 200', 'FETCH /api/v1/pods', 'GET api']) t.equal(apiCallIn(text), undefined, text)
 })
 
-t.test('what it says', async t => {
+t.test('each kind of message gets a readable description', async t => {
   const [a, b] = ['a/x', 'b/y']
   const cases = [
     [message(a, b, { text: 'PATCH /api/v1/namespaces/default/pods/web-1/status' }), 'asks to patch pods/default/web-1/status'],
@@ -45,7 +45,7 @@ t.test('what it says', async t => {
   for (const [one, said] of cases) t.match(saying(one), said)
 })
 
-t.test('a client that came by HTTPS is one, whoever it is', async t => {
+t.test('the sender of an HTTPS request is shown as a client', async t => {
   const asked = message('c0/apiserver:http', 'c0/apiserver', {
     kind: 'tell',
     type: 'httpRequest',

@@ -1,4 +1,4 @@
-// Objects: what is not as asked for, and which lines of the tree are seen.
+// Tests the health of objects and the rows of the object tree.
 
 import t from 'tap'
 import { countsOf, healthOf, Objects, type Row, rowsOf, scopes } from '../../../lib/dashboard/views/index.js'
@@ -11,26 +11,36 @@ const waitingFor = (reason: string, message = ''): object => ({
   containerStatuses: [{ name: 'web', state: { waiting: { reason, message } } }]
 })
 
-t.test('health, in words', t => {
+t.test('each object state maps to a health level and a description', t => {
   const on = { nodeName: 'w1' }
   const table: readonly (readonly [string, TracedObject, string, string])[] = [
     ['ready', object('Pod', 'a', { spec: on, status: { phase: 'Running', conditions: ready } }), 'good', 'ready'],
     ['new', object('Pod', 'a', { spec: {} }), 'waiting', 'waiting for a node'],
     ['starting', object('Pod', 'a', { spec: on, status: waitingFor('ContainerCreating') as any }), 'waiting', 'starting on w1'],
-    ['image', object('Pod', 'a', { spec: on, status: waitingFor('ImagePullBackOff', 'no such') as any }), 'bad', 'ImagePullBackOff'],
     [
-      'no room',
+      'image pull failure',
+      object('Pod', 'a', { spec: on, status: waitingFor('ImagePullBackOff', 'no such') as any }),
+      'bad',
+      'ImagePullBackOff'
+    ],
+    [
+      'unschedulable',
       object('Pod', 'a', { spec: {}, status: { conditions: [{ type: 'PodScheduled', status: 'False' }] } }),
       'bad',
       'has no node'
     ],
-    ['ending', object('Pod', 'a', { metadata: { deletionTimestamp: 'x' } }), 'waiting', 'terminating'],
+    ['terminating', object('Pod', 'a', { metadata: { deletionTimestamp: 'x' } }), 'waiting', 'terminating'],
     ['done', object('Pod', 'a', { status: { phase: 'Succeeded' } }), 'over', 'finished'],
     ['few', object('ReplicaSet', 'a', { spec: { replicas: 3 }, status: { readyReplicas: 1 } }), 'waiting', '1 of 3 ready'],
-    ['none', object('ReplicaSet', 'a', { spec: { replicas: 0 } }), 'over', 'scaled to zero'],
-    ['silent', object('Node', 'a', { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }), 'bad', 'stopped reporting'],
+    ['zero replicas', object('ReplicaSet', 'a', { spec: { replicas: 0 } }), 'over', 'scaled to zero'],
     [
-      'unseen',
+      'unreachable node',
+      object('Node', 'a', { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }),
+      'bad',
+      'stopped reporting'
+    ],
+    [
+      'unobserved generation',
       object('Deployment', 'a', { metadata: { generation: 2 }, status: { observedGeneration: 1 } }),
       'waiting',
       'not yet observed by its controller'
@@ -56,7 +66,7 @@ const objectsOf = (...all: readonly TracedObject[]): Objects => new Objects(all.
 const seen = (rows: readonly Row[]): string[] => rows.map(({ depth, kind, name }) => `${' '.repeat(depth)}${kind} ${name}`.trimEnd())
 const wanted = { grouping: 'workloads', folds: new Map<string, boolean>(), search: '' } as const
 
-t.test('a few are unfolded, down to pods; a pod unfolds to its containers', t => {
+t.test('small workloads start expanded down to their pods, and a pod expands to its containers', t => {
   const objects = objectsOf(web, set, pod('web-1-b'), pod('web-1-a'), node, object('ConfigMap', 'c'))
   const rows = rowsOf(objects, wanted)
   t.strictSame(seen(rows), ['Deployment web', ' ReplicaSet web-1', '  Pod web-1-a', '  Pod web-1-b'])
@@ -67,7 +77,7 @@ t.test('a few are unfolded, down to pods; a pod unfolds to its containers', t =>
   t.end()
 })
 
-t.test('what is not as asked for stands first, and says so where it is folded', t => {
+t.test('unhealthy objects sort first, and a collapsed row shows the problem of a descendant', t => {
   const other = object('Deployment', 'api', { spec: { replicas: 1 }, status: { replicas: 1, readyReplicas: 1, updatedReplicas: 1 } })
   const objects = objectsOf(other, web, set, pod('web-1-a', waitingFor('ErrImagePull', 'no such image')))
   const rows = rowsOf(objects, { ...wanted, folds: new Map([['/deployments/default/web', false]]) })
@@ -77,7 +87,7 @@ t.test('what is not as asked for stands first, and says so where it is folded', 
   t.end()
 })
 
-t.test('where no condition gives a reason, the last event does', t => {
+t.test('the latest Event provides the reason if no condition does', t => {
   const starting = pod('p', waitingFor('ContainerCreating'))
   const said = (name: string, reason: string) => ({
     ...object('Event', name),
@@ -91,12 +101,12 @@ t.test('where no condition gives a reason, the last event does', t => {
   t.match(
     rowsOf(new Objects([stored(0, 1, said('1', 'Scheduled')), long]), wanted)[0],
     { reason: /^$/ },
-    'what was told long before is none'
+    'an Event from long before the last change is ignored'
   )
   t.end()
 })
 
-t.test('by Services: what is in their EndpointSlices, and what is selected and is not', t => {
+t.test('a Service lists the pods in its EndpointSlices and the selected pods that are in none', t => {
   const [a, b] = [pod('a'), pod('b')]
   const service = object('Service', 'web', { spec: { selector: { app: 'web' } } })
   const slice = {
@@ -110,7 +120,7 @@ t.test('by Services: what is in their EndpointSlices, and what is selected and i
   t.end()
 })
 
-t.test('by nodes, by kinds, and by what is searched for', t => {
+t.test('objects can be grouped by node or kind, and searched', t => {
   const objects = objectsOf(node, web, set, pod('web-1-a'), object('Secret', 's'))
   t.strictSame(seen(rowsOf(objects, { ...wanted, grouping: 'nodes' })), ['Node w1', ' Pod web-1-a'])
   t.strictSame(
@@ -122,7 +132,7 @@ t.test('by nodes, by kinds, and by what is searched for', t => {
   t.end()
 })
 
-t.test('owners in a circle are no harm', t => {
+t.test('cyclic owner references do not break the tree', t => {
   const a = object('Thing', 'a')
   const b = object('Thing', 'b', { owner: a })
   const circle = object('Thing', 'a', { owner: b })
@@ -131,7 +141,7 @@ t.test('owners in a circle are no harm', t => {
   t.end()
 })
 
-t.test('a namespace narrows every order and the search', async t => {
+t.test('the namespace filter applies to every grouping and to search', async t => {
   const podIn = (namespace: string) => object('Pod', `in-${namespace}`, { metadata: { namespace }, spec: { nodeName: 'w1' } })
   const objects = objectsOf(node, podIn('default'), podIn('kube-system'), podIn('shop'))
   const table = [

@@ -1,4 +1,4 @@
-// Records: objects and messages as a trace tells them, with what a test says of them and little else.
+// Builds minimal trace records of objects and messages for tests.
 
 import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
 import type { MessageRecord, ObjectRecord, TracedObject, TraceRecord } from '../../../lib/runtime/trace/index.js'

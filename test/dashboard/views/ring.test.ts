@@ -1,4 +1,5 @@
-// The ring of a running cluster or a file, which have only what members showed and said: it says what is known, and guesses nothing.
+// Tests the Raft ring for a running cluster or a trace file, where only the members' published facts and messages are
+// available. The ring must show what is known without guessing.
 
 import t from 'tap'
 import { captionOf, ringAt, stepAt, stepBeside } from '../../../lib/dashboard/views/index.js'
@@ -16,7 +17,8 @@ const election = [
   store(c, 500_000, { role: 'leader', leader: c, ...log(9) }, 'down'),
   store(a, second, log(9)),
   raft(a, b, 'preVote term 2 lastIndex 9 lastTerm 1', { sentUs: second }),
-  raft(a, c, 'preVote term 2 lastIndex 9 lastTerm 1', { sentUs: second + 1, isLost: true }), // Threads ask one after the other.
+  // In a real cluster, the requests are sent at slightly different times.
+  raft(a, c, 'preVote term 2 lastIndex 9 lastTerm 1', { sentUs: second + 1, isLost: true }),
   raft(b, a, 'preVoteResponse term 2 granted true', { sentUs: second + 400 }),
   raft(a, b, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second + 800 }),
   raft(b, a, 'voteResponse term 2 granted true', { sentUs: second + 1200 }),
@@ -41,7 +43,7 @@ t.test('roles, votes and reasons come from the messages; timers and older terms 
   t.equal(ring.members[0].entries.map(({ term = '?' }) => term).join(''), '??????1112')
 })
 
-t.test('every no has its reason, or says that it has none', async t => {
+t.test('a denied vote shows its reason only if the reason is known', async t => {
   const rows = [
     [{}, [], 5, 'no, this is term 5'],
     [{}, [raft(b, c, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second - 10 })], 2, 'no, I voted for myself'],
@@ -58,7 +60,7 @@ t.test('every no has its reason, or says that it has none', async t => {
   }
 })
 
-t.test('an election is found behind any run of heartbeats; what was not kept is said so', async t => {
+t.test('stepping back finds an election behind many heartbeats, and marks unrecorded contents', async t => {
   const beats = Array.from({ length: 300 }, (_, at) => raft(a, b, '', { sentUs: 2 * second + at * 200_000 }))
   const chronicle = chronicleOf(election, beats)
   t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'message'), { text: /not recorded/, isRoutine: true })
@@ -69,7 +71,7 @@ t.test('an election is found behind any run of heartbeats; what was not kept is 
   t.strictSame(ringAt(chronicleOf(), 0).members, [])
 })
 
-t.test('the caption of an old election gives way to its age', async t => {
+t.test('the caption of an old election is replaced by the time since the election', async t => {
   const chronicle = chronicleOf(election)
   const captionAt = us => captionOf(stepAt(chronicle, us, 'election'), us)
   t.match(captionAt(2 * second), /^c0 becomes the leader of term 2/)

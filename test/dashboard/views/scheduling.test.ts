@@ -1,4 +1,4 @@
-// Scheduling explained: the real scheduler decides, and the explanation must name its reasons.
+// Tests that the explanation of a scheduling decision matches the reasons of the real scheduler.
 
 import t from 'tap'
 import { accountOf, lastScheduled } from '../../../lib/dashboard/views/index.js'
@@ -12,7 +12,7 @@ const traced = (one: object): TracedObject => one as TracedObject
 const bound = (one: Pod, nodeName: string): Pod => ({ ...one, spec: { ...one.spec, nodeName } })
 const nodes = [node('a'), node('b', { allocatable: { cpu: '2' } }), node('c', { spec: { unschedulable: true } })]
 
-t.test('every plugin says of every node what it said when it decided', t => {
+t.test('the explanation has the same rejections and scores as the scheduling decision', t => {
   const cluster = clusterOf(nodes, { a: [pod('x', { requests: { cpu: '1' } })] })
   const wanted = info(pod('new', { requests: { cpu: '1', memory: '1Gi' } }))
   const { plugins, feasible, totals } = explain(wanted, cluster)
@@ -29,7 +29,7 @@ t.test('every plugin says of every node what it said when it decided', t => {
   t.end()
 })
 
-/** Pods made and bound by a scheduler, told as one batch, as a store does. */
+/** Schedules the pods and returns their object records. All bindings have the same time, as in one batch from a store. */
 function story(pods: readonly Pod[]): ObjectRecord[] {
   const scheduler = new Scheduler({ random: () => 0 })
   for (const one of nodes) scheduler.nodeSet(one, 0)
@@ -40,7 +40,7 @@ function story(pods: readonly Pod[]): ObjectRecord[] {
   return records
 }
 
-t.test('who won, by how much, and when chance decided', t => {
+t.test('the explanation names the winning node and its margin, or says that a tie was broken randomly', t => {
   const pods = ['p', 'q', 'r'].map(name => pod(name, { requests: { cpu: '1', memory: '1Gi' } }))
   const chronicle = chronicleOf(story(pods))
   for (const one of pods) {
@@ -56,16 +56,16 @@ t.test('who won, by how much, and when chance decided', t => {
   t.end()
 })
 
-t.test('other reasons, in words', t => {
+t.test('the explanation covers pods that were not placed by scoring', t => {
   const big = pod('big', { requests: { cpu: '3' } })
   const huge = pod('huge', { requests: { cpu: '64' } })
   const table: readonly (readonly [string, readonly Pod[], string, RegExp])[] = [
-    ['only one', [big, bound(big, 'a')], 'big', /^The pod fit only on a/],
-    ['too large', [huge], 'huge', /^The pod does not fit on any node/],
-    ['not yet', [big], 'big', /^The pod fits on 1 node/],
-    ['with a node', [bound(big, 'a')], 'big', /^The pod was created on a, so no scheduler/],
-    ['against what is known', [huge, bound(huge, 'a')], 'huge', /rule it out \(Insufficient cpu\)/],
-    ['another scheduler', [{ ...big, spec: { ...big.spec, schedulerName: 'mine' } }], 'big', /^The pod is waiting for mine/]
+    ['only one node fits', [big, bound(big, 'a')], 'big', /^The pod fit only on a/],
+    ['no node fits', [huge], 'huge', /^The pod does not fit on any node/],
+    ['the pod is not scheduled yet', [big], 'big', /^The pod fits on 1 node/],
+    ['the pod was created with a node', [bound(big, 'a')], 'big', /^The pod was created on a, so no scheduler/],
+    ['the pod is bound to a node that it does not fit', [huge, bound(huge, 'a')], 'huge', /rule it out \(Insufficient cpu\)/],
+    ['the pod uses another scheduler', [{ ...big, spec: { ...big.spec, schedulerName: 'mine' } }], 'big', /^The pod is waiting for mine/]
   ]
   for (const [name, versions, pods, sentence] of table) {
     const records = [...nodes, ...versions].map((one, at) => stored(at + 1, at + 1, traced(one)))

@@ -1,4 +1,4 @@
-// The sequence diagram's model: which rows it has, and in which order.
+// Tests which rows the sequence diagram has, and their order.
 
 import t from 'tap'
 import { countsIn, type SequenceOptions, type SequenceRow, sequenceOf } from '../../../lib/dashboard/views/index.js'
@@ -8,7 +8,7 @@ import { chronicleOf, message } from './records.js'
 
 const ms = 1000
 
-/** All times are in milliseconds, and an actor is named by its machine. */
+/** These builders take times in milliseconds, and identify an actor by the name of its machine. */
 const shows = (at: number, name: string, facts: ActorRecord['facts'] = {}, state: ActorRecord['state'] = 'running'): ActorRecord => {
   const [address, reason] = [`${name}/x`, state === 'down' ? 'killed' : '']
   return { what: 'actor', atUs: at * ms, address, actor: `own:${address}`, thread: '', state, reason, facts }
@@ -70,12 +70,12 @@ const cases: readonly (readonly [string, readonly TraceRecord[], readonly string
   ],
   ['a broadcast is one row', [tells(1, 'a', 'b', 'hi'), tells(1, 'a', 'c', 'hi', { isLost: true })], ['a>b,c(lost) hi']],
   [
-    'a change follows its message, although it is recorded a few microseconds earlier',
+    'a state change is shown after its message, even if it is recorded a few microseconds earlier',
     [tells(1, 'a', 'b', 'put', { sentUs: 1495 }), shows(1.49, 'b', { n: 1 }), tells(1.5, 'b', 'a', 'ok')],
     ['a>b put', 'b changes n:undefined>1', 'b>a ok']
   ],
   [
-    'a restart shows what was forgotten',
+    'a restart shows which state was lost',
     [
       shows(1, 'b', { term: 2, vote: 'a' }),
       tells(1, 'b', 'a', 'vote'),
@@ -92,17 +92,17 @@ const cases: readonly (readonly [string, readonly TraceRecord[], readonly string
     ['a paused', 'healed', 'a resumes', 'a>b put']
   ],
   [
-    'a held message leaves and arrives',
+    'a delayed message has separate rows for sending and arrival',
     [tells(1, 'a', 'b', 'old', { atUs: 300 * ms }), tells(2, 'a', 'b', 'new'), tells(3, 'a', 'c', 'new')],
     ['a>b old leaves', 'a>b new', 'a>c new', 'a>b old arrives']
   ],
   [
-    'so does a message whose receiver restarts meanwhile',
+    'a message whose receiver restarts in the meantime has separate rows for sending and arrival',
     [shows(1, 'b', {}, 'down'), tells(2, 'a', 'b', 'get'), shows(2.2, 'b')],
     ['b down killed', 'a>b get leaves', 'b restarts', 'a>b get arrives']
   ],
   [
-    'an overtaken message is noted where it has its effect',
+    'a message that is overtaken by a state change gets an extra row where it is received',
     [tells(1, 'a', 'b', 'put'), shows(1.2, 'b', { n: 1 }), shows(1.5, 'b', { n: 2 })],
     ['a>b put', 'b changes n:undefined>1', 'b receives put from a', 'b changes n:1>2']
   ],
@@ -112,7 +112,7 @@ const cases: readonly (readonly [string, readonly TraceRecord[], readonly string
     ['a>b,c beat round 0', 'b>a beat response', 'c>a beat response', 'fold beat,76', ...ended]
   ],
   [
-    'a repeat that has an effect stays visible, with its request',
+    'a repeated response that changes state stays visible, with its request',
     [...[1, 2, 3, 4].flatMap(at => asks(at, 'a', 'b', 'get')), shows(5, 'a', { n: 1 }), ...ending],
     ['a>b get', 'b>a get response', 'fold get,4', 'a>b get', 'b>a get response', 'a changes n:undefined>1', ...ended]
   ],
@@ -126,10 +126,10 @@ const cases: readonly (readonly [string, readonly TraceRecord[], readonly string
     ],
     ['a>b put x', 'b>a put error busy', 'fold put,4', ...ended]
   ],
-  ['a type can be hidden', [...beats(10, 5), tells(15, 'b', 'c', 'hi')], ['b>c hi'], { hiddenTypes: new Set(['beat']) }],
+  ['a message type can be hidden', [...beats(10, 5), tells(15, 'b', 'c', 'hi')], ['b>c hi'], { hiddenTypes: new Set(['beat']) }],
   ['the diagram ends at the displayed time', [tells(1, 'a', 'b', 'one'), tells(9, 'a', 'b', 'two')], ['a>b one'], { untilUs: 5 * ms }],
   [
-    'a cut that expires is shown',
+    'the end of a partition is shown',
     [
       { what: 'network', atUs: 1, cuts: ['a>b', 'b>a'], slowMs: {} },
       { what: 'network', atUs: 9, cuts: [], slowMs: {} }
@@ -156,8 +156,16 @@ t.test('only the messages that happened before the violation are shown', async t
   t.strictSame(diagram.rows.map(lineOf), causes)
   t.hasStrict(diagram, { unrelated: 1, lanes: ['a/x', 'b/x', 'c/x', 'd/x', 'e/x'], verdict: { atUs: 6 * ms }, hasEarlier: false })
   t.equal(diagramOf([...records, fails(6, 'a/x  n=1')], { showsUnrelated: true }).rows.length, causes.length + 1)
-  t.equal(diagramOf([...records, fails(6, 'a/x  n=1', 'eventually: it holds')]).unrelated, 0, 'any actor may prevent progress')
-  t.equal(diagramOf([...records, shows(4, 'c', { n: 1 }), fails(6, 'a/x  n=1\nc/x  n=1')]).unrelated, 0, 'each listed actor counts')
+  t.equal(
+    diagramOf([...records, fails(6, 'a/x  n=1', 'eventually: it holds')]).unrelated,
+    0,
+    'no message is unrelated to a liveness violation'
+  )
+  t.equal(
+    diagramOf([...records, shows(4, 'c', { n: 1 }), fails(6, 'a/x  n=1\nc/x  n=1')]).unrelated,
+    0,
+    'the causes include the messages to each actor in the verdict'
+  )
 })
 
 t.test('a change of a long value shows only the changed part', async t => {
@@ -176,18 +184,18 @@ t.test('a change of a long value shows only the changed part', async t => {
   t.strictSame(factChanges({}, { constructor: 1 }), [{ name: 'constructor', before: undefined, after: '1' }])
 })
 
-t.test('a run of 100,000 records is read only as far as the rows need', async t => {
+t.test('the diagram of 100,000 records reads only the records that its rows need', async t => {
   const changes = Array.from({ length: 20_000 }, (_, n) => shows(10 * n + 5, 'a', { n }))
   const chronicle = chronicleOf([...started, ...beats(0, 20_000), ...changes, fails(199_995, 'a/x')].sort((a, b) => a.atUs - b.atUs))
   const startMs = performance.now()
   const { rows, hasEarlier } = sequenceOf(chronicle, defaults)
   const tookMs = performance.now() - startMs
-  t.ok(tookMs < 2_000, `${Math.round(tookMs)} ms`)
+  t.ok(tookMs < 2_000, `the diagram is built within 2 s (took ${Math.round(tookMs)} ms)`)
   t.strictSame([rows.length, hasEarlier], [defaults.rowsMax, true])
   t.strictSame(sequenceOf(chronicle, { ...defaults, rowsMax: 200 }).rows.slice(-defaults.rowsMax), rows, 'earlier rows are added above')
 })
 
-t.test('of 100,000 changes of state, only the last are compared', async t => {
+t.test('only the latest of 100,000 state changes are compared', async t => {
   let reads = 0
   const changes = Array.from({ length: 100_000 }, (_, n) =>
     shows(n + 1, 'a', {
@@ -199,5 +207,5 @@ t.test('of 100,000 changes of state, only the last are compared', async t => {
   )
   const { rows, hasEarlier } = diagramOf(changes)
   t.strictSame([rows.length, hasEarlier], [defaults.rowsMax, true])
-  t.ok(reads < 10 * defaults.rowsMax, `${reads} reads`)
+  t.ok(reads < 10 * defaults.rowsMax, `the number of reads is bounded by the row limit (got ${reads})`)
 })

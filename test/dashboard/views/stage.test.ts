@@ -1,4 +1,4 @@
-// The stage at a moment, who leads it, what its cuts mean, and the line of time below it: tables.
+// Tests the machine list, leader detection, partition descriptions and the timeline.
 
 import t from 'tap'
 import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
@@ -43,7 +43,7 @@ const chronicleOf = (...records) => {
 }
 const network = (cuts, slowMs = {}) => ({ what: 'network', atUs: 5, cuts, slowMs })
 
-t.test('nodes whose kubelets run elsewhere are on the stage too', async t => {
+t.test('external nodes appear in the machine list', async t => {
   const node = object('minions/guest', 'Node', { status: { conditions: ready('False') } })
   const { control, workers } = stageAt(chronicleOf(store(1, 'control-0', 'leader', 1), node, pod('a', 'guest')), 9)
   t.equal(control.length, 1)
@@ -57,7 +57,7 @@ t.test('a user’s controller stays on its machine while it is down', async t =>
   t.hasStrict(stageAt(chronicle, 9).control, [{ name: 'controller-x', parts: [{ name: 'reconciler', state: 'down' }] }])
 })
 
-t.test('machines, who is on them, and what is wrong', async t => {
+t.test('each machine is listed with its components, pods and problems', async t => {
   const chronicle = chronicleOf(
     actor(1, 'root/cluster'),
     store(1, 'control-10', 'follower', 2),
@@ -93,7 +93,7 @@ t.test('machines, who is on them, and what is wrong', async t => {
       ['control-3', 'paused', [], [], 'believes'],
       ['control-10', 'running', [], ['cut off'], 'no']
     ],
-    'in the order of their numbers; an old leader that does not know of its successor only believes'
+    'machines are sorted numerically, and a replaced leader is marked as stale'
   )
   t.strictSame(
     workers.map(({ name, state, troubles }) => [name, state, troubles]),
@@ -102,13 +102,13 @@ t.test('machines, who is on them, and what is wrong', async t => {
       ['worker-2', 'down', ['NotReady']]
     ]
   )
-  t.equal(podsInWords(workers[0].pods), '1 ready, 1 starting, 1 terminating, 1 failed', 'who has finished is not there')
+  t.equal(podsInWords(workers[0].pods), '1 ready, 1 starting, 1 terminating, 1 failed', 'finished pods are not counted')
   t.equal(waiting.length, 1)
   t.ok(workers.every(isRemarkable))
-  t.strictSame(stageAt(chronicle, 0).control, [], 'before they came, nobody is there')
+  t.strictSame(stageAt(chronicle, 0).control, [], 'the list is empty before any actor has started')
 })
 
-t.test('if all links of a machine are slow it says so, and no other', async t => {
+t.test('if all links of a machine are slow, only that machine reports them', async t => {
   const others = ['b', 'c', 'd']
   const slow = Object.fromEntries(
     others.flatMap(other => [
@@ -123,7 +123,7 @@ t.test('if all links of a machine are slow it says so, and no other', async t =>
   )
 })
 
-t.test('of two that say that they lead by a lease, who holds it does', async t => {
+t.test('when two actors claim leadership, the holder of the lease is the leader', async t => {
   const lease = object('leases/kube-system/kube-scheduler', 'Lease', { spec: { holderIdentity: 'b/scheduler' } })
   const chronicle = chronicleOf(actor(1, 'a/scheduler', { leader: true }), actor(1, 'b/scheduler', { leader: true }), lease)
   t.strictSame(
@@ -135,7 +135,7 @@ t.test('of two that say that they lead by a lease, who holds it does', async t =
   )
 })
 
-t.test('what cuts mean', async t => {
+t.test('each change of the cut links is described in a sentence', async t => {
   const machines = ['a', 'b', 'c', 'd']
   const apart = (ones, others) => ones.flatMap(one => others.flatMap(other => [`${one}>${other}`, `${other}>${one}`]))
   const cases = [
@@ -152,29 +152,33 @@ t.test('what cuts mean', async t => {
   for (const [before, now, sentence] of cases) t.equal(cutsSentence(before, now, machines), sentence)
 })
 
-t.test('the time that is shown holds the moment looked at, and moves only if it has to', async t => {
+t.test('the visible time window contains the selected time, and moves only when necessary', async t => {
   const known = { fromUs: 0, toUs: 1000 }
   t.strictSame(windowWith(Number.POSITIVE_INFINITY, 5, known, undefined), known)
-  t.strictSame(windowWith(100, 1000, known, undefined), { fromUs: 900, toUs: 1000 }, 'at the end it follows')
+  t.strictSame(windowWith(100, 1000, known, undefined), { fromUs: 900, toUs: 1000 }, 'the window follows the end of the trace')
   const before = { fromUs: 300, toUs: 400 }
   t.equal(windowWith(100, 350, known, before), before)
   t.strictSame(windowWith(100, 700, known, before), { fromUs: 650, toUs: 750 })
   t.strictSame(windowWith(100, 3, known, before), { fromUs: 0, toUs: 100 })
 })
 
-t.test('from event to event, and their marks', async t => {
+t.test('the timeline steps between events and draws a marker for each', async t => {
   const sentence = (atUs, tone) => ({ atUs, tone, text: '', after: '', sinceUs: undefined, subject: '' })
   const told = [sentence(10, 'plain'), sentence(20, 'harm'), sentence(20, 'lead'), sentence(40, 'harm')]
   t.strictSame([sentenceBeside(told, 20, 1)?.atUs, sentenceBeside(told, 20, -1)?.atUs, sentenceBeside(told, 40, 1)], [40, 10, undefined])
-  t.equal(sentenceBeside([sentence(10, 'harm'), sentence(5000, 'broken')], 5009, -1)?.atUs, 10, 'not to what has only just happened')
+  t.equal(
+    sentenceBeside([sentence(10, 'harm'), sentence(5000, 'broken')], 5009, -1)?.atUs,
+    10,
+    'stepping back skips an event that has only just happened'
+  )
   t.strictSame([currentAt(told, 5), currentAt(told, 20), currentAt(told, 99)], [-1, 2, 3])
-  t.strictSame([snapped(told, 22, 3), snapped(told, 24, 3), snapped(told, 11, 3)], [20, 24, 11], 'near a mark one means it')
+  t.strictSame([snapped(told, 22, 3), snapped(told, 24, 3), snapped(told, 11, 3)], [20, 24, 11], 'a time near a marker snaps to it')
   const marks = marksIn(told, { fromUs: 0, toUs: 40 })
   t.equal(marks.harm, 'M0.5000 1v-1M1.0000 1v-1')
-  t.equal(marksIn(told, { fromUs: 0, toUs: 10 }).harm, '', 'what is not in it has none')
+  t.equal(marksIn(told, { fromUs: 0, toUs: 10 }).harm, '', 'events outside the window have no marker')
 })
 
-t.test('what is known of an actor', async t => {
+t.test('an actor summary has its state, restarts, peers and log records', async t => {
   const message = (id, from, to) => ({ what: 'message', atUs: 30, sentUs: 29, id, cause: 0, from, to, kind: 'tell', type: '', text: '' })
   const chronicle = chronicleOf(
     store(1, 'a', 'follower', 1),
@@ -197,7 +201,7 @@ t.test('what is known of an actor', async t => {
   t.equal(acquaint(chronicle, 'x/store', 40, 100), undefined)
 })
 
-t.test('words', async t => {
+t.test('times, durations, lists and names are formatted for display', async t => {
   t.strictSame(
     [
       momentText(4_006_000),
@@ -231,7 +235,7 @@ t.test('words', async t => {
   )
 })
 
-t.test('each controller has its name; one that is down stands there while its manager misses it', async t => {
+t.test('controllers are listed by name, and a stopped one only while its manager reports it as down', async t => {
   const own = (name: string, kind: string, state = 'running', facts = {}) => ({
     ...actor(1, `control-0/${name}`, facts),
     actor: kind,
@@ -250,7 +254,7 @@ t.test('each controller has its name; one that is down stands there while its ma
   )
 })
 
-t.test('the DNS server is shown, but on no machine', async t => {
+t.test('the DNS server is listed as an add-on, and not on a machine', async t => {
   const { addOns, control } = stageAt(chronicleOf(actor(1, 'root/dns', {}, { state: 'paused' })), 9)
   t.strictSame([addOns.map(({ name, state }) => `${name} ${state}`), control], [['dns paused'], []])
 })

@@ -1,4 +1,4 @@
-// The story: what a cluster went through, as somebody would tell it. Tables of small chronicles, and a cluster that really plays.
+// Tests the sentences of the dashboard's event feed (the story), using small handwritten histories and a simulated cluster.
 
 import t from 'tap'
 import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
@@ -67,17 +67,17 @@ function told(records, truncatedUs) {
 }
 
 const cases = {
-  'nothing happens': [[], []],
-  'a leader whom no majority answers': [
+  'an empty history has no sentences': [[], []],
+  'the story reports a leader that steps down without a majority': [
     [...stores, store(second, 'a', 'follower', 1, ''), store(second + 200_000, 'b', 'leader', 2, 'b/store')],
     [...begun, "a's store steps down as leader", "b's store becomes leader in term 2 · 200 ms after its predecessor stepped down"]
   ],
-  'a leader that is only slow': [
+  'the story reports a leader that is replaced after going silent': [
     [...stores, store(second, 'b', 'follower', 1, ''), store(second + 200_000, 'b', 'leader', 2, 'b/store')],
     [...begun, "b's store loses its leader", "b's store becomes leader in term 2 · 200 ms after its predecessor went silent"]
   ],
-  'stores begin': [stores, begun],
-  'a user’s controller dies, comes back and is removed': [
+  'the story reports the startup of the store': [stores, begun],
+  'the story reports the death and restart of a user’s controller, but not its removal': [
     [
       actor(1, 'controller-x/reconciler'),
       actor(second, 'controller-x/reconciler', { state: 'down', reason: 'killed' }),
@@ -108,7 +108,7 @@ const cases = {
       'Everything is healthy again · after 999 ms'
     ]
   ],
-  'somebody pauses, and nobody notices': [
+  'a pause without consequences adds only the two actions': [
     [
       ...stores,
       deed(1000, 'pauseActor', 'b/store is paused', ['b/store']),
@@ -118,11 +118,11 @@ const cases = {
     ],
     [...begun, "b's store is paused", "b's store goes on"]
   ],
-  'somebody dies by itself': [
+  'a crash without a user action is reported with its reason': [
     [...stores, store(1000, 'b', 'follower', 1, 'a/store', { state: 'down', reason: 'out of memory' })],
     [...begun, "b's store dies: out of memory"]
   ],
-  'a deployment': [
+  'the story reports the creation and scaling of a Deployment': [
     [deployment(1000, 3, 0), deployment(2000, 3, 1), deployment(41_000, 3, 3), deployment(50_000, 2, 3, 2), deployment(52_000, 2, 2, 2)],
     [
       'Deployment web requests 3 pods',
@@ -131,7 +131,7 @@ const cases = {
       'web has all 2 pods ready · 2 ms after it was scaled'
     ]
   ],
-  'two pods of their own': [
+  'changes of standalone pods are combined into shared sentences': [
     [1000, 2000, 3000 + 2 * second].flatMap((atUs, turn) =>
       ['a', 'b'].map(name =>
         object(atUs, `pods/default/${name}`, 'Pod', {
@@ -142,7 +142,7 @@ const cases = {
     ),
     ['a and b are requested', 'Pod b is ready · 1 ms after it was created', 'a and b are not ready']
   ],
-  'a worker is lost': [
+  'the story reports a lost worker and its effect on a Deployment': [
     [
       actor(1, 'w/kubelet'),
       node(2, 'w', true),
@@ -166,7 +166,7 @@ const cases = {
       'web has all 2 pods ready again · 49 s after it lost a pod'
     ]
   ],
-  'the network falls apart, one way after the other': [
+  'simultaneous one-way cuts are reported as one partition': [
     [
       ...stores,
       ...both('a', ['b', 'c']).flatMap((way, at, ways) => [
@@ -177,7 +177,7 @@ const cases = {
     ],
     [...begun, 'a is cut off from all others', 'All machines can reach each other again']
   ],
-  'a leader that only the other stores cannot reach': [
+  'an election is attributed to the partition between the leader and the other members': [
     [
       ...stores,
       actor(20, 'w/kubelet'),
@@ -193,7 +193,7 @@ const cases = {
       "b's store becomes leader in term 2 · 300 ms after its predecessor was cut off"
     ]
   ],
-  'a cluster that runs tells of a deed when it is done': [
+  'an action that is recorded after its effects is reported only once': [
     [
       ...stores,
       store(1000, 'a', 'leader', 1, 'a/store', { state: 'down', reason: 'killed' }),
@@ -203,7 +203,7 @@ const cases = {
     ],
     [...begun, "You kill a's store, which is the leader", 'You cut the link between a and b']
   ],
-  'two deeds soon after each other': [
+  'two actions in quick succession are reported separately': [
     [
       ...stores,
       deed(1000, 'crashActor', 'b/store is killed', ['b/store']),
@@ -213,7 +213,7 @@ const cases = {
     ],
     [...begun, "b's store is killed", "b's store is running again · 19 ms after it died", "b's store is paused"]
   ],
-  'who fell together comes back in one sentence, others in their own': [
+  'actors that died together restart in one sentence, and others in their own': [
     [
       ...['a/apiserver', 'a/kubelet'].map(address => actor(1, address)),
       deed(second, 'crashMachine', 'a crashes', ['a']),
@@ -232,30 +232,30 @@ const cases = {
       "a's kubelet is running again · 100 ms after it died"
     ]
   ],
-  'what was said while nobody looked is not known': [
+  'a write long after startup is not reported as the first write': [
     [...stores.slice(0, 3), deployment(1000, 0, 0), wrote(14 * second)],
     [...begun.slice(0, 2), 'Deployment web requests 0 pods']
   ],
-  'many alike things at once': [
+  'similar simultaneous actions are merged into one sentence': [
     ['a', 'b', 'c'].map(name => deed(5, 'fullDisk', `the disk of ${name} is full`, [name])),
     ['The disk of c is full, and 2 more like it']
   ],
-  'a promise is broken': [
+  'a violated guarantee is reported': [
     [{ what: 'verdict', atUs: 5, guarantee: 'a read sees what was written', excerpt: '' }],
     ['Violation: a read sees what was written']
   ],
-  'texts of others stay as they are': [[deed(5, 'kill', 'You kill <b>x</b>', ['<b>x</b>'])], ['You kill <b>x</b>']]
+  'user-provided text is left unchanged': [[deed(5, 'kill', 'You kill <b>x</b>', ['<b>x</b>'])], ['You kill <b>x</b>']]
 }
 
 for (const [name, [records, expected]] of Object.entries(cases)) t.test(name, async t => t.strictSame(told(records), expected))
 
-t.test('what is taken back is not told, and what comes instead is', async t => {
+t.test('truncating the story removes the later sentences', async t => {
   const [records] = cases['the leader loses its power']
   t.strictSame(told(records, 500), begun)
   t.equal(told(records, 7000).at(-1), "c's store becomes leader in term 2 · 6 ms after its predecessor died")
 })
 
-t.test('a cluster that plays: an election, a deployment, a node that is lost', async t => {
+t.test('the story of a simulated cluster reports an election, a Deployment and a lost node in order', async t => {
   const chronicle = new Chronicle()
   const story = new Story(chronicle)
   const record = told => {
@@ -277,7 +277,7 @@ t.test('a cluster that plays: an election, a deployment, a node that is lost', a
     /^Deployment web requests 4 pods/,
     /^web has all 4 pods ready [\d.]+ ms after it was created/,
     /^You cut the power of control-0/,
-    /becomes leader in term [2-9] .* ms after its predecessor died/, // Votes may split first, as chance has it.
+    /becomes leader in term [2-9] .* ms after its predecessor died/, // The term may be above 2, because the vote can split.
     /^control-0 .*again .* after it died/,
     /^The store accepts writes again/,
     /^You kill worker-1/,
@@ -290,13 +290,13 @@ t.test('a cluster that plays: an election, a deployment, a node that is lost', a
   let from = 0
   for (const sentence of expected) {
     const at = texts.findIndex((text, index) => index >= from && sentence.test(text))
-    t.ok(at >= 0, `${sentence} is told, in its turn`, { texts })
+    t.ok(at >= 0, `the story has ${sentence} in the expected order`, { texts })
     from = Math.max(from, at)
   }
-  t.ok(texts.length < 40, 'and not much more')
+  t.ok(texts.length < 40, 'the story has fewer than 40 sentences')
 })
 
-t.test('nobody says that everything is as asked for while something is not', async t => {
+t.test('the story does not report recovery while a problem remains', async t => {
   const chronicle = new Chronicle()
   const story = new Story(chronicle)
   const record = told => {

@@ -1,4 +1,4 @@
-// Talk: messages and actors of a chronicle made by hand.
+// Builds message and actor records for handwritten cluster histories.
 
 import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
 

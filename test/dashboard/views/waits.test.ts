@@ -1,4 +1,4 @@
-// Waits: where the time of a request went.
+// Tests the breakdown of a request's latency.
 
 import t from 'tap'
 import { waitsOf } from '../../../lib/dashboard/views/index.js'
@@ -9,17 +9,17 @@ const api = 'c0/apiserver'
 const store = 'c0/store'
 const follower = 'c1/store'
 
-/** Sent and handled then, because of that one. */
+/** Builds a message with the given send time, handling time and cause. */
 const said = (sentUs: number, atUs: number, from: string, to: string, kind: string, cause?: MessageRecord, type = ''): MessageRecord =>
   message(atUs, from, to, kind, '', { sentUs, type, cause: cause?.id ?? 0 })
 
-/** A name that several machines have is told with its machine. */
+/** Registers an actor. If several machines have an actor of that name, it is shown with its machine. */
 const runs = (address: string): TraceRecord => {
   const parts = { address, actor: 'store', thread: address, state: 'running', reason: '', facts: {} } as const
   return { what: 'actor', atUs: 0, ...parts }
 }
 
-t.test('an answer waits for all that it came of, and for nothing else', t => {
+t.test('the breakdown includes only the critical path to the response', t => {
   const request = said(0, 100, 'c0/scheduler', api, 'ask', undefined, 'request')
   const txn = said(150, 400, api, store, 'ask', request, 'txn')
   const append = said(420, 500, store, follower, 'tell', txn, 'raft')
@@ -40,12 +40,12 @@ t.test('an answer waits for all that it came of, and for nothing else', t => {
       { text: 'waiting for c1/store', us: 80 }
     ]
   })
-  t.equal(waitsOf(chronicle, append), undefined, 'who tells waits for no answer')
+  t.equal(waitsOf(chronicle, append), undefined, 'a one-way message has no breakdown')
   t.equal(waitsOf(chronicleOf([request, txn]), request), undefined)
   t.end()
 })
 
-t.test('a client over HTTPS', t => {
+t.test('an HTTPS request is matched to its response by request id', t => {
   const port = `${api}:http`
   const request = message(10, port, api, 'tell', 'GET /api/v1/pods by kubectl (7)', { type: 'httpRequest' })
   const other = message(20, api, port, 'tell', 'id 71, status 200', { type: 'respond', cause: request.id })

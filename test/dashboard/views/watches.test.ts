@@ -1,4 +1,4 @@
-// Watches: who watches what, and who has not heard of everything.
+// Tests the view that lists the open watches and how far each watcher is behind.
 
 import t from 'tap'
 import { type Watcher, watchesAt } from '../../../lib/dashboard/views/index.js'
@@ -13,7 +13,7 @@ const event = (type: string, kind: string, name: string, revision: number): obje
   object: { kind, metadata: { name, namespace: 'default', resourceVersion: String(revision) } }
 })
 
-t.test('what a watch tells can be read back', t => {
+t.test('the trace summary of watch events can be parsed back', t => {
   t.equal(told(event('ADDED', 'Pod', 'a', 7)), 'revision 7: ADDED Pod default/a')
   t.strictSame(readEventText(told(event('ADDED', 'Pod', 'a', 7), event('DELETED', 'Pod', 'b', 9))), { kind: 'Pod', revision: 9 })
   t.match(digest([encoder.encode('{"type":')]), /8 bytes/)
@@ -32,7 +32,7 @@ const shown = (records: readonly TraceRecord[], us: number): string[] =>
     watchers.map(({ actor, which, behind }: Watcher) => `${actor} ${resource}${which && ` ${which}`} ${behind}`)
   )
 
-t.test('who is behind, by what it asked for', t => {
+t.test('a watcher is behind only for changes that match its selectors', t => {
   const records: readonly TraceRecord[] = [
     opens(10, 'c0/scheduler', '/api/v1/pods?watch=true&resourceVersion=5'),
     opens(10, 'w1/kubelet', '/api/v1/pods?watch=true&fieldSelector=spec.nodeName%3Dw1&resourceVersion=5'),
@@ -48,7 +48,7 @@ t.test('who is behind, by what it asked for', t => {
   t.end()
 })
 
-t.test('who has watched since before anybody looked is known by what the apiserver says of it', t => {
+t.test('a watch that predates the recording is taken from the list that the apiserver reports', t => {
   const known = (from: string, text: string): TraceRecord => ({ what: 'watch', atUs: 20, from, to: api, text, revision: 6 })
   const port = `${api}:http`
   const tells = (atUs: number, revision: number) => ({ ...says(atUs, 'c0/scheduler', 'Pod', revision), stream: 3 }) as TraceRecord
@@ -62,13 +62,13 @@ t.test('who has watched since before anybody looked is known by what the apiserv
     message(40, port, api, 'tell', 'id 7', { type: 'httpClosed' })
   ]
   t.strictSame(shown(records, 19), ['c0/scheduler pods 0'])
-  t.strictSame(shown(records, 25), ['c0/scheduler pods 0', 'kubectl pods 0'], 'up to then it has heard of everything')
+  t.strictSame(shown(records, 25), ['c0/scheduler pods 0', 'kubectl pods 0'], 'the watchers are current up to the reported revision')
   t.strictSame(shown(records, 35), ['kubectl pods 1', 'c0/scheduler pods 0'])
   t.strictSame(shown(records, 45), ['c0/scheduler pods 0'])
   t.end()
 })
 
-t.test('over HTTP: until it is closed, whoever it is', t => {
+t.test('an HTTP watch is listed until its request is closed', t => {
   const port = `${api}:http`
   const asks = (atUs: number, id: number, query: string): TraceRecord => {
     const body = { id, method: 'GET', path: `/api/v1/pods?${query}`, headers: { 'user-agent': 'kubectl/v1.34 (linux)' } }
@@ -108,20 +108,24 @@ const runs = (atUs: number, address: string, state: 'running' | 'paused' | 'down
   facts: {}
 })
 
-t.test('who is gone does not watch; who is held up does', t => {
+t.test('a dead watcher is removed, but a paused or partitioned one stays listed', t => {
   const open = opens(10, 'w1/kubelet', '/api/v1/pods?watch=true&resourceVersion=5')
   const change = stored(20, 6, onNode('a', 'w1'))
   const late = 20 * second
   t.strictSame(shown([open, change], 0.3 * second), ['w1/kubelet pods 1'])
-  t.strictSame(shown([open, change], late), ['w1/kubelet pods 1'], 'it was told nothing for long')
+  t.strictSame(shown([open, change], late), ['w1/kubelet pods 1'], 'a watcher stays listed after a long time without events')
   t.strictSame(shown([runs(1, 'w1/kubelet', 'running'), open, change, runs(30, 'w1/kubelet', 'paused')], late), ['w1/kubelet pods 1'])
   t.strictSame(shown([runs(1, 'w1/kubelet', 'running'), open, change, runs(30, 'w1/kubelet', 'down')], second), [])
   t.strictSame(shown([open, change, { what: 'network', atUs: 15, cuts: ['c0>w1'], slowMs: {} }], late), ['w1/kubelet pods 1'])
-  t.strictSame(shown([says(20, 'c0/x', 'NetworkPolicy', 9)], second), ['c0/x networkpolicies 0'], 'opened before anything is known')
+  t.strictSame(
+    shown([says(20, 'c0/x', 'NetworkPolicy', 9)], second),
+    ['c0/x networkpolicies 0'],
+    'a watch is inferred from its events if its start was not recorded'
+  )
   t.end()
 })
 
-t.test('which of several watches was closed', t => {
+t.test('closing one of several watches removes only that watch', t => {
   const between = (atUs: number, kind: string, from: string, to: string, more: object): TraceRecord =>
     message(atUs, from, to, kind, '', { type: '', ...more })
   const [all, some] = [opens(10, 'w1/kubelet', '/api/v1/pods?watch=true'), opens(11, 'w1/kubelet', '/api/v1/namespaces/a/pods?watch=true')]
@@ -132,7 +136,7 @@ t.test('which of several watches was closed', t => {
   t.strictSame(shown(asked, second), ['w1/kubelet pods 0', 'w1/kubelet pods in a 0'])
   t.strictSame(shown([...asked, between(20, 'cancel', 'w1/kubelet', api, { stream: 1 })], second), ['w1/kubelet pods in a 0'])
   t.strictSame(shown([...asked, between(20, 'end', api, 'w1/kubelet', { stream: 2 })], second), ['w1/kubelet pods 0'])
-  // Opened before anybody looked, and never told anything since.
+  // This watch was opened before the recording started, and has received no event since.
   const met: TraceRecord = { what: 'watch', atUs: 10, from: 'c0/x', to: api, text: 'GET /api/v1/pods?watch=true', revision: 5, stream: 9 }
   t.strictSame(shown([met], second), ['c0/x pods 0'])
   t.strictSame(shown([met, between(20, 'cancel', 'c0/x', api, { stream: 9 })], second), [])
@@ -141,12 +145,12 @@ t.test('which of several watches was closed', t => {
   t.strictSame(
     shown([met, change, between(20, 'items', api, 'c0/x', { stream: 9 })], second),
     ['c0/x pods 0'],
-    'nobody kept what it was told'
+    'an event without recorded contents counts as catching up'
   )
   t.end()
 })
 
-t.test('who asked for fewer changes is not behind for the others', t => {
+t.test('a watcher is not behind for changes that it filters out', t => {
   const tied = digest({ method: 'GET', path: '/api/v1/pods?watch=true&resourceVersion=5', heads: 'tied' })
   const done = object('Pod', 'a', { spec: { nodeName: 'w1' }, status: { phase: 'Succeeded' } })
   const records: readonly TraceRecord[] = [
@@ -156,7 +160,7 @@ t.test('who asked for fewer changes is not behind for the others', t => {
     removed(30, 7, done)
   ]
   t.strictSame(shown(records, 20), ['c0/collector pods owners and deletions only 0', 'c0/scheduler pods status.phase!=Succeeded 0'])
-  t.equal(shown(records, 30)[0], 'c0/collector pods owners and deletions only 1', 'a deletion it has to hear of')
+  t.equal(shown(records, 30)[0], 'c0/collector pods owners and deletions only 1', 'the garbage collector is behind if it misses a deletion')
   t.end()
 })
 
@@ -176,8 +180,12 @@ t.test('a kind is a system kind unless the user has objects of it, a client watc
   for (const [resource, one, expected] of cases)
     t.equal(isSystem(stored(5, 6, one), opens(10, 'c0/some', watch(resource, 6))), expected, `${resource} ${one.metadata.name}`)
   const service = stored(20, 6, object('Service', 'kubernetes'))
-  t.equal(isSystem(service, opens(10, 'c0/some', watch('services', 5))), false, 'stuck')
+  t.equal(isSystem(service, opens(10, 'c0/some', watch('services', 5))), false, 'a kind with a stuck watcher is not a system kind')
   const text = `GET ${watch('services', 6)} by kubectl (7)`
-  t.equal(isSystem(service, { what: 'watch', atUs: 30, from: `${api}:http`, to: api, text, revision: 6 }), false, 'a client')
+  t.equal(
+    isSystem(service, { what: 'watch', atUs: 30, from: `${api}:http`, to: api, text, revision: 6 }),
+    false,
+    'a kind that a client watches is not a system kind'
+  )
   t.end()
 })

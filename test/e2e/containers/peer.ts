@@ -1,4 +1,4 @@
-// Peer: a program that listens and dials as it is told, in whichever network namespace it was started.
+// A test program that listens and connects at its parent's request, in the network namespace in which it was started.
 
 import * as dgram from 'node:dgram'
 import { once } from 'node:events'
@@ -7,7 +7,10 @@ import * as net from 'node:net'
 const held = new Map<string, net.Socket>()
 const flows = new Map<string, dgram.Socket>()
 
-/** Each answers with the address that the server saw, with the server's name if it has one, or with the code of the failure. */
+/**
+ * The commands of the program. A command that sends data returns the server's name if it has one, and otherwise the
+ * source address that the server saw. On failure it returns the error code, or "silence" for a timeout.
+ */
 export const peer = {
   async listen(host: string, port: number, name?: string): Promise<string> {
     const server = net.createServer(socket =>
@@ -27,7 +30,7 @@ export const peer = {
     socket.connect(port, host, () => socket.send('?'))
     return answerOf(socket, 'message', waitMs).finally(() => socket.close())
   },
-  /** Asks on a connection that stays open. With an empty question it only waits. */
+  /** Sends a request on a TCP connection that stays open between calls. If `question` is empty, it only waits for data. */
   async ask(host: string, port: number, waitMs: number, question = '?'): Promise<string> {
     const key = `${host}:${port}`
     const socket = held.get(key) ?? net.connect(port, host).on('error', () => held.delete(key))
@@ -35,7 +38,7 @@ export const peer = {
     socket.write(question)
     return answerOf(socket, 'data', waitMs)
   },
-  /** Sends datagrams of that size, always from the same port. */
+  /** Sends a datagram of `bytes` bytes. All calls for the same host use the same source port. */
   async flow(host: string, port: number, waitMs: number, bytes = 1): Promise<string> {
     const socket = flows.get(host) ?? dgram.createSocket('udp4')
     flows.set(host, socket)

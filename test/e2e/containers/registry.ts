@@ -1,3 +1,3 @@
-// Registry: the one of build/images, which the benchmark of containers uses too.
+// Re-exports the image registry from build/images, which the container benchmark also uses.
 
 export { startRegistry } from '../../../build/images/registry.js'

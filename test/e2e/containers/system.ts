@@ -1,4 +1,5 @@
-// System: what real containers need of it. Tools that are not on the PATH are Debian's, and join the PATH of this process.
+// Checks that the host can run real containers. Tools that are missing from the PATH are unpacked from Debian packages
+// and added to the PATH of this process.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -7,7 +8,7 @@ import { cached, unpacked } from '../../../build/debian.js'
 
 const packages = { runc: 'runc', ip: 'iproute2', nft: 'nftables' }
 
-/** Why real containers cannot run here, which a test is skipped with. Undefined: they can. */
+/** Returns the reason to skip a test if real containers cannot run on this host, or undefined if they can. */
 export function whyNoContainers(): string | undefined {
   if (spawnSync('unshare', ['--user', '--map-root-user', '--mount', '--net', 'true']).status !== 0) return 'NO USER NAMESPACES HERE'
   for (const [tool, name] of Object.entries(packages)) {
@@ -21,14 +22,17 @@ export function whyNoContainers(): string | undefined {
   return undefined
 }
 
-/** Somebody who may map other users, as PostgreSQL needs. Undefined: there is none. */
+/**
+ * Returns the UID of a user with a range in /etc/subuid, or undefined if there is none. PostgreSQL needs such a range
+ * to map other users.
+ */
 export function userWithRange(): number | undefined {
   const names = fs.existsSync('/etc/subuid') ? (fs.readFileSync('/etc/subuid', 'utf8').match(/^[^:#\n]+/gm) ?? []) : []
   const uids = names.map(name => Number(execFileSync('id', ['-u', name], { encoding: 'utf8' })))
   return uids.find(uid => (process.getuid?.() === 0 ? uid !== 0 : uid === process.getuid?.()))
 }
 
-/** A folder with a script that runs the tool with its libraries. */
+/** Returns a folder with a script that runs the unpacked tool with its libraries. */
 const wrapped = (tool: string, name: string): string =>
   cached(`tool-${tool}`, folder => {
     const root = unpacked(name, need => /^lib(?!c6$)/.test(need))

@@ -1,4 +1,5 @@
-// What a machine with bad credentials gets: a refusal that says why, and neither it nor the cluster changes.
+// Tests that a machine with bad credentials cannot join. The error must give the reason, and neither the machine nor
+// the cluster may change.
 
 import type { Test } from 'tap'
 import { port, type Site } from './site.js'
@@ -17,15 +18,15 @@ export async function refusals(t: Test, site: Site): Promise<void> {
       `${site.url}/apis/certificates.k8s.io/v1/certificatesigningrequests`
     ])
   const bearer = (token: string): string[] => ['-H', `Authorization: Bearer ${token}`]
-  await site.until('the good token opens', async () => (await statusFor(...bearer(good.token))) === '200')
-  await site.until('the token has run out', async () => (await statusFor(...bearer(expired.token))) === '401')
+  await site.until('the valid token is accepted', async () => (await statusFor(...bearer(good.token))) === '200')
+  await site.until('the short-lived token has expired', async () => (await statusFor(...bearer(expired.token))) === '401')
 
   const wrongSecret = good.token.replace(/\..*/, '.0123456789abcdef')
-  t.equal(await statusFor(...bearer(wrongSecret)), '401', 'the API refuses a wrong token')
+  t.equal(await statusFor(...bearer(wrongSecret)), '401', 'the API server rejects a wrong token')
   await node.run(
     'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout k -out c -subj /O=system:nodes/CN=system:node:far-2'
   )
-  t.equal(await statusFor('--cert', 'c', '--key', 'k'), '401', 'and a certificate of another authority')
+  t.equal(await statusFor('--cert', 'c', '--key', 'k'), '401', 'the API server rejects a certificate from another CA')
 
   const table = [
     ['a wrong secret', { ...good, token: wrongSecret }, /failed to verify JWS signature/],
@@ -34,7 +35,7 @@ export async function refusals(t: Test, site: Site): Promise<void> {
     ['the hash of another authority', { ...good, hash: `sha256:${'0'.repeat(64)}` }, /none of the public keys .* are pinned/]
   ] as const
   for (const [what, { token, hash }, words] of table) {
-    // Only a file can tell kubeadm to give up before five minutes are over.
+    // kubeadm's discovery timeout of five minutes can be shortened only in a configuration file.
     const config = {
       apiVersion: 'kubeadm.k8s.io/v1beta4',
       kind: 'JoinConfiguration',
@@ -42,8 +43,12 @@ export async function refusals(t: Test, site: Site): Promise<void> {
       timeouts: { discovery: '8s' }
     }
     const { status, stderr } = await node.attempt('cat >join.json; kubeadm join --config join.json', { input: JSON.stringify(config) })
-    t.match([status, stderr], [1, words], `kubeadm refuses ${what}`)
+    t.match([status, stderr], [1, words], `kubeadm rejects ${what}`)
   }
   t.equal(await node.run('find /etc/kubernetes -type f'), '', 'the machine has no credentials')
-  t.equal(await site.kubectl('get', 'nodes,csr', '-o', 'name'), 'node/worker-1\n', 'the cluster has no new node and no request')
+  t.equal(
+    await site.kubectl('get', 'nodes,csr', '-o', 'name'),
+    'node/worker-1\n',
+    'the cluster has no new Node and no CertificateSigningRequest'
+  )
 }

@@ -1,4 +1,4 @@
-// Servers in a pod of a real node that the API server calls: a webhook, an aggregated API, and `pods/proxy`.
+// Tests that the API server can call a pod on a real node: as a webhook, as an aggregated API, and through `pods/proxy`.
 
 import type { Test } from 'tap'
 import { nodeImage } from '../../../build/lab/index.js'
@@ -6,7 +6,8 @@ import { pod, type Site, service } from './site.js'
 
 const groupVersion = 'far.example/v1'
 const name = 'called.default.svc'
-// nginx cannot read a review, and Kubernetes refuses an answer that is not to its own: that refusal shows who has answered.
+// nginx cannot parse an AdmissionReview, so it responds with a fixed UID. The API server rejects the mismatched UID and
+// quotes it in the error, which proves that the pod responded.
 const review = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: { uid: 'from-the-real-pod', allowed: true } }
 const resources = { apiVersion: 'v1', kind: 'APIResourceList', groupVersion, resources: [] }
 const config = `user nginx; pid /tmp/nginx.pid; events {}
@@ -32,7 +33,7 @@ export async function calledServers(t: Test, site: Site): Promise<void> {
   )
   await site.ready('called')
   const proxied = `/api/v1/namespaces/default/pods/https:called:443/proxy/apis/${groupVersion}`
-  t.match(await site.until('pods/proxy answers', () => site.kubectl('get', '--raw', proxied)), /APIResourceList/)
+  t.match(await site.until('pods/proxy responds', () => site.kubectl('get', '--raw', proxied)), /APIResourceList/)
 
   const [caBundle, at] = [btoa(crt), { namespace: 'default', name: 'called' }]
   const webhook = {
@@ -53,7 +54,7 @@ export async function calledServers(t: Test, site: Site): Promise<void> {
     { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService', metadata: { name: 'v1.far.example' }, spec }
   )
   const aggregated = () => site.kubectl('get', '--raw', `/apis/${groupVersion}/things`)
-  t.match(await site.until('the aggregated API answers', aggregated), /"user":"kubernetes-admin"/)
+  t.match(await site.until('the aggregated API responds', aggregated), /"user":"kubernetes-admin"/)
   const template = {
     apiVersion: 'v1',
     kind: 'PodTemplate',
@@ -61,6 +62,6 @@ export async function calledServers(t: Test, site: Site): Promise<void> {
     template: { spec: pod('asks', { image: 'x' }).spec }
   }
   const { stderr } = await site.tryKubectl(['create', '--dry-run=server', '-f', '-'], { input: JSON.stringify(template) })
-  t.match(stderr, /from-the-real-pod/, 'the webhook is asked')
+  t.match(stderr, /from-the-real-pod/, 'the API server calls the webhook')
   await site.kubectl('delete', 'validatingwebhookconfiguration/called', 'apiservice/v1.far.example', 'pod/called', 'service/called')
 }

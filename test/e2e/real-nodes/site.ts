@@ -1,4 +1,5 @@
-// Site: a kabuki and two machines for real nodes in a lab, with what an administrator types there.
+// A test cluster in a lab, with one machine for kabuki and two for real nodes. Its methods run the commands that an
+// administrator would run on them.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -6,7 +7,7 @@ import { Lab, type Machine, nodeImage, nodeRepository, type Program, type Ran, t
 import { command, until } from '../cluster.js'
 
 export const port = 6443
-/** Three times what a kubelet waits between two renewals of its Lease. */
+/** The grace period is three times the interval at which a kubelet renews its Lease. */
 const nodeGrace = '30s'
 const logLinesShown = 15
 
@@ -55,7 +56,7 @@ export class Site {
     return new Site(lab, await lab.machine('plane'), [await lab.node('far-1'), await lab.node('far-2')])
   }
 
-  /** The first node is kabuki's own machine. */
+  /** Starts a lab in which kabuki shares its machine with the first node. */
   static async startShared(): Promise<Site> {
     const lab = await Lab.start()
     const plane = await lab.node('plane')
@@ -106,7 +107,7 @@ export class Site {
     return (await this.kabuki('node', 'join-command', '--image-repository', nodeRepository, ...flags)).trim()
   }
 
-  /** Runs on each machine what kabuki prints for it. */
+  /** Runs on each machine the commands that `kabuki node routes` prints for it. */
   async route(): Promise<void> {
     const { machines } = JSON.parse(await this.kabuki('node', 'routes', '-o', 'json'))
     for (const { address, commands } of machines) {
@@ -116,7 +117,7 @@ export class Site {
     }
   }
 
-  /** As `until`, but a wait in vain tells what there was to see. */
+  /** Polls like the `until` function. On a timeout, the error also lists the nodes, pods, CSRs and recent kubelet errors. */
   async until<T>(what: string, ask: () => Promise<T | undefined | false>): Promise<T> {
     try {
       return await until(what, ask, Number(process.env.WAIT_S ?? 240) * 1000)
@@ -132,7 +133,7 @@ export class Site {
     return this.until(`${name} is ${wanted}`, async () => isReady(await this.get('node', name)) === (wanted === 'Ready'))
   }
 
-  /** Resolves to the Ready pods with that label, when they are `count` and `fit`. */
+  /** Waits until exactly `count` pods with the given `app` label are Ready and satisfy `fit`, and returns them. */
   ready(app: string, count = 1, fit: (pods: any[]) => boolean = () => true): Promise<any[]> {
     return this.until(`${count} pods of ${app} are Ready`, async () => {
       const pods = (await this.get('pods', '-l', `app=${app}`)).items.filter(isReady)
@@ -140,14 +141,17 @@ export class Site {
     })
   }
 
-  /** A real pod with a shell, on the first node. */
+  /** Starts a real BusyBox pod on the first node, and returns it once it is Ready. */
   async box(): Promise<any> {
     const container = { image: nodeImage('busybox'), command: ['sh', '-c', 'echo one; echo two; exec sleep 100000'] }
     await this.apply(pod('box', container, { nodeName: this.nodes[0].name }))
     return (await this.ready('box'))[0]
   }
 
-  /** Two of nginx behind a Service. They prefer different nodes, and leave one that is gone at once. */
+  /**
+   * Deploys two nginx pods behind a Service. They prefer different nodes, and are evicted from an unreachable node
+   * after one second.
+   */
   async web(): Promise<any[]> {
     const selector = { matchLabels: { app: 'web' } }
     const podAffinityTerm = { labelSelector: selector, topologyKey: 'kubernetes.io/hostname' }
@@ -155,7 +159,7 @@ export class Site {
       'web',
       { image: nodeImage('nginx'), readinessProbe: { httpGet: { port: 80 }, periodSeconds: 2, timeoutSeconds: 10 } },
       {
-        terminationGracePeriodSeconds: 30, // With none, a pod is deleted before its container ends.
+        terminationGracePeriodSeconds: 30, // Without a grace period, the Pod object is deleted before its container has stopped.
         affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] } },
         tolerations: [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }]
       }

@@ -1,9 +1,9 @@
-// Traffic between real pods, the API, DNS and kabuki's own pods, after the routes that kabuki prints.
+// Tests traffic between real pods, the API server, DNS and stand-in pods, once the routes from `kabuki node routes` have been applied.
 
 import type { Test } from 'tap'
 import { onStandIn, pod, type Site, service } from './site.js'
 
-/** Waits until what `ask` gets from nginx has come from each of the pods, and from no other. */
+/** Waits until the nginx responses that `ask` returns come from all of `pods` and from no other pod. */
 export async function servedBy(site: Site, pods: readonly any[], what: string, ask: () => Promise<string>): Promise<true> {
   const wanted = pods.map(({ metadata }) => metadata.name).sort()
   return site.until(`${what} is served by ${wanted.join(' and ')}`, async () => {
@@ -13,17 +13,21 @@ export async function servedBy(site: Site, pods: readonly any[], what: string, a
   })
 }
 
-/** A line of the shell that asks often enough to meet each pod. */
+/** Returns a shell loop that repeats a request often enough to reach every pod. */
 export const often = (line: string): string => `for i in $(seq 20); do ${line} || exit; done`
 
 export async function services(t: Test, site: Site): Promise<void> {
   const pods = await site.web()
-  t.strictSame(pods.map(({ spec }) => spec.nodeName).sort(), ['far-1', 'far-2'], 'one runs on each real node, and none on a stand-in')
+  t.strictSame(
+    pods.map(({ spec }) => spec.nodeName).sort(),
+    ['far-1', 'far-2'],
+    'one pod runs on each real node, and none on a stand-in node'
+  )
   const { clusterIP, ports } = (await site.get('service', 'web')).spec
   for (const node of site.nodes) {
     t.ok(await servedBy(site, pods, `the Service on ${node.name}`, () => node.run(often(`curl -sSm5 ${clusterIP}`))))
     const nodePort = often(`curl -sSm5 ${node.address}:${ports[0].nodePort}`)
-    t.ok(await servedBy(site, pods, `the port of ${node.name}`, () => site.plane.run(nodePort)))
+    t.ok(await servedBy(site, pods, `the NodePort on ${node.name}`, () => site.plane.run(nodePort)))
   }
 }
 
@@ -49,9 +53,10 @@ export async function bothWays(t: Test, site: Site): Promise<void> {
     await gets('box', get(status.podIP), new RegExp(`sees ${box.status.podIP}\n`))
     await gets('shell', get(status.podIP), new RegExp(`sees ${shell.status.podIP}\n`))
   }
-  for (const name of ['box', 'shell']) t.ok(await servedBy(site, web, `web for ${name}`, () => from(name, often(get('web')))))
+  for (const name of ['box', 'shell'])
+    t.ok(await servedBy(site, web, `the Service web, called from ${name},`, () => from(name, often(get('web')))))
 
-  // BusyBox checks no certificate, so the node's curl asks, from inside the pod's network and with its files.
+  // BusyBox does not verify certificates, so we run the node's curl in the pod's network namespace, with the pod's credentials.
   const [node] = site.nodes
   const account = 'root/var/run/secrets/kubernetes.io/serviceaccount'
   const review = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' })

@@ -1,4 +1,5 @@
-// The way into a pod of a real node: logs, exec and port-forward by each protocol, and top.
+// Tests kubectl logs, exec, port-forward and top for pods on a real node. Exec and port-forward are tested over each
+// streaming protocol.
 
 import { once } from 'node:events'
 import { KubeConfig } from '@kubernetes/client-node'
@@ -8,13 +9,13 @@ import type { Site } from './site.js'
 
 export async function logs(t: Test, site: Site): Promise<void> {
   await site.box()
-  // The kubelet serves once its certificate is signed.
-  t.equal(await site.until('it has a log', () => site.kubectl('logs', 'box')), 'one\ntwo\n')
+  // The kubelet serves requests only after its serving certificate has been signed.
+  t.equal(await site.until('the log of the pod can be read', () => site.kubectl('logs', 'box')), 'one\ntwo\n')
   t.match(await site.kubectl('logs', 'box', '--tail=1', '--timestamps'), /^\d{4}-\S+ two\n$/)
   const follower = site.plane.start(site.kubectlWords('logs', '-f', 'box'))
   await follower.printed(/two/)
   await site.kubectl('exec', 'box', '--', 'sh', '-c', 'echo three >/proc/1/fd/1')
-  t.ok(await follower.printed(/three/), '-f follows')
+  t.ok(await follower.printed(/three/), 'logs -f streams new lines')
   await follower.stop()
   t.match(await site.tryKubectl(['logs', 'box', '--previous']), { status: 1, stderr: /previous terminated container .* not found/ })
 }
@@ -29,13 +30,17 @@ export async function exec(t: Test, site: Site): Promise<void> {
     const env = { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: websockets }
     const script = 'wc -c; echo aside >&2; exit 3'
     const ran = await site.tryKubectl(['exec', '-v=6', '-i', 'box', '--', 'sh', '-c', script], { env, input: 'x'.repeat(300_000) })
-    t.match(ran, { status: 3, stdout: /^300000\n$/, stderr: /aside\n/ }, `${by}: input to its end, both outputs and the status`)
-    t.notMatch(ran.stderr, /fallback/, `${by}: it is spoken at once`)
-    // The kubelet hangs up right after the status, which a relay may lose in a race.
+    t.match(
+      ran,
+      { status: 3, stdout: /^300000\n$/, stderr: /aside\n/ },
+      `${by}: exec delivers all of stdin, and returns stdout, stderr and the exit code`
+    )
+    t.notMatch(ran.stderr, /fallback/, `${by}: exec does not fall back to another protocol`)
+    // The kubelet closes the connection right after it sends the exit status, so a race in a proxy could lose the status.
     const brief = `for i in $(seq 20); do ${site.kubectlWords('exec', 'box', '--', 'echo', 'brief').join(' ')}; done`
-    t.equal(await site.plane.run(brief, { env }), 'brief\n'.repeat(20), `${by}: brief commands`)
+    t.equal(await site.plane.run(brief, { env }), 'brief\n'.repeat(20), `${by}: short-lived commands complete with their output`)
     const line = site.kubectlWords('exec', '-it', 'box', '--', 'tty').join(' ')
-    t.match(await site.plane.run(['script', '-qec', line, '/dev/null'], { env }), /\/dev\/pts\/\d/, `${by}: a terminal`)
+    t.match(await site.plane.run(['script', '-qec', line, '/dev/null'], { env }), /\/dev\/pts\/\d/, `${by}: exec -it allocates a terminal`)
   }
   const config = new KubeConfig()
   config.loadFromFile(site.kubeconfig)
@@ -49,7 +54,7 @@ export async function exec(t: Test, site: Site): Promise<void> {
     channels[frame[0] as number] += frame.subarray(1).toString()
   })
   await once(socket, 'close')
-  t.match(channels, [/^$/, /^box\n$/, /^$/, /"Success"/], 'WebSocket v4, from another machine')
+  t.match(channels, [/^$/, /^box\n$/, /^$/, /"Success"/], 'exec works over WebSocket v4 from another machine')
 }
 
 export async function portForward(t: Test, site: Site): Promise<void> {
@@ -62,7 +67,7 @@ export async function portForward(t: Test, site: Site): Promise<void> {
     const forward = site.plane.start(site.kubectlWords('port-forward', 'service/web', ':80', '-v=6'), { env })
     const [address] = await forward.printed(/127\.0\.0\.1:\d+(?= ->)/)
     t.match(await site.plane.run(['curl', '-sS', address]), /^real web-\S+ sees 127\.0\.0\.1/, by)
-    t.notMatch(forward.stderr, /fallback/, `${by}: it is spoken at once`)
+    t.notMatch(forward.stderr, /fallback/, `${by}: port-forward does not fall back to another protocol`)
     await forward.stop()
   }
 }
@@ -71,6 +76,6 @@ export async function top(t: Test, site: Site): Promise<void> {
   await site.web()
   const table = (...args: string[]): Promise<string> => site.kubectl('top', ...args, '--no-headers')
   const hasTwo = (text: string, line: RegExp): boolean => text.match(line)?.length === 2
-  t.ok(await site.until('top has both nodes', async () => hasTwo(await table('nodes'), /^far-\d +\d+m +\d+% +[1-9]\d*Mi/gm)))
-  t.ok(await site.until('top has their pods', async () => hasTwo(await table('pods'), /^web-\S+ +\d+m +[1-9]\d*Mi/gm)))
+  t.ok(await site.until('kubectl top lists both nodes', async () => hasTwo(await table('nodes'), /^far-\d +\d+m +\d+% +[1-9]\d*Mi/gm)))
+  t.ok(await site.until('kubectl top lists both pods', async () => hasTwo(await table('pods'), /^web-\S+ +\d+m +[1-9]\d*Mi/gm)))
 }

@@ -1,10 +1,10 @@
-// Balancer: a client of several API servers. Each request and each watch goes to one by chance, and none is sent twice.
+// A client for several API servers. It sends each request and each watch to a random server, and never retries.
 
 import { type ApiRequest, Connection, type Protocol } from '../../../lib/chaos/runner/connection.js'
 import type { Credentials } from '../../../lib/chaos/runner/credentials.js'
 import type { ApiError, Result } from '../../../lib/kubernetes/client/index.js'
 
-/** A server that did not answer is left alone for so long: else its timeouts would be most of a run. */
+/** How long the client avoids a server that did not respond. Without this, timeouts would take up most of a test run. */
 const avoidedMs = 5_000
 
 export class Balancer {

@@ -1,6 +1,8 @@
-// Leaders: whether two schedulers, or two controller managers, ever acted at once, by the audit logs of all members.
+// Uses the audit logs of all members to check that two schedulers, or two controller managers, were never active at
+// once.
 //
-// A component asks only the API server of its own member, so the log that has a request says who made it.
+// A component calls only the API server of its own member, so the log that contains a request identifies the member
+// that sent it.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -25,7 +27,7 @@ export const auditPolicy = {
 export interface Act {
   readonly role: Role
   readonly member: string
-  /** When it was asked for, by the true clock. */
+  /** The time at which the request was received, corrected for the member's clock skew. */
   readonly atMs: number
   readonly isOfLease: boolean
   readonly text: string
@@ -34,7 +36,7 @@ export interface Act {
 export function actsOf({ machine, skewMs }: Member): Act[] {
   const lines = fs.readFileSync(path.join(machine.directory, auditLog), 'utf8').split('\n')
   return lines.flatMap(line => {
-    // A kill may have torn it.
+    // Skip lines that were only partly written because the member was killed.
     if (!line.endsWith('}') || line.lastIndexOf('{"kind":"Event"') !== 0) return []
     const { user, verb, requestURI, objectRef, responseStatus, requestReceivedTimestamp } = JSON.parse(line)
     if (responseStatus.code >= 300) return []
@@ -44,7 +46,7 @@ export function actsOf({ machine, skewMs }: Member): Act[] {
   })
 }
 
-/** What was done by one member while another had written the Lease last. */
+/** Returns the writes that a member made while it was not the last member to have written the Lease. */
 export function withoutLease(acts: readonly Act[]): Act[] {
   const holders = new Map<Role, string>()
   return acts

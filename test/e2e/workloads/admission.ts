@@ -35,7 +35,7 @@ const service = {
   spec: { selector: { app: name }, ports: [{ port: 443, targetPort: 8443 }] }
 }
 
-/** The certificate vouches for itself: no authority is named. */
+/** Builds a webhook configuration. Its `caBundle` is the serving certificate itself instead of a CA certificate. */
 const configuration = (kind: string, namespace: string, path: string, certPem: string) => ({
   apiVersion: registration,
   kind: `${kind}WebhookConfiguration`,
@@ -90,10 +90,12 @@ export const admission: Topic = {
     )
     const create = (map: string, ...literals: string[]) =>
       cluster.kubectl('-n', namespace, 'create', 'configmap', map, ...literals.map(one => `--from-literal=${one}`))
-    await until('the webhooks are asked', async () =>
+    await until('the webhooks are called', async () =>
       /unwanted key/.test((await create('refused', 'webhook-e2e-test=webhook-disallow')).stderr)
     )
-    await until('the policy holds', async () => /shorter than a-long-name/.test((await create('a-long-name', 'a=b')).stderr))
+    await until('the admission policy is enforced', async () =>
+      /shorter than a-long-name/.test((await create('a-long-name', 'a=b')).stderr)
+    )
     await create('changed', 'mutation-start=yes')
     t.equal(await kubectl('get', 'configmap', 'changed', '-o', 'jsonpath={.data.mutation-stage-1}'), 'yes')
   }

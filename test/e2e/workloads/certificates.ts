@@ -1,5 +1,5 @@
-// Certificates by cert-manager, as an operator made by kubebuilder wants them: its webhook mounts the Secret of one, and the API server is told to
-// trust it.
+// Tests cert-manager in the way that a kubebuilder operator uses it. A webhook mounts the Secret of a Certificate, and
+// the injected CA makes the API server trust the webhook.
 
 import { until } from '../cluster.js'
 import type { Topic } from './topic.js'
@@ -8,7 +8,7 @@ const group = 'cert-manager.io'
 const apiVersion = `${group}/v1`
 const free = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 
-/** Only as much of the real definition as is needed to store an object. */
+/** Builds a minimal version of a cert-manager CRD, which is just enough to store its objects. */
 const kind = (kind: string, plural: string, scope = 'Namespaced') => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
@@ -84,7 +84,7 @@ export const issuedCertificates: Topic = {
     await apply(kind('CertificateRequest', 'certificaterequests'))
     await kubectl('create', 'clusterrolebinding', namespace, '--clusterrole=cluster-admin', `--serviceaccount=${namespace}:default`)
     await apply(program('controller'), program('cainjector'), hook, service)
-    await until('its kinds are served', async () => (await cluster.kubectl('-n', namespace, 'get', 'issuers')).code === 0)
+    await until('the cert-manager kinds are served', async () => (await cluster.kubectl('-n', namespace, 'get', 'issuers')).code === 0)
     await apply(...wishes(namespace))
     await kubectl('wait', 'certificate/serving-cert', '--for=condition=Ready')
     await kubectl('wait', 'pod/hook', '--for=condition=Ready')

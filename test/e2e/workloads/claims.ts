@@ -18,7 +18,7 @@ const pod = (name: string, script: string) => ({
   }
 })
 
-/** A device in place of a directory. */
+/** A claim for a raw block device instead of a file system. */
 const raw = { ...claim, metadata: { name: 'raw' }, spec: { ...claim.spec, volumeMode: 'Block' } }
 const driller = {
   apiVersion: 'v1',
@@ -49,7 +49,7 @@ export const keptClaims: Topic = {
     await kubectl('delete', 'pod', 'writer', '--now')
     await apply(pod('reader', 'cat /diary/page'))
     await done('reader')
-    t.match(await kubectl('logs', 'reader'), /^first$/m, 'a claim keeps what the pod before wrote')
+    t.match(await kubectl('logs', 'reader'), /^first$/m, 'a claim keeps the data that the previous pod wrote')
     const volume = await kubectl('get', 'pvc', 'diary', '-o', 'jsonpath={.spec.volumeName}')
     await kubectl('delete', 'pod', 'reader', '--now')
     await kubectl('delete', 'pod', 'driller', '--now')

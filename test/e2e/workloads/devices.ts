@@ -28,16 +28,16 @@ export const devicesForPods: Topic = {
     await annotate(`kabuki.dev/devices=${driver}=1`)
     await kubectl('wait', 'pod/first', '--for=condition=Ready')
     t.equal(await kubectl('get', 'pod', 'first', '-o', 'jsonpath={.spec.nodeName}'), 'worker-3')
-    await until('the container tells of its device', async () => /DEVICES_DEVICE_0=devices-0/.test(await kubectl('logs', 'first')))
+    await until('the container logs its device', async () => /DEVICES_DEVICE_0=devices-0/.test(await kubectl('logs', 'first')))
 
     await apply(user('second'))
     const why = ['get', 'pod', 'second', '-o', 'jsonpath={.status.conditions[0].message}']
-    await until('the second has to wait', async () => /cannot allocate all claims/.test(await kubectl(...why)))
+    await until('the second pod is unschedulable', async () => /cannot allocate all claims/.test(await kubectl(...why)))
     await kubectl('delete', 'pod', 'first')
     await kubectl('wait', 'pod/second', '--for=condition=Ready')
     await kubectl('delete', 'pod', 'second')
     await annotate('kabuki.dev/devices-')
     await cluster.kubectlOk('delete', 'deviceclass', driver)
-    await until('claims go with their pods', async () => (await kubectl('get', 'resourceclaims', '-o', 'name')) === '')
+    await until('the claims are deleted with their pods', async () => (await kubectl('get', 'resourceclaims', '-o', 'name')) === '')
   }
 }

@@ -1,4 +1,5 @@
-// Volumes of a CSI driver that runs on the host: attached, staged, published, given back; those of claims, and one that a pod brings with it.
+// Tests that the volumes of a CSI driver on the host are attached, staged, published and released. It covers a
+// persistent volume and an inline ephemeral volume.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +12,7 @@ const name = 'files.example.com'
 const node = 'worker-1'
 
 export const kubeletRoots = (dataDir: string): string => join(dataDir, 'kubelets')
-/** What the cluster is started with. */
+/** Returns the `kabuki up` flags that let a driver on the host find the kubelets' directories. */
 export const driverArgs = (dataDir: string): readonly string[] => ['--kubelet-root-dir', kubeletRoots(dataDir)]
 
 const csiDriver = {
@@ -49,8 +50,8 @@ const user = {
   kind: 'Pod',
   metadata: { name: 'user' },
   spec: {
-    nodeSelector: { 'example.com/rack': 'r1' }, // As the driver says of its node.
-    terminationGracePeriodSeconds: 1, // With 0 its object would not wait.
+    nodeSelector: { 'example.com/rack': 'r1' }, // The driver reports this topology label for its node.
+    terminationGracePeriodSeconds: 1, // With 0, the Pod object would be deleted before its volumes are released.
     volumes: [
       { name: 'kept', persistentVolumeClaim: { claimName: 'driven' } },
       { name: 'own', csi: { driver: name, volumeAttributes: { size: 'small' } } }
@@ -79,7 +80,7 @@ async function play(t: Test, { cluster, kubectl, apply, namespace }: Place): Pro
   await driver.start(join(kubeletRoots(cluster.dataDir), node))
   await apply(csiDriver, secret, ...storage(namespace), user)
   const attachment = ['get', 'volumeattachments', '-o', `jsonpath={.items[?(@.spec.attacher=="${name}")].metadata.name}`]
-  await until('it is to be attached', async () => (await kubectl(...attachment)) !== '')
+  await until('a VolumeAttachment exists', async () => (await kubectl(...attachment)) !== '')
   const attached = { status: { attached: true, attachmentMetadata: { disk: 'sda' } } }
   const patch = ['--subresource=status', '--type=merge', '-p', JSON.stringify(attached)]
   await kubectl('patch', 'volumeattachment', await kubectl(...attachment), ...patch)
@@ -102,9 +103,9 @@ async function play(t: Test, { cluster, kubectl, apply, namespace }: Place): Pro
   t.strictSame(
     given.sort(),
     ['NodeUnpublishVolume', 'NodeUnpublishVolume', 'NodeUnstageVolume'],
-    'a pod goes when its volumes are given back'
+    'the volumes are unpublished and unstaged before the pod is deleted'
   )
-  await until('it is detached', async () => (await kubectl(...attachment)) === '')
+  await until('the volume is detached', async () => (await kubectl(...attachment)) === '')
   t.equal(readFileSync(page, 'utf8'), 'from the pod\n')
   await kubectl('delete', 'pvc', 'driven')
   await kubectl('delete', 'pv', 'driven')

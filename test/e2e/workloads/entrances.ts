@@ -53,7 +53,8 @@ export const entrances: Topic = {
     })
     await kubectl('create', 'secret', 'tls', 'certificate', `--cert=${certificate}`, `--key=${key}`)
     await apply(...app('shop'), ...app('help'), ingress)
-    if (process.platform !== 'linux') return t.pass('addresses', { skip: 'this system has one loopback address' })
+    if (process.platform !== 'linux')
+      return t.pass('load balancer and Ingress addresses are reachable', { skip: 'this system has one loopback address' })
 
     const at = async (what: string) =>
       until(`${what} has an address`, () => kubectl('get', what, '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'))
@@ -77,22 +78,25 @@ export const entrances: Topic = {
       })
     const isSaid = (text: string, ...ask: Parameters<typeof said>) => until(text, async () => (await said(...ask)) === text, 60_000)
 
-    t.ok(await isSaid('200 this is shop', 'any', await at('service/shop')), 'a load balancer')
+    t.ok(await isSaid('200 this is shop', 'any', await at('service/shop')), 'the load balancer routes to its pod')
     await kubectl('patch', 'service', 'shop', '-p', '{"spec":{"externalTrafficPolicy":"Local"}}')
     const healthPort = await kubectl('get', 'service', 'shop', '-o', 'jsonpath={.spec.healthCheckNodePort}')
     const home = await kubectl('get', 'pod', 'shop', '-o', 'jsonpath={.status.hostIP}')
     const nodes = (await kubectl('get', 'nodes', '-o', 'jsonpath={.items[*].status.addresses[0].address}')).split(' ')
     const healthOf = (node: string) => fetch(`http://${node}:${healthPort}`).then(({ status }) => status)
     const mode = await kubectl('exec', 'shop', '--', 'wget', '-qO-', `http://${home}:10249/proxyMode`)
-    t.equal(mode, 'iptables', 'kube-proxy answers at its own ports, too')
+    t.equal(mode, 'iptables', 'kube-proxy serves /proxyMode on its own port')
     for (const node of nodes)
-      await until(`${node} says whether it has the shop`, async () => (await healthOf(node)) === (node === home ? 200 : 503))
+      await until(
+        `the health check of ${node} reports whether it has a local endpoint`,
+        async () => (await healthOf(node)) === (node === home ? 200 : 503)
+      )
 
     const entrance = await at('ingress/entrance')
     t.ok(await isSaid('200 this is shop', 'shop.test', entrance))
     t.ok(await isSaid('200 this is help', 'shop.test', entrance, '/help/me'))
     t.match(await said('other.test', entrance), /^404 /)
-    t.match(await said('safe.test', entrance), /^308/, 'to https')
-    t.ok(await isSaid('200 this is shop', 'safe.test', entrance, '/', true), 'with its certificate')
+    t.match(await said('safe.test', entrance), /^308/, 'a TLS host redirects HTTP to HTTPS')
+    t.ok(await isSaid('200 this is shop', 'safe.test', entrance, '/', true), 'the Ingress serves HTTPS with the configured certificate')
   }
 }

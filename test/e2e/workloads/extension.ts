@@ -1,4 +1,5 @@
-// A server of a group of the API, as an operator's author runs it beside the cluster: what kubectl asks reaches it, with who asks.
+// Tests an aggregated API server that runs on the host, as it would during development. Requests from kubectl must
+// reach it with the identity of the caller.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -28,7 +29,7 @@ function answer(request: IncomingMessage, response: ServerResponse): void {
   if (searchParams.get('watch') === null)
     return say({ kind: 'GadgetList', apiVersion: `${group}/v1`, metadata: {}, items: [gadget('first')] })
   response.setHeader('content-type', 'application/json')
-  response.write(`${JSON.stringify({ type: 'ADDED', object: gadget('second') })}\n`) // And it goes on.
+  response.write(`${JSON.stringify({ type: 'ADDED', object: gadget('second') })}\n`) // The watch stream stays open.
 }
 
 export const extension: Topic = {
@@ -71,7 +72,7 @@ export const extension: Topic = {
     const said = JSON.parse(
       await kubectl('get', '--raw', `${base}/whoami`, '--as', 'jane', '--as-group', 'system:masters', '--as-group', 'b')
     )
-    t.equal(said.isTrusted, true, 'the API server shows who it is')
+    t.equal(said.isTrusted, true, 'the API server presents a trusted client certificate')
     for (const field of ['jane', 'system:masters', 'b', 'system:authenticated']) t.ok(said.fields.includes(field), field)
     t.match((await cluster.kubectl('get', '--raw', `${base}/whoami`, '-v=8')).stderr, /X-Kubernetes-Pf-Flowschema-Uid/i)
     const watching = cluster.kubectlProcess('get', 'gadgets', '--watch-only', '-o', 'name')
@@ -80,7 +81,7 @@ export const extension: Topic = {
     watching.stdout?.on('data', text => {
       seen += text
     })
-    await until('a watch tells what comes', () => seen.includes('second'))
+    await until('the watch delivers an event', () => seen.includes('second'))
     const config = new KubeConfig()
     config.loadFromFile(cluster.kubeconfig)
     const options: RequestOptions = { headers: { connection: 'Upgrade', upgrade: 'echo' } }
@@ -100,7 +101,7 @@ export const extension: Topic = {
         call.end()
       }),
       'hello',
-      'an upgrade goes through'
+      'a connection upgrade is proxied to the aggregated server'
     )
   }
 }

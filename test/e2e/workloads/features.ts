@@ -4,7 +4,7 @@ import type { Topic } from './topic.js'
 
 const image = 'example.com/site:1'
 
-/** For `kabuki up`: features that are off by default, and an image that is a folder. */
+/** Returns the `kabuki up` flags that enable features which are off by default, and that register a folder as an image. */
 export function features(directory: string): string[] {
   const folder = join(directory, 'site')
   mkdirSync(join(folder, 'pages'), { recursive: true })
@@ -12,7 +12,8 @@ export function features(directory: string): string[] {
   return ['--feature-gates', 'ImageVolume=true,ContainerRestartRules=true', '--image', `${image}=${folder}`]
 }
 
-// It fails once with a code that its rule knows, though its pod is never restarted.
+// The script fails once with exit code 42. The container's restart rule matches that code, so it restarts although the
+// pod's policy is Never.
 const script = `cat /site/index.html /cat/data.json
 touch /site/other
 [ -e /state/failed ] && exit 0
@@ -54,9 +55,9 @@ export const gatedFeatures: Topic = {
     await apply(pod)
     await kubectl('wait', 'pod/reader', '--for=jsonpath={.status.phase}=Succeeded')
     const log = await kubectl('logs', 'reader')
-    t.match(log, /^welcome\n\{\s+"image": "kitten.jpg"/, 'volumes hold the files of images')
+    t.match(log, /^welcome\n\{\s+"image": "kitten.jpg"/, 'image volumes contain the files of their images')
     t.match(log, /read-only file system/i)
     const restarts = await kubectl('get', 'pod', 'reader', '-o', 'jsonpath={.status.containerStatuses[0].restartCount}')
-    t.equal(restarts, '1', 'a rule counts more than the policy of its pod')
+    t.equal(restarts, '1', "a container's restart rule overrides the pod's restart policy")
   }
 }

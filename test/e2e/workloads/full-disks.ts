@@ -1,4 +1,5 @@
-// Full disks: what a container writes outside of its volumes is told by its kubelet, and counts for its limit.
+// Tests that the kubelet reports the data that a container writes outside its volumes, and counts it against the
+// ephemeral storage limit.
 
 import { until } from '../cluster.js'
 import type { Topic } from './topic.js'
@@ -33,7 +34,7 @@ export const fullDisks: Topic = {
       kubectl('exec', 'hoarder', '-c', 'one', '--', 'dd', 'if=/dev/zero', `of=/tmp/${file}`, 'bs=1000', 'count=600')
     await write('a')
     const node = await kubectl('get', 'pod', 'hoarder', '-o', 'jsonpath={.spec.nodeName}')
-    await until('its kubelet tells what it wrote', async () => {
+    await until('the kubelet reports the disk usage of the container', async () => {
       const { pods } = JSON.parse(await kubectl('get', '--raw', `/api/v1/nodes/${node}/proxy/stats/summary`)) as Summary
       const containers = pods.find(({ podRef }) => podRef.name === 'hoarder')?.containers
       return containers?.some(({ name, rootfs }) => name === 'one' && rootfs.usedBytes >= 600_000)

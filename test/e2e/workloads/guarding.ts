@@ -1,4 +1,4 @@
-// What an operator of a cluster turns on: Secrets that the store has encrypted, and a log of who asked for what. All other topics run with it, too.
+// Tests the encryption of Secrets at rest, and audit logging. Both are also enabled for all other scenarios, which share the cluster.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -19,7 +19,10 @@ const policy = {
 }
 const logOf = (dataDir: string): string => join(dataDir, 'audit.log')
 
-/** Writes the files, and says how they are named. JSON is YAML. */
+/**
+ * Writes the configuration files, and returns the `kabuki up` flags that refer to them. The files contain JSON, which
+ * is valid YAML.
+ */
 export function guards(dataDir: string): string[] {
   const files = { 'audit-policy-file': policy, 'encryption-provider-config': encryption }
   const flags = Object.entries(files).flatMap(([flag, content]) => {
@@ -41,13 +44,13 @@ export const guarding: Topic = {
     const texts = files.map(({ parentPath, name }) => textUnlessGone(join(parentPath, name)))
     t.ok(
       texts.some(text => text.includes('/registry/secrets/guarding/quiet')),
-      'the store keeps it'
+      'the store has written the Secret to disk'
     )
     t.notOk(
       texts.some(text => text.includes(word) || text.includes(btoa(word))),
-      'and nobody can read it there'
+      'no file on disk contains the unencrypted value'
     )
-    const event = await until('the log says who made it', async () => {
+    const event = await until('the audit log records the creation of the Secret', async () => {
       const lines = readFileSync(logOf(cluster.dataDir), 'utf8').trim().split('\n')
       return lines.map(line => JSON.parse(line)).find(({ verb, objectRef }) => verb === 'create' && objectRef?.name === 'quiet')
     })
@@ -56,7 +59,7 @@ export const guarding: Topic = {
   }
 }
 
-/** The volumes of other topics go while the disks are read. */
+/** Returns an empty string if the file is missing. Other scenarios may delete their volumes while this one reads the disks. */
 function textUnlessGone(file: string): string {
   try {
     return readFileSync(file, 'latin1')

@@ -1,4 +1,5 @@
-// A program of the host, which a pod's author tries to reach in every way that names an address, and an administrator reaches by Endpoints.
+// Tests that a pod's author cannot reach a server on the host through any setting that takes an address. The server is
+// reachable only through the Endpoints that an administrator creates.
 
 import { once } from 'node:events'
 import { createServer } from 'node:http'

@@ -1,4 +1,4 @@
-// HostServer: a program of the host that kubelets ask by gRPC, as drivers and plugins are.
+// A gRPC server on the host that kubelets call. Tests use it to implement CSI drivers and device plugins.
 
 import * as grpc from '@grpc/grpc-js'
 import type { Codec } from '../../../lib/runtime/protobuf/index.js'
@@ -8,7 +8,10 @@ type Methods = Readonly<Record<string, { readonly path: string; readonly request
 export class HostServer {
   readonly #server = new grpc.Server()
 
-  /** Each method by its name, `NodeGetInfo`; of those that are not there the answer is empty. */
+  /**
+   * Registers unary methods. `answers` is keyed by method name, such as `NodeGetInfo`. A method without a handler
+   * returns an empty response.
+   */
   serve<Q>(
     codec: Codec,
     methods: Methods,
@@ -26,7 +29,7 @@ export class HostServer {
     }
   }
 
-  /** One whose answers go on. */
+  /** Registers a server-streaming method. */
   tell(codec: Codec, { path, answer }: Methods[string], begin: (write: (value: object) => void) => void): void {
     const handler: grpc.handleServerStreamingCall<unknown, object> = call => begin(value => call.write(value))
     const written = (value: object) => Buffer.from(codec.encode(answer, value))

@@ -1,4 +1,4 @@
-// topics: a new one is one file and one line here, above the last.
+// Lists the workload scenarios. To add one, create a file and add a line here, above the last entry.
 
 import { admission } from './admission.js'
 import { issuedCertificates } from './certificates.js'
@@ -24,7 +24,7 @@ import type { Topic } from './topic.js'
 import { upkeep } from './upkeep.js'
 import { wayIn } from './way-in.js'
 
-// Those that take longest come first: who begins last ends last.
+// The slowest scenarios come first, because starting them late would lengthen the whole run.
 // biome-ignore format: a line each, so that branches merge.
 export const topics: readonly Topic[] = [
   placesForPods,

@@ -2,7 +2,7 @@ import { Resolver } from 'node:dns/promises'
 import { until } from '../cluster.js'
 import type { Topic } from './topic.js'
 
-const elsewhere = '203.0.113.80' // For documentation (RFC 5737): no machine has it.
+const elsewhere = '203.0.113.80' // RFC 5737 reserves this address for documentation, so no machine has it.
 
 const web = [
   {
@@ -50,7 +50,11 @@ export const clusterNames: Topic = {
     const server = (await cluster.get('service', 'kube-dns', '-n', 'kube-system')).spec.clusterIP
     t.match(log, `0 100 80 web.${namespace}.svc.cluster.local.`)
     t.match(log, `nameserver ${server}`)
-    t.match(log, /<title>Welcome to nginx![^\n]*\n[1-9]\n/, 'by its name, and by an address that the host does not have')
+    t.match(
+      log,
+      /<title>Welcome to nginx![^\n]*\n[1-9]\n/,
+      'the Service is reachable by name, and by an external IP that the host does not have'
+    )
 
     t.match(await cluster.kabukiOk('route', `web.${namespace}:80`), new RegExp(`^${namespace}/web: a random endpoint(.|\\n)*: by chance`))
     const isRoot = process.getuid?.() === 0
@@ -58,7 +62,9 @@ export const clusterNames: Topic = {
     const resolver = new Resolver({ timeout: 2_000 })
     resolver.setServers([`${server}:${isRoot ? 53 : 50_053}`])
     const { clusterIP } = (await cluster.get('service', 'web', '-n', namespace)).spec
-    const found = await until('the host asks the cluster', () => resolver.resolve4(`web.${namespace}.svc.cluster.local`))
+    const found = await until('the host resolves the Service through the cluster DNS', () =>
+      resolver.resolve4(`web.${namespace}.svc.cluster.local`)
+    )
     t.strictSame(found, [clusterIP])
   }
 }

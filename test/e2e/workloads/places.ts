@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { until } from '../cluster.js'
 import type { Topic } from './topic.js'
 
-/** Further ways to decide, for whoever asks for them. */
+/** Defines additional scheduler profiles, which a pod selects with `schedulerName`. */
 const schedulerConfiguration = `apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles:
@@ -17,7 +17,7 @@ profiles:
     args: { scoringStrategy: { type: MostAllocated, resources: [{ name: example.com/seat, weight: 1 }] } }
 `
 
-/** What the cluster is started with on which the topics play: those ways, and the plugin that the documentation shows. */
+/** Returns the `kabuki up` flags that load the scheduler profiles above and the example plugin from the documentation. */
 export function ownScheduling(dataDir: string): readonly string[] {
   const docs = readFileSync(new URL('../../../../docs/reference/scheduling.md', import.meta.url), 'utf8')
   const plugin = /```js\n([\s\S]+?)```/.exec(docs)?.[1] ?? ''
@@ -50,7 +50,7 @@ export const placesForPods: Topic = {
   async play(t, { kubectl, apply, cluster, namespace }) {
     const nodeOf = (name: string) => kubectl('get', 'pod', name, '-o', 'jsonpath={.spec.nodeName}')
     const said = (reason: string, name: string) =>
-      until(`${reason} of ${name}`, () =>
+      until(`${name} has a ${reason} event`, () =>
         kubectl(
           'get',
           'events',
@@ -79,12 +79,12 @@ export const placesForPods: Topic = {
 
     await apply(seated('packed', 'low', 1, { schedulerName: 'packer' }))
     await kubectl('wait', 'pod/packed', '--for=condition=Ready')
-    t.equal(await nodeOf('packed'), 'worker-1', 'where the fewest seats are left')
+    t.equal(await nodeOf('packed'), 'worker-1', 'the MostAllocated profile picks the node with the least free capacity')
     t.equal(await said('Scheduled', 'packed'), 'packer')
 
     await apply(seated('lucky', 'low', 0, { schedulerName: 'lucky' }))
     const why = ['get', 'pod', 'lucky', '-o', 'jsonpath={.status.conditions[0].message}']
-    await until('no node is lucky', async () => /3 node\(s\) had no luck/.test(await kubectl(...why)))
+    await until('the example plugin rejects every node', async () => /3 node\(s\) had no luck/.test(await kubectl(...why)))
     await cluster.kubectlOk('label', 'node', 'worker-3', 'luck=once')
     await kubectl('wait', 'pod/lucky', '--for=condition=Ready')
     t.equal(await nodeOf('lucky'), 'worker-3')
@@ -95,7 +95,7 @@ export const placesForPods: Topic = {
 
     await apply(seated('vip', 'high', 3))
     await kubectl('wait', 'pod/vip', '--for=condition=Ready')
-    t.equal(await nodeOf('vip'), 'worker-2', 'a budget keeps the least important pod')
+    t.equal(await nodeOf('vip'), 'worker-2', 'a disruption budget protects the lowest-priority pod from preemption')
     t.equal(await said('Preempted', 'spare'), 'default-scheduler')
     t.match(await kubectl('get', 'pods', '-o', 'name'), 'pod/guarded')
     await cluster.kubectlOk('delete', 'priorityclass', 'places-low', 'places-middle', 'places-high')

@@ -1,4 +1,4 @@
-// Devices of a plugin that runs on the host: a resource that pods ask for by its name.
+// Tests a device plugin that runs on the host. Pods request its devices as an extended resource.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -87,14 +87,14 @@ async function play(t: Test, { cluster, kubectl, apply }: Place): Promise<void> 
   ]
   tell({ devices: [one, two] })
   const count = ['get', 'node', node, '-o', `jsonpath={.status.capacity.example\\.com/dongle} {.status.allocatable.example\\.com/dongle}`]
-  await until('the node has them', async () => (await kubectl(...count)) === '2 1')
+  await until('the node reports the devices', async () => (await kubectl(...count)) === '2 1')
   await apply(user('first'))
   await kubectl('wait', 'pod/first', '--for=condition=Ready')
-  await until('it finds its device', async () => /^a\nit blinks$/m.test(await kubectl('logs', 'first')))
+  await until('the first pod sees its device', async () => /^a\nit blinks$/m.test(await kubectl('logs', 'first')))
   await apply(user('second'))
   tell({ devices: [one, { ...two, health: 'Healthy' }] })
   await kubectl('wait', 'pod/second', '--for=condition=Ready')
-  await until('the other has the other', async () => /^b$/m.test(await kubectl('logs', 'second')))
+  await until('the second pod gets the other device', async () => /^b$/m.test(await kubectl('logs', 'second')))
   const { path, request, answer } = podResourcesMethods.list
   const read = (bytes: Uint8Array) => podResourcesCodec.decode<Told>(answer, bytes)
   const { podResources } = await call(join(directory, '../pod-resources/kubelet.sock'), path, podResourcesCodec.encode(request, {}), read)
@@ -107,10 +107,10 @@ async function play(t: Test, { cluster, kubectl, apply }: Place): Promise<void> 
       ['first', 'a'],
       ['second', 'b']
     ],
-    'exporters are told who has which'
+    'the pod resources API reports which pod has which device'
   )
   await kubectl('delete', 'pod', 'first', 'second')
-  t.pass('all are given back')
+  t.pass('the pods that hold devices can be deleted')
 }
 
 export const pluggedDevices: Topic = { name: 'plugged devices', play }

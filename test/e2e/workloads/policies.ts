@@ -7,7 +7,7 @@ const labelled = (name: string, containers: object[]) => ({
   spec: { terminationGracePeriodSeconds: 0, containers }
 })
 
-/** Ready as long as it reaches the shop. */
+/** Builds a pod that is Ready only while it can reach the Service "shop". */
 const caller = (name: string) => {
   const readinessProbe = {
     exec: { command: ['wget', '-qO-', '-T', '1', 'http://shop'] },
@@ -40,11 +40,11 @@ export const networkPolicies: Topic = {
     await apply(...shop)
     await kubectl('wait', 'pod/shop', '--for=condition=Ready')
     await apply(caller('stranger'), caller('friend'))
-    t.ok(await reaches('stranger', true), 'without a policy')
+    t.ok(await reaches('stranger', true), 'any pod can connect while there is no policy')
     await apply(onlyFriends)
     t.ok(await reaches('stranger', false))
     t.ok(await reaches('friend', true))
     await kubectl('delete', 'networkpolicy', 'only-friends')
-    t.ok(await reaches('stranger', true), 'and after it')
+    t.ok(await reaches('stranger', true), 'the blocked pod can connect again after the policy is deleted')
   }
 }

@@ -18,17 +18,23 @@ export const moreAddresses: Topic = {
   async play(t, { cluster, kubectl, apply }) {
     await apply(range)
     await kubectl('wait', 'servicecidr/more', '--for=condition=Ready')
-    await until('there are addresses of it', () => apply(service))
+    await until('a Service can use an address from the new range', () => apply(service))
     const holder = await kubectl('get', 'ipaddress', clusterIP, '-o=jsonpath={.spec.parentRef.resource}/{.spec.parentRef.name}')
     t.equal(holder, 'services/far')
     await kubectl('delete', 'servicecidr', 'more', '--wait=false')
-    t.ok(await kubectl('wait', 'servicecidr/more', '--for=condition=Ready=false'), 'it waits for the service')
+    t.ok(
+      await kubectl('wait', 'servicecidr/more', '--for=condition=Ready=false'),
+      'the deletion of a ServiceCIDR waits for the Service that uses it'
+    )
     await kubectl('delete', 'service', 'far')
-    // What machines would know the cluster by that join with a token.
+    // A bootstrap token signs the cluster-info ConfigMap. Machines that join with the token use this signature to verify the cluster.
     const literals = Object.entries(token).map(([name, value]) => `--from-literal=${name}=${value}`)
     const secret = ['secret', 'generic', 'bootstrap-token-e2e123', '--type=bootstrap.kubernetes.io/token', ...literals]
     await cluster.kubectlOk('-n', 'kube-system', 'create', ...secret)
     const signature = ['get', 'configmap', 'cluster-info', '-n', 'kube-public', '-o=jsonpath={.data.jws-kubeconfig-e2e123}']
-    t.match(await until('the token has signed', async () => (await cluster.kubectlOk(...signature)) || undefined), /^\S+\.\.\S+$/)
+    t.match(
+      await until('cluster-info has a signature for the token', async () => (await cluster.kubectlOk(...signature)) || undefined),
+      /^\S+\.\.\S+$/
+    )
   }
 }

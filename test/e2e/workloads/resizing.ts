@@ -25,12 +25,16 @@ export const resizedPods: Topic = {
   async play(t, { kubectl, apply }) {
     await apply(pod)
     await kubectl('wait', 'pod/growing', '--for=condition=Ready')
-    t.match(await kubectl('logs', 'growing'), /^1000 2000$/m, 'whose its files are')
+    t.match(await kubectl('logs', 'growing'), /^1000 2000$/m, 'new files are owned by runAsUser and fsGroup')
     const more = { spec: { containers: [{ name: 'app', resources: { requests: { cpu: '200m' } } }] } }
     await kubectl('patch', 'pod', 'growing', '--subresource=resize', '-p', JSON.stringify(more))
     await kubectl('wait', 'pod/growing', '--for=jsonpath={.status.containerStatuses[0].resources.requests.cpu}=200m')
-    t.equal(await kubectl('get', 'pod', 'growing', '-o', 'jsonpath={.status.containerStatuses[0].restartCount}'), '0', 'it runs on')
+    t.equal(
+      await kubectl('get', 'pod', 'growing', '-o', 'jsonpath={.status.containerStatuses[0].restartCount}'),
+      '0',
+      'the resize does not restart the container'
+    )
     const weight = () => kubectl('exec', 'growing', '--', 'cat', '/sys/fs/cgroup/cpu.weight')
-    await until('it reads of it', async () => (await weight()).trim() === '8')
+    await until('the container sees its new CPU weight', async () => (await weight()).trim() === '8')
   }
 }

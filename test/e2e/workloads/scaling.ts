@@ -1,4 +1,4 @@
-// Scaling: as many pods as their use asks for, and fewer again.
+// Tests that a HorizontalPodAutoscaler scales a Deployment up and down with the resource usage of its pods.
 
 import { until } from '../cluster.js'
 import type { Topic } from './topic.js'
@@ -18,15 +18,17 @@ const busy = {
   }
 }
 
-// Memory, since what a pod uses of a processor while it starts is not believed for half a minute.
+// The test scales on memory, because the autoscaler ignores a pod's CPU usage for the first 30 seconds.
 const autoscaler = {
   apiVersion: 'autoscaling/v2',
   kind: 'HorizontalPodAutoscaler',
   metadata: { name: 'busy' },
   spec: {
-    maxReplicas: 3, // Each new pod uses as much as the first: on a slow machine there would soon be more.
+    // Each new pod uses as much memory as the first, so on a slow machine the count would keep growing without this limit.
+    maxReplicas: 3,
     metrics: [{ type: 'Resource', resource: { name: 'memory', target: { type: 'AverageValue', averageValue: '100Mi' } } }],
-    scaleTargetRef: { apiVersion: 'apps/v1beta2', kind: 'Deployment', name: 'busy' }, // A version that is gone: the group counts.
+    // This API version is not served. The reference still works, because only the group matters.
+    scaleTargetRef: { apiVersion: 'apps/v1beta2', kind: 'Deployment', name: 'busy' },
     behavior: { scaleDown: { stabilizationWindowSeconds: 0 } }
   }
 }
@@ -49,7 +51,7 @@ export const scaling: Topic = {
     await kubectl('rollout', 'status', 'deploy/busy')
     await kubectl('annotate', 'pods', '--all', '--overwrite', `${used}=10Mi`)
     await areSeen('10Mi')
-    // It looks at once when it is changed.
+    // Changing the autoscaler makes the controller reconcile it immediately.
     await kubectl('patch', 'hpa', 'busy', '-p', '{"spec":{"maxReplicas":4}}')
     await sized(1)
   }

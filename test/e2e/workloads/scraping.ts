@@ -1,5 +1,5 @@
-// A real Prometheus scrapes kubelets and the API server with a token that may do that and nothing else. It is told where they are: Debian's has no
-// discovery by Kubernetes.
+// Tests that a real Prometheus can scrape the kubelets and the API server with a token that permits nothing else. The
+// targets are static, because Debian's Prometheus has no Kubernetes service discovery.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
@@ -31,7 +31,7 @@ const roleOf = (namespace: string) => [
   }
 ]
 
-/** JSON is YAML. */
+/** Builds the Prometheus configuration. It is written as JSON, which is valid YAML. */
 function settings(server: string, nodes: readonly string[], token: string): object {
   const access = { authorization: { credentials: token }, tls_config: { insecure_skip_verify: true } }
   const kubelets = (path: string) => ({
@@ -66,7 +66,7 @@ export const scraping: Topic = {
   name: 'scraping',
   async play(t, { cluster, namespace, kubectl, apply }) {
     if (spawnSync(program, ['--version']).status !== 0)
-      return t.pass('Prometheus', { skip: 'there is no `prometheus` here: see KABUKI_PROMETHEUS' })
+      return t.pass('Prometheus scrapes the cluster', { skip: 'there is no `prometheus` here: see KABUKI_PROMETHEUS' })
     await apply(...roleOf(namespace))
     const token = (await kubectl('create', 'token', account)).trim()
     const server = (await kubectl('config', 'view', '-o', 'jsonpath={.clusters[0].cluster.server}')).trim()
@@ -97,6 +97,6 @@ export const scraping: Topic = {
       'apiserver'
     ])
     const { result } = (await ask('query?query=sum(node_memory_working_set_bytes)')) as { result: { value: [number, string] }[] }
-    t.ok(Number(result[0]?.value[1]) > 1 << 20, 'what nodes use')
+    t.ok(Number(result[0]?.value[1]) > 1 << 20, 'Prometheus has the memory usage of the nodes')
   }
 }

@@ -26,6 +26,6 @@ export const mountedSettings: Topic = {
   async play(t, { kubectl, apply }) {
     await apply(settings, pod)
     await kubectl('wait', 'pod/reader', '--for=jsonpath={.status.phase}=Succeeded')
-    t.equal(await until('it has written', () => kubectl('logs', 'reader')), 'hello from a file')
+    t.equal(await until('the pod has written its log', () => kubectl('logs', 'reader')), 'hello from a file')
   }
 }

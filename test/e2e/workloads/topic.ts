@@ -1,4 +1,5 @@
-// Topic: something that people deploy, played with kubectl in a namespace of its own beside the other topics.
+// A workload scenario tests something that users typically deploy. It uses kubectl in its own namespace, concurrently
+// with the other scenarios.
 
 import type { Test } from 'tap'
 import type { TestCluster } from '../cluster.js'
@@ -6,13 +7,13 @@ import type { TestCluster } from '../cluster.js'
 export interface Place {
   readonly cluster: TestCluster
   readonly namespace: string
-  /** In the topic's namespace; the standard output of what must succeed. */
+  /** Runs kubectl in the scenario's namespace and returns its standard output. Rejects if kubectl fails. */
   readonly kubectl: (...args: string[]) => Promise<string>
-  /** `kubectl apply` of an object in the topic's namespace. */
+  /** Runs `kubectl apply` for the objects in the scenario's namespace. */
   readonly apply: (...objects: object[]) => Promise<string>
 }
 
 export interface Topic {
-  readonly name: string // A few small words: its namespace is made of them.
+  readonly name: string // The test title. It must be a few lowercase words, because the namespace is named after it.
   readonly play: (t: Test, place: Place) => Promise<void>
 }

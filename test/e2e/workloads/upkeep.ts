@@ -1,4 +1,4 @@
-// Upkeep: what controllers keep up for people: named pods with their data, a pod on every node, work that ends, and as many pods as a budget says.
+// Tests the controllers for StatefulSets, DaemonSets, Jobs, CronJobs and PodDisruptionBudgets.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -89,7 +89,7 @@ export const upkeep: Topic = {
       wait('pdb/guarded', `{.status.currentHealthy}=${count}`),
       wait('pdb/parts', '{.status.conditions[0].message}=jobs.batch does not implement the scale subresource')
     ])
-    // No pod can be spared until there is one more.
+    // The disruption budget allows no eviction until the Deployment has one more replica.
     const evict = async (): Promise<string> => {
       const name = await kubectl('get', 'pods', '-l', 'app=guarded', '-o', 'jsonpath={.items[0].metadata.name}')
       const file = join(cluster.dataDir, `${name}.json`)
@@ -101,11 +101,14 @@ export const upkeep: Topic = {
     await kubectl('scale', 'deploy/guarded', `--replicas=${count + 1}`)
     await wait('pdb/guarded', '{.status.disruptionsAllowed}=1')
     t.equal(await evict(), '')
-    // A new template, and the data is still there.
+    // The StatefulSet's data must survive a rolling update.
     await kubectl('set', 'env', 'sts/store', 'ROUND=2')
     await kubectl('rollout', 'status', 'sts/store')
     const names = async () => (await kubectl('exec', 'store-0', '--', 'cat', '/data/names')).trim().split('\n')
-    t.strictSame(await until('it wrote again', async () => ((await names()).length > 1 ? names() : undefined)), ['store-0', 'store-0'])
+    t.strictSame(await until('the new pod has appended to the file', async () => ((await names()).length > 1 ? names() : undefined)), [
+      'store-0',
+      'store-0'
+    ])
     t.equal(
       await kubectl('get', 'controllerrevisions', '-l', 'app=store', '--sort-by=.revision', '-o', 'jsonpath={.items[*].revision}'),
       '1 2'

@@ -1,4 +1,4 @@
-// A CSI driver as somebody writes it who has no right to mount: what it publishes is a link to a directory of its own.
+// A CSI driver for tests that needs no permission to mount. It publishes a volume as a symbolic link to one of its own directories.
 
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,9 +16,9 @@ interface Asked {
 
 export class VolumeDriver {
   readonly name: string
-  /** What it was asked to do, in order. */
+  /** The volume operations that the driver has received, in order. */
   readonly calls: { readonly name: string; readonly asked: Asked }[] = []
-  /** As the kubelet has them: it stages. */
+  /** The CSI node capabilities that the driver reports to the kubelet. 1 is STAGE_UNSTAGE_VOLUME. */
   abilities: readonly number[] = [1]
   readonly #data: string
   readonly #server = new HostServer()
@@ -28,7 +28,7 @@ export class VolumeDriver {
     this.#data = data
   }
 
-  /** Where its volumes' files are. */
+  /** Returns the directory that holds the files of a volume. */
   folder(volume: string): string {
     return join(this.#data, volume)
   }
@@ -37,7 +37,7 @@ export class VolumeDriver {
     writeFileSync(join(this.folder(volume), file), text)
   }
 
-  /** `root`: of the kubelet, on the host. */
+  /** Starts the driver. `root` is the kubelet's root directory on the host. */
   async start(root: string): Promise<void> {
     this.#server.serve(driverCodec, driverMethods, {
       GetInfo: () => ({ type: 'CSIPlugin', name: this.name, endpoint: '', supportedVersions: ['1.0.0'] })

@@ -1,4 +1,5 @@
-// The way into a pod, as people go it: exec, cp, port-forward, attach, debug, top; by kubectl's newer protocol and its older one, and by client-node.
+// Tests the commands with which users access a pod: exec, cp, port-forward, attach, debug and top. It uses kubectl over
+// WebSocket and SPDY, and `@kubernetes/client-node`.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -17,7 +18,7 @@ const pod = (name: string, image: string, command?: readonly string[]) => ({
   spec: { terminationGracePeriodSeconds: 0, containers: [{ name, image, ...(command && { command }) }] }
 })
 
-/** A kubectl with an input, in this or that protocol. */
+/** Spawns kubectl with an open stdin and collects its output. It streams over SPDY if `websockets` is false. */
 function begin({ cluster, namespace }: Place, args: readonly string[], websockets = true): ChildProcess & { said: string } {
   const ways = { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: String(websockets), KUBECTL_PORT_FORWARD_WEBSOCKETS: String(websockets) }
   const env = { ...process.env, ...kubectlEnv(cluster.dataDir), ...ways }
@@ -49,15 +50,15 @@ async function goIn(t: Test, place: Place, websockets: boolean): Promise<void> {
   writeFileSync(join(there, 'file'), bytes)
   await run(place, ['cp', there, `box:/tmp/${by}`], '', websockets)
   await run(place, ['cp', `box:/tmp/${by}`, back], '', websockets)
-  t.ok(readFileSync(join(back, 'file')).equals(bytes), `${by}: cp there and back`)
+  t.ok(readFileSync(join(back, 'file')).equals(bytes), `${by}: a file is unchanged after cp to the pod and back`)
   const forward = begin(place, ['port-forward', 'pod/web', ':80', '-v=6'], websockets)
-  const port = await until('it forwards', async () => /127\.0\.0\.1:(\d+) ->/.exec(forward.said)?.[1])
-  t.match(await (await fetch(`http://127.0.0.1:${port}/`)).text(), /Welcome to nginx/, `${by}: port-forward`)
-  t.notMatch(forward.said, /fallback/, `${by}: it is spoken at once`)
+  const port = await until('port-forward is listening', async () => /127\.0\.0\.1:(\d+) ->/.exec(forward.said)?.[1])
+  t.match(await (await fetch(`http://127.0.0.1:${port}/`)).text(), /Welcome to nginx/, `${by}: port-forward reaches the pod`)
+  t.notMatch(forward.said, /fallback/, `${by}: port-forward does not fall back to another protocol`)
   forward.kill()
 }
 
-/** As programs do it: client-node's own WebSocket. */
+/** Runs a command in the pod through the WebSocket client of `@kubernetes/client-node`. */
 function runAsProgram({ cluster, namespace }: Place, command: string[]): Promise<readonly [said: string, status: V1Status]> {
   const config = new KubeConfig()
   config.loadFromFile(cluster.kubeconfig)
@@ -81,18 +82,24 @@ export const wayIn: Topic = {
     await Promise.all([true, false].map(websockets => goIn(t, place, websockets)))
     const node = await kubectl('get', 'pod/web', '-o=jsonpath={.spec.nodeName}')
     const logs = await kubectl('get', '--raw', `/api/v1/nodes/${node}/proxy/logs/containers/`)
-    t.match(logs, `>web_${place.namespace}_web-`, 'its node serves its log')
+    t.match(logs, `>web_${place.namespace}_web-`, "the node lists the pod's log file")
     const [said, status] = await runAsProgram(place, ['sh', '-c', 'echo hello; exit 2'])
-    t.hasStrict([said, status.reason], ['hello\n', 'NonZeroExitCode'], 'client-node')
+    t.hasStrict([said, status.reason], ['hello\n', 'NonZeroExitCode'], 'client-node receives the output and the exit status')
     const once = ['run', 'once', '-i', '--rm', '--quiet', '--image=busybox', '--restart=Never', '--', 'sh', '-c', 'read x; echo "<$x>"']
-    t.match(await run(place, once, 'given\n'), [0, /<given>/], 'run -i --rm')
+    t.match(await run(place, once, 'given\n'), [0, /<given>/], 'kubectl run -i --rm passes stdin to the pod')
     const debugging = ['--image=busybox', '--profile=sysadmin', '--']
     await kubectl('debug', 'box', '-c', 'looker', '--target=box', ...debugging, 'sh', '-c', 'ps | grep -v ps')
-    const looked = await until('it has looked', async () => /COMMAND\n.+\n/.exec(await kubectl('logs', 'box', '-c', 'looker')))
+    const looked = await until('the ephemeral container has listed the processes', async () =>
+      /COMMAND\n.+\n/.exec(await kubectl('logs', 'box', '-c', 'looker'))
+    )
     t.match(looked, /^COMMAND\n +1 root +0:00 sleep infinity\n$/, 'an ephemeral container sees the processes of its target')
     const begun = await kubectl('debug', 'node/worker-1', ...debugging, 'chroot', '/host', 'cat', '/etc/hostname')
     const [debugger_ = ''] = /node-debugger-\S+/.exec(begun) ?? []
-    t.equal(await until('it has read', () => kubectl('logs', debugger_)), 'worker-1\n', 'a debugger of a node sees its files')
-    t.match(await kubectl('top', 'pod', 'box', '--no-headers'), /^box +250m +64Mi/, 'top')
+    t.equal(
+      await until('the debug pod has printed the host name', () => kubectl('logs', debugger_)),
+      'worker-1\n',
+      "a node debug pod sees the node's files"
+    )
+    t.match(await kubectl('top', 'pod', 'box', '--no-headers'), /^box +250m +64Mi/, "kubectl top reports the pod's CPU and memory usage")
   }
 }

@@ -1,5 +1,6 @@
-// Runs every fault of the catalogue against every kind of target, in one runtime. A cell passes if the fault is rejected, or if each
-// expected symptom either appears or is named by a warning. ONLY=REGEXP selects cells by their titles.
+// Runs the matrix of every fault in the catalogue against every kind of target, in one runtime. A cell passes if the
+// fault is rejected, or if each expected symptom either appears or is named by a warning. ONLY=REGEXP selects cells by
+// their titles.
 
 import type { Test } from 'tap'
 import { catalogue, type FaultKind, type Injected, readFault } from '../../../lib/faults/index.js'
@@ -16,12 +17,15 @@ interface Cell {
   readonly fault: { readonly action: string }
 }
 
-/** Less than a node's grace period, after which its pods would leave their Services even if the fault had missed them. */
+/**
+ * This is shorter than a node's grace period, after which its pods would leave their Services even if the fault had not
+ * affected them.
+ */
 const roundsMax = 25
-/** How long a symptom that a warning excuses still gets to appear. */
+/** How many rounds to wait for a symptom that a warning says may not appear. */
 const excusedRoundsMax = 7
 
-/** These faults hit the whole machine of a component that is named, which ../table checks. */
+/** When these faults target a component, they affect its whole machine. The tests in ../table cover that. */
 const hitsMachine = ({ takes }: FaultKind, target: string): boolean =>
   !takes.startsWith('part') && !/^(future )?pod$/.test(takes) && target.startsWith('kube')
 

@@ -1,4 +1,4 @@
-// What each fault does to each kind of target on a real cluster. An expectation is the same for all runtimes.
+// Lists the effects that each fault has on each kind of target in a real cluster. All runtimes share these expectations.
 
 import { duplicates, fails, isAhead, isNotBuilt, isStale, reorders, reports, type Symptom, stops, timerFires } from './symptoms.js'
 
@@ -28,11 +28,11 @@ export interface Expectation {
 export const inComponents = 'in components'
 
 export interface Variant {
-  /** Follows the fault's name in titles. */
+  /** The text that follows the fault's name in test titles. */
   readonly flags?: string
   readonly options?: object
   readonly word?: string
-  /** A fault that the test injects next, because the first one shows only then. */
+  /** A second fault to inject, without which the first has no visible effect. */
   readonly trigger?: object
   /** The cluster would take minutes to recover, so the next cell gets a new one. */
   readonly isFinal?: true
@@ -85,7 +85,7 @@ function noise(symptom: Symptom): Variant['on'] {
 const clock = (...symptoms: Symptom[]): Variant['on'] => ({ ...onNode({ symptoms, spared: ['peer.time'] }), 'control plane': inComponents })
 const unsyncedData = isNotBuilt('victim.emptyDir', 'unsynced data', /unsynced/)
 
-/** By the name of the fault. */
+/** The variants to test, keyed by fault name. */
 export const variants: Readonly<Record<string, readonly Variant[]>> = {
   kill: [
     {

@@ -1,5 +1,6 @@
-// An ordinary Node program that reports what it sees from inside a pod. It runs as a real container, a JS module and a host program.
-// It appends `KEY VALUE` lines to a file, which the test can read while the pod is unreachable. shell-observer.ts is its twin for stand-ins.
+// An ordinary Node program that reports what it sees from inside a pod. It runs as a real container, a JS module and a
+// host program. It appends `KEY VALUE` lines to a file, which the test can read while the pod is unreachable.
+// `shell-observer.ts` is the equivalent for stand-ins.
 
 import { createSocket } from 'node:dgram'
 import { lookup } from 'node:dns/promises'
@@ -50,7 +51,7 @@ const checks = {
 }
 
 async function repeat(key: string): Promise<void> {
-  // `@WEB` stands for the address in that Service's variables.
+  // A prefix such as `@WEB` is replaced with the address from that Service's environment variables.
   const url = env[`URL_${key}`]?.replace(/^@(\w+)/, (_, name) => `http://${env[`${name}_SERVICE_HOST`]}:${env[`${name}_SERVICE_PORT`]}`)
   for (;;) {
     const value = await (url === undefined ? checks[key]() : send(url)).catch(() => 'failed')

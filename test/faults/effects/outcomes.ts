@@ -1,4 +1,5 @@
-// The recorded outcome of each cell, and the table in docs/reference/faults.md that summarizes them. KABUKI_RECORD=1 records them again.
+// Stores the outcome of each cell of the fault matrix, and builds the summary table for docs/reference/faults.md.
+// KABUKI_RECORD=1 records the outcomes again.
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { parse, stringify } from 'yaml'
@@ -8,7 +9,7 @@ import { targets } from './expectations.js'
 /** `components` means that only the table in ../table can observe the effect. */
 export type Outcome = 'effect' | 'components' | 'rejected' | `warning: ${string}`
 
-/** By fault, and then by kind of target. Rejections are left out. */
+/** The outcomes by fault and then by kind of target. Rejections are omitted. */
 type Outcomes = Record<string, Record<string, Outcome>>
 
 const fileOf = (runtime: string): string => `test/faults/effects/outcomes/${runtime}.yaml`
@@ -38,7 +39,7 @@ export function effectsTable(): string {
   return [head.join('|'), head.map(() => '---').join('|'), ...merged(rows)].map(row => `|${row}|`).join('\n')
 }
 
-/** A hostNetwork target is listed only if it has another outcome than the plain one. */
+/** A hostNetwork target is only listed if its outcome differs from that of the same target without hostNetwork. */
 const isDistinct = (outcomes: Outcomes[string], target: string): boolean =>
   outcomes[target] !== undefined && outcomes[target] !== outcomes[/^hostNetwork (.+)/.exec(target)?.[1]]
 

@@ -1,4 +1,4 @@
-// Runs the testbed in the simulator. Its pods run no program, so the probes of experiments make their calls.
+// Runs the testbed in the simulator. Simulated pods run no program, so the probes of chaos experiments make the calls instead.
 
 import type { Experiment, Later } from '../../../lib/chaos/experiment/index.js'
 import type { Fault } from '../../../lib/faults/index.js'

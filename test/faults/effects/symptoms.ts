@@ -1,4 +1,4 @@
-// The symptoms of faults, as tests of what the observers reported. testbed.ts explains the observers and their keys.
+// Defines the symptoms of faults as predicates on the observers' reports. `testbed.ts` explains the observers and their keys.
 
 /** The values that were reported under `OBSERVER.KEY` since a fault began or ended, oldest first. */
 export type Observations = (key: string) => readonly string[]
@@ -39,7 +39,7 @@ export function fails(key: string): Symptom {
   return { key, subject, warning, isShown: values => values.length >= 3 && !values.slice(-3).some(value => isHealthy(key, value)) }
 }
 
-/** The key keeps its healthy value, although the `witness` has seen the change. */
+/** `key` still reports its old value, although `witness` has already seen the change. */
 export const isStale = (key: string, witness: string, subject: string, warning?: RegExp): Symptom => ({
   key,
   subject,

@@ -22,7 +22,7 @@ const observerKeys = {
   neighbour: 'service'
 }
 
-/** What a program cannot do in that runtime even without a fault. docs/reference/own-images.md says why. */
+/** The checks that a runtime does not support even without a fault. docs/reference/own-images.md explains why. */
 const unavailable = { module: ['udp', 'emptyDir'], program: ['udp', 'direct', 'ingress'] }
 
 export class ThreadsBackend implements Backend {
@@ -113,7 +113,7 @@ export class ThreadsBackend implements Backend {
     return observerKeys[name].split(' ').filter(key => !unavailable[this.#runtime]?.includes(key))
   }
 
-  /** Rejects until they are all assigned. Calls use addresses, so that a failed lookup cannot pass for a failed call. */
+  /** Rejects until all addresses are assigned. Calls use IP addresses, so that a failed lookup is not mistaken for a failed call. */
   async #addressesFor(name: string): Promise<Record<string, string>> {
     const isProgram = this.#runtime === 'program'
     const other = name === 'peer' ? 'victim' : 'peer'

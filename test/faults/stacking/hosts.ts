@@ -15,11 +15,11 @@ export interface Host {
   readonly isSimulated: boolean
   /** Rejects if the fault is rejected. */
   inject(fault: object): Promise<unknown>
-  /** Ends the faults that are due by then. */
+  /** Advances to the given time, and ends the faults that have expired. */
   passUntil(ms: number): Promise<void>
   ask(address: string, timeoutMs: number, type: string, body?: unknown): Promise<Outcome<unknown>>
   sleep(ms: number): Promise<void>
-  /** The time of day by a clock that no fault touches. */
+  /** The current time, on a clock that no fault affects. */
   nowMs(): number
   stop(): Promise<void>
 }

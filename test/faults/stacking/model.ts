@@ -1,5 +1,5 @@
-// Draws overlapping faults, heals and restarts from a seed, and predicts their effects. The model is a plain list of causes that shares no
-// code with lib/faults: an effect is present while any of its causes is in the list.
+// Generates overlapping faults, heals and restarts from a seed, and predicts their effects. The model is a plain list
+// of causes and shares no code with lib/faults. An effect is present while any of its causes is in the list.
 
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 
@@ -8,7 +8,7 @@ export interface Placed {
   readonly thread: string
 }
 
-/** Each step begins at a multiple of this time. A fault with a time ends shortly before a later step. */
+/** Each step starts at a multiple of this time. A timed fault ends shortly before a later step. */
 export const stepMs = 120_000
 export const hourMs = 3_600_000
 
@@ -16,7 +16,7 @@ interface Cause {
   readonly id: string
   readonly untilStep: number
   readonly effect: 'down' | 'paused' | 'cut' | 'delay' | 'offset' | 'unwritable'
-  /** An address, a way such as `a>b`, or a machine. */
+  /** An actor address, a directed link such as `a>b`, or a machine. */
   readonly on: string
   readonly amount: number
 }
@@ -41,7 +41,7 @@ export class Model {
     return this.#sum('down', address) + this.#sum('paused', address) === 0
   }
 
-  /** How long a round trip takes at least. Undefined: it never completes. */
+  /** Returns the minimum round-trip time, or undefined if a round trip never completes. */
   roundTripMs(one: string, other: string): number | undefined {
     const ways = [`${machineOf(one)}>${machineOf(other)}`, `${machineOf(other)}>${machineOf(one)}`]
     if (!this.works(one) || !this.works(other) || ways.some(way => this.#sum('cut', way) > 0)) return undefined
@@ -56,7 +56,7 @@ export class Model {
     return this.#sum('unwritable', machineOf(address)) === 0
   }
 
-  /** Draws the next command, and takes its effects into account. */
+  /** Generates the next command and applies its effects to the model. */
   next(): object {
     this.#step++
     this.#causes = this.#causes.filter(({ untilStep }) => untilStep > this.#step)
@@ -93,7 +93,7 @@ export class Model {
     return { ...common, action, targets: [machine] }
   }
 
-  /** A restart ends no fault. It is rejected for what is down, so none is drawn then. */
+  /** A restart does not end any fault. Returns undefined if the target is already down, because the restart would be rejected. */
   #restart(): object | undefined {
     const target = this.#part()
     if (this.#within(target).every(address => this.#sum('down', address) > 0)) return undefined

@@ -7,7 +7,7 @@ import { type Actor, type AnyActor, ask, type Ref } from '../../../lib/runtime/a
 
 export interface ProbeProtocol {
   time(): number
-  /** Answers when that other probe has answered. */
+  /** Replies once the other probe has replied. */
   reach(other: string): boolean
   write(): boolean
 }
@@ -31,7 +31,7 @@ const probe: Actor<ProbeProtocol, void, null> = {
 
 export const supervisor = supervisorOf(() => probe as unknown as AnyActor) as unknown as AnyActor
 
-/** It restarts at once, and never gives up. */
+/** The supervisor restarts actors immediately and never gives up. */
 export const policy = { firstDelayMs: 1, delayMsMax: 1, restartsMax: 1_000_000 }
 
 export const load: RosterModule['load'] = async name => (name === 'probe' ? (probe as unknown as AnyActor) : supervisor)

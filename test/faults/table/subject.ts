@@ -4,39 +4,39 @@ import type { Injected } from '../../../lib/faults/index.js'
 import type { SimulatedCluster } from '../../../lib/faults/sim/index.js'
 import type { RunningCluster } from '../../../lib/testing/index.js'
 
-/** `worker-1` and `worker-3` are in zone a. A node that is silent for 4 s is not ready, and renews its Lease every second. */
+/** `worker-1` and `worker-3` are in zone a. A node renews its Lease every second, and becomes NotReady after 4 s without a renewal. */
 export const shape = { nodes: 3, stores: 3, zones: ['a', 'b'], nodeGraceMs: 4_000 } as const
 
 export interface Reply {
-  /** 0: no answer came within `patienceMs`. */
+  /** The HTTP status, or 0 if no response arrived within `patienceMs`. */
   readonly code: number
   readonly body: any
 }
 
 export interface Subject {
-  /** Rejects if the fault is refused. */
+  /** Rejects if the cluster does not accept the fault. */
   inject(fault: object): Promise<Injected>
-  /** One attempt, as the administrator. The body of a PATCH is a merge patch. */
+  /** Sends a request as the administrator, without retries. The body of a PATCH is a merge patch. */
   request(method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE', path: string, body?: object): Promise<Reply>
   sleep(ms: number): Promise<void>
-  /** Moves the cluster's clock on. */
+  /** Advances the cluster's clock. */
   advance(ms: number): Promise<void>
-  /** The time of day by a clock that no fault touches. */
+  /** The current time, on a clock that no fault affects. */
   nowMs(): number
-  /** Who leads the store, by the members' own word. */
+  /** Returns the address of the store's leader, as the members report it. */
   storeLeader(): Promise<string | undefined>
-  /** By the address of each actor that runs, a number that is another in its next life. */
+  /** Returns the incarnation number of each running actor by address. It changes when the actor restarts. */
   lives(): Promise<ReadonlyMap<string, number>>
-  /** What is not struck does its work within this time. */
+  /** A healthy component completes its work within this time. */
   readonly patienceMs: number
-  /** One of these two is there, for a row that has to look at what the API does not show. */
+  /** Exactly one of these two is set, for rows that inspect state which the API does not expose. */
   readonly threads?: RunningCluster
   readonly simulated?: SimulatedCluster
 }
 
 const lookMs = 50
 
-/** Whether it is so within that time. */
+/** Polls the condition, and returns whether it became true within `withinMs`. */
 export async function becomes(cluster: Subject, isSo: () => Promise<unknown>, withinMs = cluster.patienceMs): Promise<boolean> {
   const untilMs = cluster.nowMs() + withinMs
   for (let pauseMs = lookMs; !(await isSo()); pauseMs = Math.min(2 * pauseMs, 20 * lookMs)) {

@@ -16,7 +16,7 @@ import { becomes, type Subject } from './subject.js'
 import { runsOn } from './works.js'
 
 export const rows: readonly Row[] = [
-  ...partRows, // Kill and pause.
+  ...partRows, // These rows cover kill and pause.
   ...apiRows,
   ...linkRows,
   ...diskRows,
@@ -34,14 +34,14 @@ const titleOf = ({ fault: { action, ...options }, also = [], mend, isOnce }: Row
     ...(mend ? ['and', mend] : [])
   ].join(' ')
 
-/** Every second row meets its first kind of target, where its time ends it. The rows between take turns among the other kinds. */
+/** In the short run, every second row uses its first kind of target, with a timed fault. The other rows rotate through the kinds. */
 function isInShortForm(row: Row, at: number, count: number): boolean {
   const turn = rows.indexOf(row)
   return row.isCostly !== true && at === (turn % 2 === 1 ? 0 : turn % count)
 }
 
 export async function runTable(t: Test, cluster: Subject, queue: Iterable<Row> = rows): Promise<void> {
-  await becomes(cluster, () => runsOn(cluster, 'worker-3'), 60_000) // Any row may be the first.
+  await becomes(cluster, () => runsOn(cluster, 'worker-3'), 60_000) // Wait until the cluster is ready, because any row may run first.
   for (const row of queue) {
     const aims = row.aims.filter(family => family !== dns || cluster.threads !== undefined).flatMap(family => Object.entries(family))
     const seenWell = new Set<string>()

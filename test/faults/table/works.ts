@@ -1,4 +1,5 @@
-// User requests that each depend on one component. Each returns whether it finished in time, and cleans up after itself.
+// Provides health checks, each a user request that depends on one component. A check returns whether it finished in
+// time, and cleans up after itself.
 
 import { Resolver } from 'node:dns/promises'
 import { becomes, type Subject } from './subject.js'
@@ -47,7 +48,7 @@ const components: Readonly<Record<string, (cluster: Subject) => Promise<boolean>
     isDone(cluster, '/api/v1/namespaces/default/replicationcontrollers', { spec: { replicas: 0, template } }, isObserved)
 }
 
-/** Whether that node, component or machine of the store does its work. */
+/** Whether the node, component or store machine is doing its work. */
 export function works(cluster: Subject, victim: string): Promise<boolean> {
   if (victim.startsWith('worker-')) return runsOn(cluster, victim)
   return components[victim]?.(cluster) ?? writes(cluster)

@@ -1,4 +1,4 @@
-// Certificates as others read them: Node's own OpenSSL, with what a chain, a name and a request have to be.
+// Tests the generated certificates by parsing them with Node's OpenSSL and checking their chains, names and requests.
 
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import t from 'tap'
@@ -7,7 +7,7 @@ import { der, flags, oid, read, sequence, time } from '../../../lib/io/crypto/no
 
 const period = { notBefore: new Date('2026-01-01T00:00:00Z'), notAfter: new Date('2051-02-03T04:05:06Z') }
 
-t.test('DER', async t => {
+t.test('DER values are encoded and parsed correctly, and truncated ones are rejected', async t => {
   const cases: readonly (readonly [Buffer, string])[] = [
     [der(4, Buffer.alloc(2)), '04020000'],
     [der(4, Buffer.alloc(128)).subarray(0, 4), '04818000'],
@@ -31,7 +31,7 @@ t.test('DER', async t => {
   for (const cut of ['04', '0402ff', '0480', '048201', '0485000000000100']) t.throws(() => read(Buffer.from(cut, 'hex')), cut)
 })
 
-t.test('an authority and whom it certifies', async t => {
+t.test('a generated CA signs valid server and client certificates', async t => {
   const authority = makeAuthority(period)
   const signer = new X509Certificate(authority.certPem)
   t.ok(signer.ca && signer.checkIssued(signer) && signer.verify(signer.publicKey))
@@ -50,7 +50,7 @@ t.test('an authority and whom it certifies', async t => {
   t.strictSame([client.subject, client.subjectAltName, client.keyUsage], ['CN=me', undefined, ['1.3.6.1.5.5.7.3.2']])
 })
 
-t.test('a request keeps its names', async t => {
+t.test('a certificate keeps the subject and alternative names of its CSR', async t => {
   const authority = makeAuthority(period)
   const order = { authority, requestPem, usages: ['digital signature', 'server auth', 'client auth'], fromMs: 0, untilMs: 1e12 }
   const certificate = new X509Certificate(certify(order))

@@ -1,4 +1,4 @@
-// The secrets port, real and simulated: the same promises of both.
+// Tests that the real and the simulated crypto port give the same guarantees.
 
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto'
 import t from 'tap'
@@ -45,7 +45,7 @@ for (const [name, askPort] of [
   ['real', real],
   ['simulated', simulated(1)]
 ] as const) {
-  t.test(`${name}: a hash knows its password and no other, is never the same twice, and says nothing of it`, async t => {
+  t.test(`${name}: a password hash matches only its password, is salted, and does not contain the password`, async t => {
     const make = async <T>(type: keyof CryptoProtocol, body?: object): Promise<T> => {
       const outcome = await askPort<T>(type, body)
       if (!outcome.ok) throw new Error(outcome.error.detail)
@@ -72,7 +72,7 @@ for (const [name, askPort] of [
   ['real', real],
   ['simulated', simulated(1)]
 ] as const) {
-  t.test(`${name}: a signature is that of one text by one key`, async t => {
+  t.test(`${name}: a signature verifies only for the text that was signed`, async t => {
     const signed = await askPort<string>('sign', { keyPem, text: 'a' })
     const signature = signed.ok ? signed.value : ''
     t.strictSame(await askPort('isSigned', { keyPem, text: 'a', signature }), { ok: true, value: true })
@@ -84,20 +84,24 @@ for (const [name, askPort] of [
   })
 }
 
-t.test('real: keys of RSA sign, too; others do not', async t => {
+t.test('real: RSA keys can sign, and unsupported curves are rejected', async t => {
   const pemOf = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString()
   const rsa = pemOf(generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey)
   const signed = await real<string>('sign', { keyPem: rsa, text: 'a' })
   t.strictSame(await real('isSigned', { keyPem: rsa, text: 'a', signature: signed.ok ? signed.value : '' }), { ok: true, value: true })
   const publicPem = createPublicKey(rsa).export({ type: 'spki', format: 'pem' })
-  t.strictSame(await real('isSigned', { keyPem: publicPem, text: 'b', signature: 'x' }), { ok: true, value: false }, 'by its public half')
+  t.strictSame(
+    await real('isSigned', { keyPem: publicPem, text: 'b', signature: 'x' }),
+    { ok: true, value: false },
+    'a signature can be checked with the public key alone'
+  )
   t.match(await real('certificate', { hosts: ['web', '127.0.0.1'] }), { ok: true, value: { certPem: /BEGIN CERT/, keyPem: /PRIVATE/ } })
   t.hasStrict(await real('publicKey', { keyPem: rsa }), { ok: true, value: { algorithm: 'RS256', jwk: { kty: 'RSA', e: 'AQAB' } } })
   const other = pemOf(generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey)
   t.hasStrict(await real('publicKey', { keyPem: other }), { ok: false, error: { code: 'invalid' } })
 })
 
-t.test('real: what is no key is refused', async t => {
+t.test('real: an invalid key is rejected', async t => {
   for (const type of ['sign', 'publicKey'] as const)
     t.hasStrict(await real(type, { keyPem: 'none', text: 'a' }), { ok: false, error: { code: 'invalid' } })
 })
@@ -110,7 +114,7 @@ const requestPem = [
   '-----END CERTIFICATE REQUEST-----'
 ].join('\n')
 
-t.test('real: what a request asks for is certified, for no longer than its authority lasts', async t => {
+t.test('real: a certificate matches its CSR and expires no later than its CA', async t => {
   const [fromMs, endMs] = [Date.parse('2026-01-01'), Date.parse('2027-01-01')]
   const authority = makeAuthority({ notBefore: new Date(fromMs), notAfter: new Date(endMs) })
   const order = { authority, requestPem, usages: ['client auth'], fromMs, untilMs: endMs + 1e9 }
@@ -118,13 +122,13 @@ t.test('real: what a request asks for is certified, for no longer than its autho
   const certificate = new X509Certificate(made.ok ? made.value : '')
   t.equal(certificate.subject, 'O=devs\nCN=jane')
   t.equal(Date.parse(certificate.validTo), endMs)
-  t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2'], 'clients')
+  t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2'], 'the certificate is for client authentication')
   t.ok(certificate.verify(createPublicKey(authority.certPem)))
   for (const odd of ['none', requestPem.replace('MI', 'MA')])
     t.hasStrict(await real('certify', { ...order, requestPem: odd }), { ok: false, error: { code: 'invalid' } })
 })
 
-t.test('real: certificates as an issuer makes them', async t => {
+t.test('real: an issued certificate matches its spec and chains to its CA', async t => {
   const fromMs = Math.floor(Date.now() / 1000) * 1000
   const order = {
     subject: { commonName: ['web'], organizations: ['a', 'b'] },
@@ -164,7 +168,7 @@ t.test('real: certificates as an issuer makes them', async t => {
       part
     )
 
-  // Whoever signs has a key of any kind, and a root is in no chain.
+  // The CA may have any type of key, and the chain never includes the root.
   for (const [algorithm, sizeBits] of [
     ['RSA', 3072],
     ['ECDSA', 256],
@@ -180,9 +184,9 @@ t.test('real: certificates as an issuer makes them', async t => {
     const name = `${algorithm} ${sizeBits}`
     t.ok(new X509Certificate(middle.certPem).verify(createPublicKey(root.certPem)), name)
     t.ok(new X509Certificate(leaf.certPem).checkIssued(new X509Certificate(middle.certPem)), name)
-    t.equal(leaf.certPem.match(/BEGIN/g)?.length, 2, 'the one between is in the chain')
-    t.equal(leaf.caPem, root.certPem, 'and the highest known is the authority')
-    t.equal(createPublicKey(leaf.certPem).equals(createPublicKey(alone.certPem)), true, 'a key that is given is kept')
+    t.equal(leaf.certPem.match(/BEGIN/g)?.length, 2, 'the chain includes the intermediate certificate')
+    t.equal(leaf.caPem, root.certPem, 'caPem is the root certificate')
+    t.equal(createPublicKey(leaf.certPem).equals(createPublicKey(alone.certPem)), true, 'a provided key is reused')
   }
   for (const wrong of [{ usages: ['flying'] }, { key: { algorithm: 'ECDSA', sizeBits: 1 } }, { names: [{ kind: 'ip', value: 'x' }] }])
     t.hasStrict(await real('issue', { ...order, ...wrong }), { ok: false, error: { code: 'invalid' } })
@@ -190,14 +194,14 @@ t.test('real: certificates as an issuer makes them', async t => {
   t.hasStrict(await real('examine', { certPem: alone.certPem, keyPem: other.keyPem }), { ok: false, error: { code: 'invalid' } })
 })
 
-t.test('real: so many hashes at once, and no more', async t => {
+t.test('real: hashes beyond the concurrency limit are rejected', async t => {
   const outcomes = await Promise.all(Array.from({ length: hashesMax + 3 }, () => real<string>('hash', { password: 'pw' })))
   t.equal(outcomes.filter(({ ok }) => ok).length, hashesMax)
   for (const outcome of outcomes.slice(hashesMax)) t.hasStrict(outcome, { ok: false, error: { code: 'overloaded', definite: true } })
-  t.hasStrict(await real('hash', { password: 'pw' }), { ok: true }, 'and again, when they are made')
+  t.hasStrict(await real('hash', { password: 'pw' }), { ok: true }, 'hashing works again once the earlier hashes are done')
 })
 
-t.test('simulated: chance is the seed’s', async t => {
+t.test('simulated: the seed determines the generated tokens', async t => {
   const tokenOf = async (seed: number): Promise<unknown> => await simulated(seed)('token')
   t.strictSame(await tokenOf(3), await tokenOf(3))
   t.strictNotSame(await tokenOf(3), await tokenOf(4))

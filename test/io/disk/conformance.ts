@@ -1,26 +1,26 @@
-// Disk conformance: what lib/io/disk/protocol.ts promises, as one suite for every implementation.
+// Tests the guarantees of lib/io/disk/protocol.ts, as one suite that runs against every implementation.
 
 import t from 'tap'
 import { type DiskProtocol, invalid, ioError, noSpace } from '../../../lib/io/disk/index.js'
 import type { DiskCondition, Outcome } from '../../../lib/runtime/actor/index.js'
 import { filePartBytesMax } from '../../../lib/runtime/actor/index.js'
 
-/** A keeper (keeper.ts) with a disk of its own, empty at first. */
+/** Drives the test actor of `keeper.ts`, which has its own, initially empty disk. */
 export interface DiskHarness {
   call<K extends keyof DiskProtocol>(type: K, body?: Parameters<DiskProtocol[K]>[0]): Promise<Outcome<ReturnType<DiskProtocol[K]>>>
-  /** Resolves once durable; rejects if the keeper died of it. `segment` as in `ctx.save`. */
+  /** Resolves once the bytes are durable, and rejects if the save killed the actor. `segment` is passed to `ctx.save`. */
   save(bytes: Uint8Array, segment?: number): Promise<void>
-  /** Kills the keeper, or its machine with the power, and starts the next life. */
+  /** Kills the actor, or cuts its machine's power, and then restarts it. */
   crash(power: boolean): Promise<void>
-  /** Lets no more bytes be written, or again. A host that cannot do this leaves it out. */
+  /** Fills the disk or frees it again. A host that cannot do this omits the function. */
   readonly fill?: (full: boolean) => Promise<void>
-  /** As a fault does. */
+  /** Sets the disk's condition, as an injected fault would. */
   setCondition(condition: DiskCondition): Promise<void>
   nowMs(): number
   close(): Promise<void>
 }
 
-/** More than any disk sets aside for a journal. */
+/** This is more than any disk preallocates for a journal. */
 const overFull = 20 << 20
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -31,7 +31,7 @@ async function must<V>(outcome: Promise<Outcome<V>>): Promise<V> {
   return settled.value
 }
 
-/** The journal as text, without the zeros of space set aside; segments that hold nothing are left out. */
+/** Returns the text of each non-empty segment, without the preallocated zeros. */
 async function journal(h: DiskHarness): Promise<Record<number, string>> {
   const { segments } = await must(h.call('recover'))
   const sequences = segments.map(segment => segment.sequence)
@@ -45,7 +45,7 @@ async function journal(h: DiskHarness): Promise<Record<number, string>> {
   return Object.fromEntries(text.filter(([, content]) => content !== ''))
 }
 
-/** As an owner has to: recover, find the end, repair. */
+/** Runs the sequence that every owner must run at startup, which is to recover, find the end of the data, and repair. */
 async function reopen(h: DiskHarness): Promise<Record<number, string>> {
   const found = await journal(h)
   const { segments } = await must(h.call('recover'))
@@ -57,7 +57,7 @@ async function reopen(h: DiskHarness): Promise<Record<number, string>> {
 type Case = (t: import('tap').Test, h: DiskHarness) => Promise<void>
 
 const cases: Readonly<Record<string, Case>> = {
-  async 'the mark says where the last save or repair ended'(t, h) {
+  async 'the mark records where the last save or repair ended'(t, h) {
     const mark = async () => (await must(h.call('recover'))).mark
     t.equal(await mark(), undefined)
     await h.save(bytes('one'))
@@ -66,25 +66,25 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(await mark(), { sequence: 1, length: 6 })
     await must(h.call('repair', { sequence: 1, length: 3 }))
     await must(h.call('rotate'))
-    t.strictSame(await mark(), { sequence: 1, length: 3 }, 'an empty segment does not move it')
+    t.strictSame(await mark(), { sequence: 1, length: 3 }, 'an empty segment does not move the mark')
     await h.save(bytes('four'))
     t.strictSame(await mark(), { sequence: 2, length: 4 })
   },
 
-  async 'a fault fills it, fails it or slows it, and it heals'(t, h) {
+  async 'a disk can be filled, failed or slowed by a fault, and works again after healing'(t, h) {
     const file = { name: 'meta', bytes: bytes('x') }
     const room = { bytes: 1000 }
     await h.save(bytes('one '))
     await must(h.call('reserve', room))
     await h.setCondition({ isFull: true })
     await h.save(bytes('two '))
-    t.ok((await must(h.call('reserve', room))).bytes < room.bytes, 'what was set aside is used, and nothing is added')
+    t.ok((await must(h.call('reserve', room))).bytes < room.bytes, 'a full disk uses up its reservation and cannot extend it')
     t.hasStrict(await h.call('writeFile', file), { error: { code: noSpace } })
     await h.setCondition({ delayMs: 50 })
     const beganMs = h.nowMs()
     await h.save(bytes('three'))
     t.strictSame(await must(h.call('reserve', room)), room)
-    t.ok(h.nowMs() - beganMs >= 95, 'both have waited')
+    t.ok(h.nowMs() - beganMs >= 95, 'both the save and the reservation were delayed')
     await h.setCondition({ failShare: 1 })
     t.hasStrict(await h.call('writeFile', file), { error: { code: ioError } })
     await t.rejects(h.save(bytes('!')))
@@ -112,7 +112,7 @@ const cases: Readonly<Record<string, Case>> = {
     }
     t.strictSame(await journal(h), { 1: 'one two three-false three-true ' })
   },
-  async 'repair cuts the last segment, and saves go on there'(t, h) {
+  async 'repair truncates the last segment, and later saves append there'(t, h) {
     await reopen(h)
     await h.save(bytes('good torn'))
     await h.crash(true)
@@ -123,7 +123,7 @@ const cases: Readonly<Record<string, Case>> = {
     await h.crash(true)
     t.strictSame(await reopen(h), { 1: 'good new' })
   },
-  async 'repair is refused for other segments and beyond the end'(t, h) {
+  async 'repair is rejected for other segments and for lengths beyond the end'(t, h) {
     await reopen(h)
     await h.save(bytes('x'))
     await must(h.call('rotate'))
@@ -138,7 +138,7 @@ const cases: Readonly<Record<string, Case>> = {
     }
     t.strictSame(await journal(h), { 1: 'x', 2: 'y' })
   },
-  async 'rotate begins the next segment, release drops old ones but never the last'(t, h) {
+  async 'rotate starts a new segment, and release deletes old segments but never the last'(t, h) {
     await reopen(h)
     await h.save(bytes('a'))
     t.strictSame(await must(h.call('rotate')), { sequence: 2 })
@@ -155,7 +155,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(await reopen(h), { 3: 'cd' })
     t.strictSame(await must(h.call('rotate')), { sequence: 4 })
   },
-  async 'a save that names a newer segment begins it; another goes to the last'(t, h) {
+  async 'a save that specifies a newer segment starts it, and other saves go to the last segment'(t, h) {
     await reopen(h)
     await h.save(bytes('a'), 1)
     await h.save(bytes('b'), 2)
@@ -184,21 +184,25 @@ const cases: Readonly<Record<string, Case>> = {
     await h.crash(true)
     t.equal(await must(h.call('readFile', { name: 'meta' })), null)
   },
-  async 'a file that comes in parts is seen once it is committed, whole, and durable then'(t, h) {
+  async 'a file written in chunks becomes visible and durable when it is committed'(t, h) {
     const name = 'snapshot-2'
     const parts = Array.from({ length: 5 }, (_, i) => new Uint8Array(70_000).map((_, at) => i + at * 7))
     const begin = (): Promise<void> => must(h.call('beginFile', { name }))
     const append = (i: number): Promise<Outcome<void>> => h.call('appendFile', { name, offset: i * 70_000, bytes: parts[i] as Uint8Array })
     await must(h.call('writeFile', { name, bytes: bytes('old') }))
-    t.hasStrict(await append(0), { ok: false, error: { code: invalid, definite: true } }, 'it was not begun')
+    t.hasStrict(await append(0), { ok: false, error: { code: invalid, definite: true } }, 'appending before beginFile is rejected')
     await begin()
     for (let i = 0; i < 3; i++) await must(append(i))
-    t.hasStrict(await append(4), { ok: false, error: { code: invalid } }, 'a part was left out')
-    t.hasStrict(await append(1), { ok: false, error: { code: invalid } }, 'a part comes twice')
-    t.hasStrict(await h.call('commitFile', { name, length: 350_000 }), { ok: false, error: { code: invalid } }, 'parts are missing')
+    t.hasStrict(await append(4), { ok: false, error: { code: invalid } }, 'skipping a chunk is rejected')
+    t.hasStrict(await append(1), { ok: false, error: { code: invalid } }, 'repeating a chunk is rejected')
+    t.hasStrict(
+      await h.call('commitFile', { name, length: 350_000 }),
+      { ok: false, error: { code: invalid } },
+      'committing an incomplete file is rejected'
+    )
     t.strictSame(Buffer.from((await must(h.call('readFile', { name }))) as Uint8Array).toString(), 'old')
     await h.crash(false)
-    t.strictSame((await must(h.call('recover'))).files, [{ name }], 'what was begun is gone')
+    t.strictSame((await must(h.call('recover'))).files, [{ name }], 'a crash discards the uncommitted file')
     t.hasStrict(await append(3), { ok: false, error: { code: invalid } })
     await begin()
     await must(append(0))
@@ -208,10 +212,10 @@ const cases: Readonly<Record<string, Case>> = {
     await h.crash(true)
     await must(h.call('recover'))
     const whole = Buffer.concat(parts)
-    t.ok(whole.equals(Buffer.from((await must(h.call('readFile', { name }))) as Uint8Array)), 'it replaces the old one')
+    t.ok(whole.equals(Buffer.from((await must(h.call('readFile', { name }))) as Uint8Array)), 'the committed file replaces the old one')
     const part = await must(h.call('readPart', { name, offset: 340_000, length: 20_000 }))
     t.equal(part?.fileBytes, 350_000)
-    t.ok(whole.subarray(340_000).equals(Buffer.from(part?.bytes ?? [])), 'a part ends with the file')
+    t.ok(whole.subarray(340_000).equals(Buffer.from(part?.bytes ?? [])), 'a read stops at the end of the file')
     t.equal((await must(h.call('readPart', { name, offset: 350_000, length: 10 })))?.bytes.length, 0)
     t.equal(await must(h.call('readPart', { name: 'none', offset: 0, length: 10 })), null)
     t.hasStrict(await h.call('readPart', { name, offset: 0, length: filePartBytesMax + 1 }), { ok: false, error: { code: invalid } })
@@ -222,11 +226,11 @@ const cases: Readonly<Record<string, Case>> = {
     t.hasStrict(await append(1), { ok: false, error: { code: invalid } })
     t.equal((await must(h.call('readFile', { name })))?.length, 350_000)
   },
-  // Also in the first segment, which is begun after the promise.
-  async 'what is reserved can be saved, over a new segment and a crash'(t, h) {
-    const room = 3 << 20 // More than a journal sets aside by itself.
+  // This also covers the first segment, which is created after the reservation.
+  async 'reserved space stays available across a new segment and a crash'(t, h) {
+    const room = 3 << 20 // This is more than a journal preallocates by default.
     await reopen(h)
-    t.strictSame(await must(h.call('reserve', { bytes: room })), { bytes: room }, 'before there is a segment')
+    t.strictSame(await must(h.call('reserve', { bytes: room })), { bytes: room }, 'space can be reserved before any segment exists')
     await h.save(bytes('a'))
     await h.fill?.(true)
     await h.save(new Uint8Array(room / 2).fill(97))
@@ -242,7 +246,7 @@ const cases: Readonly<Record<string, Case>> = {
     await h.save(new Uint8Array(room / 4).fill(100))
     const left = await must(h.call('reserve', { bytes: room }))
     if (h.fill !== undefined) {
-      t.ok(left.bytes >= room / 4, 'a full disk has what is left of it')
+      t.ok(left.bytes >= room / 4, 'a full disk retains the unused part of the reservation')
       await t.rejects(h.save(new Uint8Array(overFull)))
       await h.fill(false)
       await h.crash(false)
@@ -250,18 +254,18 @@ const cases: Readonly<Record<string, Case>> = {
     }
     t.strictSame(await must(h.call('reserve', { bytes: room })), { bytes: room })
     await h.crash(true)
-    t.equal((await reopen(h))[2]?.length, room / 2, 'what is set aside is not taken for the journal')
+    t.equal((await reopen(h))[2]?.length, room / 2, 'reserved space is not read as journal data')
     t.strictSame((await must(h.call('recover'))).files, [])
   },
-  async 'names that are not plain are refused'(t, h) {
+  async 'invalid file names are rejected'(t, h) {
     for (const name of ['', '../x', 'a/b', '.hidden', 'UPPER', 'segment-00000001', 'x.tmp', 'a'.repeat(200)]) {
       t.hasStrict(await h.call('writeFile', { name, bytes: bytes('x') }), { ok: false, error: { code: invalid, definite: true } }, name)
       t.hasStrict(await h.call('beginFile', { name }), { ok: false, error: { code: invalid, definite: true } }, name)
     }
     t.strictSame((await must(h.call('recover'))).files, [])
   },
-  async 'a full disk refuses files and fails saves; what was there stays'(t, h) {
-    if (h.fill === undefined) return void t.pass('full disk', { skip: 'this host cannot fill its disk' })
+  async 'a full disk rejects file writes and fails saves, but retains existing data'(t, h) {
+    if (h.fill === undefined) return void t.pass('a full disk rejects writes', { skip: 'this host cannot fill its disk' })
     await reopen(h)
     await h.save(bytes('kept'))
     await must(h.call('writeFile', { name: 'meta', bytes: bytes('kept') }))
@@ -276,7 +280,7 @@ const cases: Readonly<Record<string, Case>> = {
 }
 
 export function diskConformance(name: string, harness: () => Promise<DiskHarness>): void {
-  t.test(`${name} is a disk`, async t => {
+  t.test(`${name} conforms to the disk protocol`, async t => {
     for (const [subject, run] of Object.entries(cases)) {
       await t.test(subject, async t => {
         const h = await harness()

@@ -1,12 +1,12 @@
-// Keeper: an actor that does with its disk what it is told, for the conformance suite.
+// An actor that forwards the conformance suite's requests to its disk.
 
 import { type DiskProtocol, disk } from '../../../lib/io/disk/index.js'
 import { type Actor, ask, type Outcome } from '../../../lib/runtime/actor/index.js'
 
 export interface KeeperProtocol {
-  /** Asks the disk and answers with what came of it. */
+  /** Forwards a request to the disk port and replies with the outcome. */
   call(request: { readonly type: string; readonly body?: unknown }): Outcome<unknown>
-  /** Answers once the bytes are durable. */
+  /** Replies once the bytes are durable. */
   save(record: { readonly bytes: Uint8Array; readonly segment?: number }): void
 }
 
@@ -19,7 +19,7 @@ export const keeper: Actor<KeeperProtocol, void, null> = {
   on: {
     *call(ctx, _state, { type, body }) {
       const port = ctx.port(disk)
-      // Any message of the protocol: the types are the suite's business.
+      // The casts allow any message of the protocol. The suite itself checks the types.
       return yield* ask(port, diskTimeoutMs, type as keyof DiskProtocol & 'rotate', ...([body] as unknown as []))
     },
     save: (ctx, _state, { bytes, segment }) => ctx.save(bytes, segment)

@@ -10,7 +10,7 @@ import { SmallDisk } from './small-disk.js'
 const address = 'm/keeper' as Ref<KeeperProtocol>
 const timeoutMs = 60_000
 
-/** A keeper in a worker thread, with a directory of a real disk. */
+/** Runs the test actor in a worker thread, with a directory on a real disk. */
 class HostDisk implements DiskHarness {
   readonly #runtime: ClusterRuntime
   readonly #small: SmallDisk | undefined

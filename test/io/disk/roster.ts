@@ -1,4 +1,4 @@
-// The keeper as a roster of worker threads.
+// The actor catalog from which worker threads load the disk test actor.
 
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'
 import { keeper } from './keeper.js'

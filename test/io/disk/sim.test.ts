@@ -61,7 +61,7 @@ class SimDisk implements DiskHarness {
 let seed = 0
 for (const round of [1, 2, 3, 4]) diskConformance(`the simulated disk, round ${round}`, async () => new SimDisk(++seed))
 
-t.test('a file that decays is not the bytes that were sent', async t => {
+t.test('corrupting a simulated file does not modify the buffer that the writer passed', async t => {
   const disk = new Disk(diskDefaults, seededRandom(1))
   const sent = new Uint8Array(64)
   disk.volume('m/a').write('file', sent)()

@@ -1,4 +1,4 @@
-// Small disk: a real file system of a few megabytes in memory, which a test can fill. Only root may mount one.
+// Mounts a real in-memory file system of a few megabytes, which a test can fill. This requires root.
 
 import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -14,7 +14,7 @@ export class SmallDisk {
     this.directory = directory
   }
 
-  /** Undefined: this user cannot mount one. */
+  /** Returns undefined if this user cannot mount file systems. */
   static mount(megabytes: number): SmallDisk | undefined {
     if (process.platform !== 'linux' || process.getuid?.() !== 0) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-disk-'))
@@ -24,7 +24,7 @@ export class SmallDisk {
     return undefined
   }
 
-  /** Until no byte more can be written; or empties what was filled. */
+  /** Fills the disk completely, or frees the space again if `full` is false. */
   fill(full: boolean): void {
     const filler = path.join(this.directory, 'filler')
     if (!full) return fs.rmSync(filler, { force: true })

@@ -1,4 +1,4 @@
-// The resolver's side of DNS messages. dns-packet reads the queries and writes the responses.
+// Tests the resolver's side of DNS messages. The dns-packet package parses the queries and encodes the responses.
 
 import packet from 'dns-packet'
 import t from 'tap'
@@ -6,13 +6,13 @@ import { readResponse, writeQuery } from '../../../lib/io/dns/client-message.js'
 
 const name = 'web.test'
 
-t.test('a query holds its question, if a message can', async t => {
+t.test('a query encodes its question, and invalid names are rejected', async t => {
   const query = packet.decode(Buffer.from(writeQuery(7, { name, type: 'SRV' }) ?? []))
   t.hasStrict(query, { id: 7, flag_rd: true, questions: [{ name, type: 'SRV', class: 'IN' }] })
   for (const name of ['a..b', 'a'.repeat(64), `${'a.'.repeat(128)}a`]) t.equal(writeQuery(7, { name, type: 'A' }), undefined)
 })
 
-t.test('a response is read, and a broken one is ignored', async t => {
+t.test('a valid response is parsed, and a malformed one is ignored', async t => {
   const answers: packet.Answer[] = [
     { type: 'MX', name, data: { exchange: 'mail.test' } },
     { type: 'AAAA', name, data: 'fd00::1' },
@@ -30,10 +30,10 @@ t.test('a response is read, and a broken one is ignored', async t => {
   t.strictSame(readResponse(7, response()), { status: 'NOERROR', records, additional: [] })
   t.hasStrict(readResponse(7, response(2)), { status: 'SERVFAIL' })
   t.equal(readResponse(7, response(packet.TRUNCATED_RESPONSE)), 'truncated')
-  t.equal(readResponse(8, response()), undefined, 'another ID')
+  t.equal(readResponse(8, response()), undefined, 'a response with another ID is ignored')
   t.ok(
     [...response().keys()].every(length => readResponse(7, response().subarray(0, length)) === undefined),
-    'cut anywhere'
+    'a response that is cut off at any byte is ignored'
   )
-  t.equal(readResponse(7, Uint8Array.of(...response().subarray(0, 12), 0xc0, 12)), undefined, 'a pointer to itself')
+  t.equal(readResponse(7, Uint8Array.of(...response().subarray(0, 12), 0xc0, 12)), undefined, 'a response with a pointer loop is ignored')
 })

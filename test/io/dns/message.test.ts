@@ -1,4 +1,4 @@
-// DNS messages by RFC 1035, 2181 and 6891. dns-packet writes the queries and reads the responses.
+// Tests the server's DNS messages against RFC 1035, 2181 and 6891. The dns-packet package encodes the queries and parses the responses.
 
 import { type Answer, decode, encode, type Packet } from 'dns-packet'
 import t from 'tap'
@@ -23,7 +23,7 @@ function respond(bytes: Buffer, known: DnsAnswer = answer(addresses(1))) {
   return { ...decode(response), bytes: response }
 }
 
-/** The code, the flags, and how many questions, answers, authorities and additional records it has. */
+/** Returns the response code, the flags, and the counts of questions, answers, authority records and additional records. */
 function shapeOf({ bytes, flag_aa, flag_tc, flag_rd }: ReturnType<typeof respond>): string {
   const flags = Object.entries({ aa: flag_aa, tc: flag_tc, rd: flag_rd }).flatMap(([flag, isSet]) => (isSet ? flag : []))
   return [bytes.readUInt8(3) & 15, ...flags, [4, 6, 8, 10].map(at => bytes.readUInt16BE(at)).join('/')].join(' ')
@@ -34,17 +34,22 @@ const version = (bytes: Buffer, number: number): Buffer => bytes.fill(number, by
 const header = query().subarray(0, 12)
 const label = Buffer.concat([Buffer.of(63), Buffer.alloc(63, 'a')])
 const rows: readonly (readonly [what: string, query: Buffer, shape: string, answer?: DnsAnswer])[] = [
-  ['a question', query(), '0 aa rd 1/1/0/0'],
-  ['without a wish for recursion', query({ flags: 0 }), '0 aa 1/1/0/0'],
-  ['as many addresses as 512 bytes hold', query(), '0 aa rd 1/29/0/0', answer(addresses(29))],
-  ['one more', query(), '0 aa tc rd 1/29/0/0', answer(addresses(30))],
-  ['additional records that do not fit', query(), '0 aa rd 1/1/0/28', answer(addresses(1), { additional: addresses(40) })],
-  ['EDNS takes more', withOpt(), '0 aa rd 1/73/0/1', answer(addresses(73))],
-  ['and is answered when that is cut, too', withOpt(), '0 aa tc rd 1/73/0/1', answer(addresses(74))],
-  ['it never takes less than 512', withOpt({ udpPayloadSize: 1 }), '0 aa tc rd 1/28/0/1', answer(addresses(30))],
-  ['an option that is not known', withOpt({ options: [{ code: 65_001, data: Buffer.of(1) }] }), '0 aa rd 1/1/0/1'],
-  ['two OPT records', query({ additionals: [opt(), opt()] }), '1 rd 0/0/0/0'],
-  ['no question', query({ questions: [] }), '1 rd 0/0/0/0'],
+  ['a plain query gets an authoritative response', query(), '0 aa rd 1/1/0/0'],
+  ['the RD flag is only set if the query set it', query({ flags: 0 }), '0 aa 1/1/0/0'],
+  ['29 addresses fit in 512 bytes', query(), '0 aa rd 1/29/0/0', answer(addresses(29))],
+  ['a response with 30 addresses is truncated', query(), '0 aa tc rd 1/29/0/0', answer(addresses(30))],
+  [
+    'dropping additional records does not set the TC flag',
+    query(),
+    '0 aa rd 1/1/0/28',
+    answer(addresses(1), { additional: addresses(40) })
+  ],
+  ['EDNS allows a larger response', withOpt(), '0 aa rd 1/73/0/1', answer(addresses(73))],
+  ['a truncated EDNS response keeps its OPT record', withOpt(), '0 aa tc rd 1/73/0/1', answer(addresses(74))],
+  ['an EDNS size below 512 counts as 512', withOpt({ udpPayloadSize: 1 }), '0 aa tc rd 1/28/0/1', answer(addresses(30))],
+  ['an unknown EDNS option is ignored', withOpt({ options: [{ code: 65_001, data: Buffer.of(1) }] }), '0 aa rd 1/1/0/1'],
+  ['two OPT records give FORMERR', query({ additionals: [opt(), opt()] }), '1 rd 0/0/0/0'],
+  ['a query without a question gives FORMERR', query({ questions: [] }), '1 rd 0/0/0/0'],
   [
     'two',
     query({
@@ -55,27 +60,32 @@ const rows: readonly (readonly [what: string, query: Buffer, shape: string, answ
     }),
     '1 rd 0/0/0/0'
   ],
-  ['one that ends too soon', query().subarray(0, -1), '1 rd 0/0/0/0'],
-  ['a name that points at itself', Buffer.concat([header, Buffer.of(0xc0, 12, 0, 1, 0, 1)]), '1 rd 0/0/0/0'],
-  ['a name too long', Buffer.concat([header, label, label, label, label, Buffer.of(0, 0, 1, 0, 1)]), '1 rd 0/0/0/0'],
-  ['an update', query({ flags: 5 << 11 }), '4 1/0/0/0'],
-  ['another class', query({ questions: [{ name, type: 'TXT', class: 'CH' }] }), '5 rd 1/0/0/0'],
-  ['a transfer of the zone', query({ questions: [{ name, type: 'AXFR' }] }), '5 rd 1/0/0/0'],
-  ['a label that no message holds', query(), '2 rd 1/0/0/0', answer([{ type: 'CNAME', name, target: `${'a'.repeat(64)}.test` }])]
+  ['a truncated query gives FORMERR', query().subarray(0, -1), '1 rd 0/0/0/0'],
+  ['a name with a pointer loop gives FORMERR', Buffer.concat([header, Buffer.of(0xc0, 12, 0, 1, 0, 1)]), '1 rd 0/0/0/0'],
+  ['an overlong name gives FORMERR', Buffer.concat([header, label, label, label, label, Buffer.of(0, 0, 1, 0, 1)]), '1 rd 0/0/0/0'],
+  ['an update gives NOTIMP', query({ flags: 5 << 11 }), '4 1/0/0/0'],
+  ['a class other than IN gives REFUSED', query({ questions: [{ name, type: 'TXT', class: 'CH' }] }), '5 rd 1/0/0/0'],
+  ['a zone transfer gives REFUSED', query({ questions: [{ name, type: 'AXFR' }] }), '5 rd 1/0/0/0'],
+  [
+    'a record with an overlong label gives SERVFAIL',
+    query(),
+    '2 rd 1/0/0/0',
+    answer([{ type: 'CNAME', name, target: `${'a'.repeat(64)}.test` }])
+  ]
 ]
 
-t.test('codes, flags and counts', async t => {
+t.test('each query gets the expected response code, flags and record counts', async t => {
   for (const [what, bytes, shape, known] of rows) t.equal(shapeOf(respond(bytes, known)), shape, what)
-  t.equal(readQuery(header.subarray(1)), undefined, 'no header')
-  t.equal(readQuery(query({ type: 'response' })), undefined, 'an answer is not answered')
+  t.equal(readQuery(header.subarray(1)), undefined, 'a message without a full header is ignored')
+  t.equal(readQuery(query({ type: 'response' })), undefined, 'a message that is itself a response is ignored')
 })
 
-t.test('EDNS', async t => {
-  t.hasStrict(respond(version(withOpt(), 1)).additionals?.[0], { extendedRcode: 1, ednsVersion: 0 }, 'a later version: BADVERS')
-  t.hasStrict(respond(withOpt({ flags: 0xc000 })).additionals?.[0], { extendedRcode: 0, flags: 0x8000 }, 'of its flags only DO comes back')
+t.test('the server validates the EDNS version and filters the EDNS flags', async t => {
+  t.hasStrict(respond(version(withOpt(), 1)).additionals?.[0], { extendedRcode: 1, ednsVersion: 0 }, 'a later EDNS version gives BADVERS')
+  t.hasStrict(respond(withOpt({ flags: 0xc000 })).additionals?.[0], { extendedRcode: 0, flags: 0x8000 }, 'only the DO flag is echoed')
 })
 
-t.test('names and records come back as they are', async t => {
+t.test('names and records survive encoding unchanged', async t => {
   const target = 'peer-0.web.default.svc.cluster.local'
   const records: DnsRecord[] = [
     { type: 'CNAME', name, target },
@@ -96,7 +106,7 @@ t.test('names and records come back as they are', async t => {
     ]
   )
   t.hasStrict(authorities?.[0], { name: 'cluster.local', ttl: 30, data: { mname: 'ns.dns.cluster.local', minimum: 30 } })
-  t.ok(bytes.includes('\0\x50\x06peer-0\x03web\x07default\x03svc\x07cluster\x05local\0'), 'the target of an SRV record is written in full')
+  t.ok(bytes.includes('\0\x50\x06peer-0\x03web\x07default\x03svc\x07cluster\x05local\0'), 'the target of an SRV record is not compressed')
   const dotted = Buffer.concat([header, Buffer.from('\x03a.b\x01c\0\0\x01\0\x01')])
-  t.strictSame(readQuery(dotted)?.asked, { name: 'a\\046b.c', type: 'A' }, 'a dot within a label')
+  t.strictSame(readQuery(dotted)?.asked, { name: 'a\\046b.c', type: 'A' }, 'a dot within a label is escaped')
 })

@@ -22,7 +22,7 @@ const known = {
   'AAAA web.test': { records: [] }
 }
 
-t.test('what its owner knows is told to resolvers', async t => {
+t.test("the DNS port serves its owner's records over UDP and TCP", async t => {
   const harness = await PortHarness.start('dns', loadDns, {
     question: (_, __, { name, type }) => {
       const found = known[`${type} ${name}`]
@@ -36,24 +36,25 @@ t.test('what its owner knows is told to resolvers', async t => {
   const rows: [name: string, type: string, answer: unknown][] = [
     ['web.test', 'A', ['127.9.0.10']],
     ['alias.test', 'A', ['127.9.0.10']],
-    ['many.test', 'A', many], // Cut as a datagram, whole over TCP.
+    ['many.test', 'A', many], // This response is truncated over UDP and complete over TCP.
     ['_http._tcp.web.test', 'SRV', [{ name: 'web.test', port: 80, priority: 0, weight: 100, type: undefined }]],
     ['web.test', 'TXT', [['1.1.0']]],
     ['10.0.9.127.in-addr.arpa', 'PTR', ['web.test']],
     ['web.test', 'AAAA', 'ENODATA'],
     ['none.test', 'A', 'ENOTFOUND']
   ]
-  // From Node 24 on a service's record has its type, too.
+  // Since Node 24, an SRV result also has a `type` field.
   const plain = (record: string | { readonly type?: string }) => (typeof record === 'string' ? record : { ...record, type: undefined })
   const ask = async (name: string, type: string) => {
     const found = await resolver.resolve(name, type).catch(error => error.code)
     return type === 'SRV' ? found.map(plain) : found
   }
-  for (const [name, type, answer] of rows) t.strictSame(await ask(name, type), answer, `${type} ${name}`)
+  for (const [name, type, answer] of rows)
+    t.strictSame(await ask(name, type), answer, `the ${type} lookup of ${name} has the expected result`)
 
   const socket = dgram.createSocket('udp4')
   for (const bytes of ['', 'no message', '\0'.repeat(12), '\xff'.repeat(600)]) socket.send(Buffer.from(bytes, 'latin1'), port, '127.0.0.1')
-  t.strictSame(await resolver.resolve('web.test', 'A'), ['127.9.0.10'], 'it goes on after what is no question')
+  t.strictSame(await resolver.resolve('web.test', 'A'), ['127.9.0.10'], 'the server keeps working after malformed datagrams')
   socket.close()
 
   const ids = Array.from({ length: 40 }, (_, id) => id)
@@ -61,5 +62,5 @@ t.test('what its owner knows is told to resolvers', async t => {
   const came = Buffer.concat(await connect(port, '127.0.0.1').end(Buffer.concat(queries)).toArray())
   const answered: unknown[] = []
   for (let at = 0; at < came.length; at += 2 + came.readUInt16BE(at)) answered.push(decode(came.subarray(at + 2)).id)
-  t.strictSame(answered, ids, 'a client of TCP that has said all has all its answers')
+  t.strictSame(answered, ids, 'a TCP client that half-closes still gets all its responses')
 })

@@ -1,4 +1,4 @@
-// A channel to a server that falls silent, as one does whose machine is cut off.
+// Tests a gRPC channel whose server stops responding, as it would if its machine were partitioned.
 
 import { once } from 'node:events'
 import * as http2 from 'node:http2'
@@ -23,13 +23,13 @@ async function channelTo(t: Test, server: net.Server, timing: { pingEveryMs: num
   return () => new Promise(resolve => channel.unary(request, resolve))
 }
 
-t.test('a connection that is never answered is given up, and nothing was sent', async t => {
+t.test('a connection to a silent server times out, and the call is reported as not sent', async t => {
   const server = net.createServer(socket => socket.on('error', () => {}).resume())
   const call = await channelTo(t, server, { pingEveryMs: neverMs, pingTimeoutMs: neverMs, connectTimeoutMs: 20 })
   t.match(await call(), { by: 'connection', wasSent: false, text: 'the server does not answer' })
 })
 
-t.test('a ping that was due between calls goes with the next one', async t => {
+t.test('a ping that was due between calls is sent with the next call', async t => {
   const pingEveryMs = 200
   const heard: string[] = []
   const server = http2.createServer()
@@ -38,7 +38,7 @@ t.test('a ping that was due between calls goes with the next one', async t => {
   const call = await channelTo(t, server, { pingEveryMs, pingTimeoutMs: neverMs, connectTimeoutMs: neverMs })
   await call()
   await sleep(1.5 * pingEveryMs)
-  // The second answer comes after the server has read all that went with the first call.
+  // Make two calls, because the second response proves that the server has read everything sent with the first.
   await call()
   await call()
   t.ok(heard.includes('ping'))

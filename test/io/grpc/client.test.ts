@@ -1,4 +1,5 @@
-// The grpc-client port against a server of grpc-js: calls, streams, back-pressure, deadlines, certificates, and which failures are definite.
+// Tests the grpc-client port against a grpc-js server: calls, streams, backpressure, deadlines, certificates, and which
+// failures are definite.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -32,7 +33,7 @@ const service = {
   talk: method('/t.S/Talk', true)
 }
 const floodCount = 5_000
-/** A few more than the port keeps: the rest waits in its stream when the server's status is there already. */
+/** This is slightly more than the port buffers, so some messages are still in the HTTP/2 stream when the server's status arrives. */
 const burstCount = grpcStreamMessagesMax + 10
 
 interface Served {
@@ -42,7 +43,7 @@ interface Served {
   written: number
 }
 
-/** `fail` answers with the status that the request names. */
+/** Starts a test server. Its `fail` method responds with the status that the request names. */
 async function serve(credentials: grpc.ServerCredentials, scheme = 'http', port = 0): Promise<Served> {
   const server = new grpc.Server()
   const served = { server, url: '', heard: [] as string[], written: 0 }
@@ -85,7 +86,7 @@ async function serve(credentials: grpc.ServerCredentials, scheme = 'http', port 
 
 const insecure = grpc.ServerCredentials.createInsecure()
 
-/** A port, and an owner that opens one stream and reads it when told. */
+/** Starts the port with an owner that opens a stream and reads it on command. */
 async function portOf() {
   const items: Buffer[] = []
   const ends: unknown[] = []
@@ -124,7 +125,7 @@ async function until(what: string, holds: () => boolean | Promise<boolean>): Pro
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 const unary = (endpoint: string, name: string, text = '') => ({ endpoint, method: `/t.S/${name}`, message: bytes(text) })
 
-t.test('unary calls: an answer, and how each failure counts', async t => {
+t.test('a unary call returns the response, and each failure is classified as definite or indefinite', async t => {
   const { url, server, heard } = await serve(insecure)
   const { harness } = await portOf()
   t.hasStrict(await harness.ask('connect', { endpoints: ['nonsense'] }), { ok: false, error: { code: 'invalid', definite: true } })
@@ -144,15 +145,19 @@ t.test('unary calls: an answer, and how each failure counts', async t => {
   const times = (word: string): number => heard.filter(one => one === word).length
   // On a busy machine the port may give up before it has sent anything.
   for (let timeoutMs = 50; times('hang') === 0; timeoutMs *= 2) {
-    t.hasStrict(await harness.ask('unary', unary(url, 'Hang'), timeoutMs), { ok: false, error: { definite: false } }, 'a deadline')
-    await harness.must('unary', unary(url, 'Echo')) // Behind it on the same connection.
+    t.hasStrict(
+      await harness.ask('unary', unary(url, 'Hang'), timeoutMs),
+      { ok: false, error: { definite: false } },
+      'an exceeded deadline is an indefinite failure'
+    )
+    await harness.must('unary', unary(url, 'Echo')) // This call follows the hanging one on the same connection.
   }
-  await until('the server hears of the deadline', () => times('cancelled') === times('hang'))
+  await until('the server sees the cancellation', () => times('cancelled') === times('hang'))
   const before = times('hang')
   const broken = harness.ask('unary', unary(url, 'Hang'))
-  await until('the call is there', () => times('hang') > before)
+  await until('the server receives the call', () => times('hang') > before)
   server.forceShutdown()
-  t.hasStrict(await broken, { ok: false, error: { definite: false } }, 'it was there when the connection broke')
+  t.hasStrict(await broken, { ok: false, error: { definite: false } }, 'a call in flight when the connection breaks fails indefinitely')
 })
 
 t.test('a server that comes back is reached again', async t => {
@@ -161,13 +166,13 @@ t.test('a server that comes back is reached again', async t => {
   await harness.must('connect', { endpoints: [first.url] })
   await harness.must('unary', unary(first.url, 'Echo'))
   first.server.forceShutdown()
-  await until('it is gone', async () => !(await harness.ask('unary', unary(first.url, 'Echo'))).ok)
+  await until('calls to the stopped server fail', async () => !(await harness.ask('unary', unary(first.url, 'Echo'))).ok)
   await serve(insecure, 'http', Number(new URL(first.url).port))
-  await until('it is back', async () => (await harness.ask('unary', unary(first.url, 'Echo'))).ok)
+  await until('calls to the restarted server succeed', async () => (await harness.ask('unary', unary(first.url, 'Echo'))).ok)
   t.equal((await harness.must<{ state: string }[]>('state'))[0]?.state, 'ready')
 })
 
-t.test('streams: both ways, ended by the server, cancelled by the owner, closed with it', async t => {
+t.test('a stream is bidirectional, and ends when the server finishes it or its owner closes it or exits', async t => {
   const { url, heard } = await serve(insecure)
   const talk = (stream: number, text: string) => ({
     call: { stream, endpoint: url, method: '/t.S/Talk', message: bytes(text) },
@@ -176,28 +181,28 @@ t.test('streams: both ways, ended by the server, cancelled by the owner, closed 
   const { harness, items, ends, tell } = await portOf()
   await harness.must('connect', { endpoints: [url] })
   tell('open', talk(1, 'one'))
-  await until('it is open', () => heard.includes('one'))
+  await until('the first stream is open', () => heard.includes('one'))
   tell('read')
   tell('send', { stream: 1, message: bytes('two') })
-  await until('both are answered', () => items.length === 2)
+  await until('both responses arrive', () => items.length === 2)
   t.strictSame(items.map(String), ['re one', 're two'])
   tell('open', talk(1, 'again'))
-  await until('the name is in use', () => ends.length === 1)
+  await until('the duplicate stream id is rejected', () => ends.length === 1)
   t.hasStrict(ends, [{ code: 'invalid' }])
   tell('send', { stream: 1, message: bytes('bye') })
-  await until('it ends', () => ends.length === 2)
+  await until('the server ends the stream', () => ends.length === 2)
   t.hasStrict(ends[1], { code: 'OUT_OF_RANGE', detail: 'too far' })
   tell('open', talk(2, 'three'))
-  await until('another is open', () => heard.includes('three'))
+  await until('the second stream is open', () => heard.includes('three'))
   tell('close')
-  await until('the server hears of it', () => heard.filter(word => word === 'cancelled').length === 2)
+  await until('the server sees the cancellation', () => heard.filter(word => word === 'cancelled').length === 2)
   tell('open', talk(3, 'four'))
-  await until('one more is open', () => heard.includes('four'))
+  await until('the third stream is open', () => heard.includes('four'))
   harness.kill()
-  await until('it went with its owner', () => heard.filter(word => word === 'cancelled').length === 3)
+  await until('the stream is cancelled when its owner exits', () => heard.filter(word => word === 'cancelled').length === 3)
 })
 
-t.test('an owner that does not read makes the server wait, and then has everything in order', async t => {
+t.test('an owner that does not read blocks the server, and later receives all messages in order', async t => {
   const served = await serve(insecure)
   const { harness, items, ends, tell } = await portOf()
   await harness.must('connect', { endpoints: [served.url] })
@@ -209,10 +214,13 @@ t.test('an owner that does not read makes the server wait, and then has everythi
     await new Promise(resolve => setTimeout(resolve, 100))
     return stands
   })
-  // HTTP/2's windows hold some of it; without back-pressure all of it would be here.
-  t.ok(served.written < floodCount / 2, `${served.written} of ${floodCount} written, with ${grpcStreamMessagesMax} kept`)
+  // HTTP/2's windows absorb some of the messages. Without backpressure, the server would have written all of them.
+  t.ok(
+    served.written < floodCount / 2,
+    `the server is blocked after ${served.written} of ${floodCount} messages, with a buffer of ${grpcStreamMessagesMax}`
+  )
   tell('read')
-  await until('it ends', () => ends.length === 1)
+  await until('the stream ends', () => ends.length === 1)
   t.strictSame(ends, ['end'])
   t.strictSame(
     items.map(item => Buffer.from(item).readUInt32BE()),
@@ -220,19 +228,20 @@ t.test('an owner that does not read makes the server wait, and then has everythi
   )
 })
 
-t.test('what came before the end is read before it, also by one who is late', async t => {
+t.test('a late reader receives all messages before the end of the stream', async t => {
   const served = await serve(insecure)
   const { harness, items, ends, tell } = await portOf()
   await harness.must('connect', { endpoints: [served.url] })
   tell('open', { call: { stream: 1, endpoint: served.url, method: '/t.S/Talk', message: bytes('burst') }, window: 4 })
   await until('the server is done', () => served.heard.includes('burst'))
-  for (let round = 0; round < 20; round++) await harness.must('unary', unary(served.url, 'Echo')) // Behind it on the same connection.
+  // These calls follow the stream on the same connection.
+  for (let round = 0; round < 20; round++) await harness.must('unary', unary(served.url, 'Echo'))
   tell('read')
-  await until('it ends', () => ends.length === 1)
+  await until('the stream ends', () => ends.length === 1)
   t.strictSame([items.map(item => item[0]), ends], [Array.from({ length: burstCount }, (_, at) => at), ['end']])
 })
 
-t.test('certificates: of the server, and of the client', async t => {
+t.test('a TLS call requires a trusted server certificate and a trusted client certificate', async t => {
   const pki = await ensurePki({ directory: join(directory, 'one'), hosts: ['127.0.0.1'], nowMs: Date.now() })
   const other = await ensurePki({ directory: join(directory, 'other'), hosts: ['127.0.0.1'], nowMs: Date.now() })
   const pair = { private_key: Buffer.from(pki.server.keyPem), cert_chain: Buffer.from(pki.server.certPem) }
@@ -247,7 +256,7 @@ t.test('certificates: of the server, and of the client', async t => {
     error: { code: 'UNAVAILABLE', definite: true, detail: /certificate/ }
   })
   t.hasStrict(await as({ caPem: pki.caPem, certPem: other.admin.certPem, keyPem: other.admin.keyPem }), { ok: false })
-  t.hasStrict(await as({ caPem: pki.caPem }), { ok: false }, 'no certificate')
+  t.hasStrict(await as({ caPem: pki.caPem }), { ok: false }, 'a call without a client certificate fails')
   t.hasStrict(await harness.ask('connect', { endpoints: [url], tls: { caPem: 'x', certPem: 'nonsense', keyPem: 'y' } }), {
     error: { code: 'invalid', definite: true }
   })

@@ -1,4 +1,4 @@
-// The grpc-health port against grpc-js's server, one that hangs, one that speaks HTTP/1.1, and nobody.
+// Tests the grpc-health port against a grpc-js server, a hanging server, an HTTP/1.1 server and a closed port.
 
 import * as http from 'node:http'
 import * as net from 'node:net'
@@ -24,7 +24,7 @@ const check = {
 const listening = (server: net.Server): Promise<number> =>
   new Promise(resolve => server.listen(0, address, () => resolve((server.address() as net.AddressInfo).port)))
 
-t.test('grpc.health.v1.Health/Check', async t => {
+t.test("a health check returns the server's status, or reports a timeout or an unreachable server", async t => {
   const port = await PortHarness.start('grpc-health', loadGrpcHealth, {})
   const server = new grpc.Server()
   server.addService({ Check: check } as grpc.ServiceDefinition, {
@@ -54,18 +54,18 @@ t.test('grpc.health.v1.Health/Check', async t => {
     for (const one of [old, silent]) one.close()
   })
   const cases: [what: string, at: number, service: string, expected: Partial<GrpcHealthAnswer> | string][] = [
-    ['serving', healthy, '', { code: 0, status: 1 }],
-    ['not serving', healthy, 'shop', { code: 0, status: 2 }],
-    ['a long name, the default status', healthy, longName, { code: 0, status: 0 }],
-    ['unknown', healthy, 'other', { code: 5, text: 'unknown service: 100 %' }],
-    ['unimplemented', unhealthy, '', { code: 12 }],
-    ['no answer', healthy, 'hang', 'timeout'],
+    ['a healthy server reports SERVING', healthy, '', { code: 0, status: 1 }],
+    ['an unhealthy service reports NOT_SERVING', healthy, 'shop', { code: 0, status: 2 }],
+    ['a long service name is encoded, and an empty response means UNKNOWN', healthy, longName, { code: 0, status: 0 }],
+    ['an unknown service gives NOT_FOUND', healthy, 'other', { code: 5, text: 'unknown service: 100 %' }],
+    ['a server without the health service gives UNIMPLEMENTED', unhealthy, '', { code: 12 }],
+    ['a hanging call times out', healthy, 'hang', 'timeout'],
     ['HTTP/1.1', await listening(old), '', 'unreachable'],
-    ['a server that says nothing', await listening(silent), '', 'timeout'],
-    ['nobody', nobody, '', 'unreachable']
+    ['a silent server times out', await listening(silent), '', 'timeout'],
+    ['a closed port is unreachable', nobody, '', 'unreachable']
   ]
   for (const [what, at, service, expected] of cases) {
-    port.addresses.note('TCP', address, at, at) // As a pod does that listens.
+    port.addresses.note('TCP', address, at, at) // Record the listener, as a pod would.
     const timeoutMs = expected === 'timeout' ? 100 : 10_000
     const outcome = await port.ask<GrpcHealthAnswer>('check', { address, port: at, service, timeoutMs })
     if (typeof expected === 'string') t.equal(outcome.ok ? '' : outcome.error.code, expected, what)

@@ -1,4 +1,4 @@
-// The sockets of programs on this machine: which are found, and who is asked when one takes the place of another.
+// Tests how the local-grpc port finds Unix sockets, and which server it calls after a socket is replaced.
 
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -10,7 +10,7 @@ import type { LocalSocket } from '../../../lib/io/local-grpc/index.js'
 import { localGrpc } from '../../../lib/io/local-grpc/node/port.js'
 import { PortHarness } from '../port-harness.js'
 
-t.test('a socket that is made anew is another, also while the program before still runs', async t => {
+t.test('calls go to the new server when a socket is recreated, even if the old server still runs', async t => {
   const directory = mkdtempSync(join(tmpdir(), 'kabuki-test-'))
   const port = await PortHarness.start('local-grpc', async () => localGrpc, {})
   t.teardown(() => {

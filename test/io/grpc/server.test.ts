@@ -1,4 +1,5 @@
-// The grpc port over real sockets, asked by grpc-js's client: unary calls, streams, statuses, deadlines, limits, certificates, garbage.
+// Tests the gRPC server port over real sockets with a grpc-js client: unary calls, streams, statuses, deadlines,
+// limits, certificates and garbage input.
 
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -40,7 +41,7 @@ const frame = (message: Uint8Array): Uint8Array => {
 const refusal = 'etcdserver: 100% “no” of\nit'
 const floodBytes = 64 << 10
 
-/** An owner that answers by the name of the method, and what it was told. */
+/** Starts the port with an owner that responds according to the method name and records the events that it receives. */
 async function scene(tls?: GrpcListenOptions['tls']) {
   const told: [string, number, unknown?][] = []
   const calls: GrpcCall[] = []
@@ -72,7 +73,7 @@ async function scene(tls?: GrpcListenOptions['tls']) {
       told.push(['stalled', id, bufferedBytes])
     },
     grpcDrained: (_: unknown, __: unknown, { id }: { id: number }) => void told.push(['drained', id]),
-    /** Sends on until the port says that the client does not read. */
+    /** Keeps sending until the port reports that the stream is stalled. */
     flood(ctx: any) {
       if (flooding === undefined) return
       ctx.tell(ctx.port(grpcPort), 'send', { ids: [flooding], frame: frame(new Uint8Array(floodBytes)) })
@@ -127,7 +128,7 @@ async function until(what: string, holds: () => boolean): Promise<void> {
 
 t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
-t.test('unary calls: messages of every size, statuses, deadlines, cancels, limits', async t => {
+t.test('unary calls carry messages and statuses, and honor deadlines, cancellation and the size limit', async t => {
   const { harness, told, calls, port, options } = await scene()
   const client = clientOf(port)
   for (const size of [0, 1, 300, 70_000, messageBytesMax]) {
@@ -144,7 +145,7 @@ t.test('unary calls: messages of every size, statuses, deadlines, cancels, limit
     code: grpcCodes.resourceExhausted,
     details: `grpc: received message larger than max (1048577 vs. ${messageBytesMax})`
   })
-  t.equal(calls.filter(call => call.method.endsWith('Echo')).length, 5, 'what is too large is not told')
+  t.equal(calls.filter(call => call.method.endsWith('Echo')).length, 5, 'an oversized message does not reach the owner')
 
   const isHung = (one: GrpcCall): boolean => one.method.endsWith('Hang')
   let deadlineMs = 25
@@ -154,21 +155,21 @@ t.test('unary calls: messages of every size, statuses, deadlines, cancels, limit
     t.equal(late.error?.code, grpcCodes.deadlineExceeded)
   }
   const hung = calls.find(isHung) as GrpcCall
-  t.ok(hung.timeoutMs <= deadlineMs, 'the owner is told how long it has')
-  await until('the deadline is told', () => told.some(([what, id]) => what === 'closed' && id === hung.id))
+  t.ok(hung.timeoutMs <= deadlineMs, 'the owner receives the timeout of the call')
+  await until('the owner is notified of the deadline', () => told.some(([what, id]) => what === 'closed' && id === hung.id))
 
   const before = calls.length
   const call = client.hang(Buffer.from('x'), () => undefined)
-  await until('the call is told', () => calls.length > before)
+  await until('the owner receives the call', () => calls.length > before)
   call.cancel()
-  await until('the cancel is told', () => told.some(([what, id]) => what === 'closed' && id === calls.at(-1)?.id))
+  await until('the owner is notified of the cancellation', () => told.some(([what, id]) => what === 'closed' && id === calls.at(-1)?.id))
   const again = await harness.ask('listen', { ...options, port })
   t.hasStrict(again, { ok: false, error: { code: 'EADDRINUSE', definite: true } })
   client.close()
   harness.kill()
 })
 
-t.test('streams: in order, both ways, ended by either side', async t => {
+t.test('a stream delivers messages in order in both directions, and either side can end it', async t => {
   const { harness, told, port } = await scene()
   const client = clientOf(port)
   const counted: number[] = []
@@ -184,7 +185,7 @@ t.test('streams: in order, both ways, ended by either side', async t => {
   talk.on('data', (data: Buffer) => heard.push(data.toString()))
   const ended = new Promise<grpcJs.StatusObject>(resolve => talk.on('status', resolve))
   for (const text of ['one', 'two', 'x'.repeat(200_000)]) talk.write(Buffer.from(text))
-  await until('three answers', () => heard.length === 3)
+  await until('three responses arrive', () => heard.length === 3)
   t.strictSame(
     heard.map(text => text.slice(0, 3)),
     ['one', 'two', 'xxx']
@@ -199,36 +200,36 @@ t.test('streams: in order, both ways, ended by either side', async t => {
   const aborted = new Promise<grpcJs.StatusObject>(resolve => other.on('status', resolve))
   other.write(Buffer.from('one'))
   other.write(Buffer.from('bye'))
-  t.hasStrict(await aborted, { code: grpcCodes.aborted, details: 'bye' }, 'the server ends a stream that the client still sends on')
+  t.hasStrict(await aborted, { code: grpcCodes.aborted, details: 'bye' }, 'the server can end a stream while the client is still sending')
   t.equal((await unary(client, 'echo', Buffer.from('still'))).value?.toString(), 'still')
   client.close()
   harness.kill()
 })
 
-t.test('a client that does not read is told as stalled, and as drained when it reads again', async t => {
+t.test('a stream is reported as stalled when its client stops reading, and as drained when it resumes', async t => {
   const { harness, told, calls, port } = await scene()
   const client = clientOf(port)
   const stream = client.flood(Buffer.from('x'))
   stream.on('error', () => undefined)
   stream.pause()
-  await until('the call is told', () => calls.length === 1)
+  await until('the owner receives the call', () => calls.length === 1)
   harness.tell('worker-1/owner', 'flood', undefined)
-  await until('it is stalled', () => told.some(([what]) => what === 'stalled'))
+  await until('the stream is stalled', () => told.some(([what]) => what === 'stalled'))
   t.equal(told.filter(([what]) => what === 'drained').length, 0)
   stream.on('data', () => undefined)
   stream.resume()
-  await until('it is drained', () => told.some(([what]) => what === 'drained'))
+  await until('the stream is drained', () => told.some(([what]) => what === 'drained'))
   stream.cancel()
-  await until('it is closed', () => told.some(([what]) => what === 'closed'))
+  await until('the stream is closed', () => told.some(([what]) => what === 'closed'))
   client.close()
   harness.kill()
 })
 
-t.test('a large answer is delivered once its client has it, is gone, or was too slow', async t => {
+t.test('deliver replies once the client has received the response, has disconnected, or has timed out', async t => {
   const { harness, calls, port } = await scene()
   const session = connectHttp2(`http://localhost:${port}`)
   const long = 600_000
-  const large = frame(new Uint8Array(1 << 20)) // More than a client takes that does not read.
+  const large = frame(new Uint8Array(1 << 20)) // This exceeds the flow-control window of a client that does not read.
   const delivered: string[] = []
   const deliver = (name: string, id: number, withinMs: number): void =>
     void harness.ask('deliver', { id, frame: large, withinMs }, long).then(({ ok }) => delivered.push(`${name} ${ok}`))
@@ -237,43 +238,43 @@ t.test('a large answer is delivered once its client has it, is gone, or was too 
     stream.on('error', () => undefined)
     stream.end(frame(Buffer.from('x')))
     const count = calls.length
-    await until('the call is told', () => calls.length > count)
+    await until('the owner receives the call', () => calls.length > count)
     return [stream, calls.at(-1)?.id as number]
   }
   const [read, readId] = await hang()
   deliver('read', readId, long)
   await once(read, 'response')
-  t.strictSame(delivered, [], 'it does not read yet')
+  t.strictSame(delivered, [], 'deliver does not reply before the client reads')
   let bytes = 0
   read.on('data', (chunk: Buffer) => {
     bytes += chunk.length
   })
-  await until('it is delivered', () => delivered.length === 1)
-  await until('and all there', () => bytes === large.length)
+  await until('deliver replies after the client reads', () => delivered.length === 1)
+  await until('the client has received all bytes', () => bytes === large.length)
 
   const [gone, goneId] = await hang()
   deliver('gone', goneId, long)
   await once(gone, 'response')
   gone.close(constants.NGHTTP2_CANCEL)
-  await until('nobody is left to have it', () => delivered.length === 2)
+  await until('deliver replies after the client cancels', () => delivered.length === 2)
 
   const [slow, slowId] = await hang()
   deliver('slow', slowId, 30)
-  await until('it is late', () => delivered.length === 3)
-  await until('its stream is over', () => slow.closed)
+  await until('deliver replies after the timeout', () => delivered.length === 3)
+  await until('the stream of the slow client is closed', () => slow.closed)
   t.equal(slow.rstCode, constants.NGHTTP2_ENHANCE_YOUR_CALM)
   deliver('over', slowId, long)
-  await until('of a call that is over, at once', () => delivered.length === 4)
+  await until('deliver replies immediately for a call that has ended', () => delivered.length === 4)
   t.strictSame(delivered, ['read true', 'gone true', 'slow true', 'over true'])
   session.destroy()
   harness.kill()
 })
 
-t.test('who gives up many streams at once may lose the connection, and nobody else does', async t => {
+t.test('a client that resets many streams at once does not affect other connections', async t => {
   const { harness, calls, port } = await scene()
   const other = clientOf(port)
   t.equal((await unary(other, 'echo', Buffer.from('a'))).value?.toString(), 'a')
-  // Not grpc-js: in Node 24 its connection may end without its knowing, and then its calls never do.
+  // Avoid grpc-js here. On Node 24 it may not notice that its connection has ended, and its calls then hang.
   const session = connectHttp2(`http://localhost:${port}`)
   session.on('error', () => undefined)
   const many = 1500
@@ -285,19 +286,19 @@ t.test('who gives up many streams at once may lose the connection, and nobody el
     stream.write(frame(Buffer.from('hello')))
     return stream
   })
-  await until('all are open', () => calls.length === many + 1)
+  await until('all streams are open', () => calls.length === many + 1)
   for (const stream of streams) stream.close(constants.NGHTTP2_CANCEL)
-  t.equal((await unary(other, 'echo', Buffer.from('b'))).value?.toString(), 'b', 'another connection')
+  t.equal((await unary(other, 'echo', Buffer.from('b'))).value?.toString(), 'b', 'an existing connection still works')
   const next = clientOf(port)
-  t.equal((await unary(next, 'echo', Buffer.from('c'))).value?.toString(), 'c', 'the next connection')
-  await until('all are over', () => ends.length === many)
-  t.strictSame(new Set(ends), new Set([constants.NGHTTP2_CANCEL]), 'what was given up was given up by the client')
+  t.equal((await unary(next, 'echo', Buffer.from('c'))).value?.toString(), 'c', 'a new connection works')
+  await until('all streams are closed', () => ends.length === many)
+  t.strictSame(new Set(ends), new Set([constants.NGHTTP2_CANCEL]), "every stream ended with the client's CANCEL code")
   session.destroy()
   for (const one of [next, other]) one.close()
   harness.kill()
 })
 
-t.test('with TLS only clients with a certificate of the authority come in', async t => {
+t.test('a TLS listener accepts only clients with a certificate from its CA', async t => {
   const pki = await ensurePki({ directory: join(directory, 'pki'), nowMs: Date.now() })
   const { harness, calls, port } = await scene({ ...pki.server, clientCaPem: pki.caPem })
   const ca = Buffer.from(pki.caPem)
@@ -305,9 +306,13 @@ t.test('with TLS only clients with a certificate of the authority come in', asyn
   t.equal((await unary(client, 'echo', Buffer.from('hello'))).value?.toString(), 'hello')
   t.equal(calls.at(-1)?.client, 'kubernetes-admin')
   const nobody = clientOf(port, grpcJs.credentials.createSsl(ca))
-  t.equal((await unary(nobody, 'echo', Buffer.from('hello'))).error?.code, grpcCodes.unavailable, 'without a certificate')
+  t.equal(
+    (await unary(nobody, 'echo', Buffer.from('hello'))).error?.code,
+    grpcCodes.unavailable,
+    'a client without a certificate is rejected'
+  )
   const plain = clientOf(port)
-  t.equal((await unary(plain, 'echo', Buffer.from('hello'))).error?.code, grpcCodes.unavailable, 'without TLS')
+  t.equal((await unary(plain, 'echo', Buffer.from('hello'))).error?.code, grpcCodes.unavailable, 'a client without TLS is rejected')
   t.equal(calls.length, 1)
   for (const one of [client, nobody, plain]) one.close()
   const invalid = await harness.ask('listen', {
@@ -321,7 +326,7 @@ t.test('with TLS only clients with a certificate of the authority come in', asyn
   harness.kill()
 })
 
-t.test('garbage closes its own connection only', async t => {
+t.test('garbage input closes only the connection that sent it', async t => {
   const { harness, port } = await scene()
   const client = clientOf(port)
   await unary(client, 'echo', Buffer.from('x'))
@@ -341,7 +346,7 @@ t.test('garbage closes its own connection only', async t => {
   harness.kill()
 })
 
-t.test('headers: timeouts and texts', async t => {
+t.test('the grpc-timeout header is parsed, and status messages are percent-encoded', async t => {
   t.strictSame(['5S', '20m', '1H', '3000u', '9n', undefined, '5', 'xS', '123456789S'].map(timeoutOf), [
     5000,
     20,

@@ -1,5 +1,6 @@
-// The decoders of frames, fed with good input that chance has damaged: none throws, hangs, keeps what it was lent, or says what is no frame.
-// For a minute with KABUKI_LONG=1. And what bounds the work of SPDY and WebSocket.
+// Fuzzes the frame decoders with randomly mutated valid input. No decoder may throw unexpectedly, hang, leak its memory
+// budget or emit an invalid frame. With KABUKI_LONG=1 this runs for a minute. The file also tests the resource limits
+// of SPDY and WebSocket.
 
 import type { IncomingMessage } from 'node:http'
 import { constants, deflateSync } from 'node:zlib'
@@ -24,7 +25,7 @@ t.setTimeout(600_000)
 const all = (...parts: readonly Uint8Array[]): Buffer => Buffer.concat(parts)
 const uint32 = (value: number): Buffer => Buffer.of(value >>> 24, value >>> 16, value >>> 8, value)
 
-/** Pieces are left out, repeated and changed; then some bytes of the whole. */
+/** Randomly drops and inserts chunks, changes a few bytes, and sometimes truncates the result. */
 function damaged(pieces: readonly Buffer[], random: Random): Buffer {
   const below = (count: number): number => Math.floor(random() * count)
   const any = (): Buffer => pieces[below(pieces.length)] as Buffer
@@ -33,7 +34,7 @@ function damaged(pieces: readonly Buffer[], random: Random): Buffer {
   return below(8) === 0 ? bytes.subarray(0, below(bytes.length)) : bytes
 }
 
-/** `play` says what is wrong, if anything is. */
+/** `play` returns a description of the problem, or undefined if there is none. */
 function fuzz(name: string, pieces: readonly Buffer[], play: (bytes: Buffer, random: Random) => Promise<string | undefined>): void {
   t.test(name, async t => {
     const untilMs = performance.now() + eachLongMs
@@ -44,7 +45,7 @@ function fuzz(name: string, pieces: readonly Buffer[], play: (bytes: Buffer, ran
       const wrong = await play(bytes, random).catch((error: Error) => error.stack)
       if (wrong !== undefined) return void t.fail(`seed ${seed}: ${wrong}`, { bytes: bytes.toString('hex') })
     }
-    t.pass(`${seed - 1} inputs`)
+    t.pass(`${seed - 1} mutated inputs were handled correctly`)
   })
 }
 
@@ -56,7 +57,7 @@ const fields = [
   Buffer.of(0xbe)
 ]
 
-fuzz('HPACK', fields, async bytes => {
+fuzz('the HPACK decoder survives mutated input', fields, async bytes => {
   try {
     new FieldDecoder().decode(bytes, () => undefined)
   } catch (error) {
@@ -81,7 +82,7 @@ const http2Frames = [
   frame(frames.ping, 0, 0, Buffer.alloc(8))
 ]
 
-fuzz('HTTP/2', http2Frames, async (bytes, random) => {
+fuzz('an HTTP/2 connection survives mutated input', http2Frames, async (bytes, random) => {
   const wire = new Wire()
   const bodies = { leftBytes: 1000 }
   const connection = serveOn(wire, exchange => exchange.respond(200, {}, Buffer.alloc(12)), bodies)
@@ -99,7 +100,7 @@ const closed = (wire: Wire): Promise<unknown> =>
 
 const question = encode({ type: 'query', questions: [{ name: 'web.test', type: 'A' }], additionals: [{ type: 'OPT', name: '.' } as never] })
 
-fuzz('DNS', [question.subarray(0, 12), question.subarray(12, 26), question.subarray(26)], async bytes => {
+fuzz('the DNS parser survives mutated input', [question.subarray(0, 12), question.subarray(12, 26), question.subarray(26)], async bytes => {
   const query = readQuery(bytes)
   if (query === undefined) return undefined
   const { asked } = query
@@ -116,7 +117,7 @@ const control = (type: number, ...body: readonly Buffer[]): Buffer => all(Buffer
 const spdyData = (id: number, text: string, flag = 0): Buffer => all(uint32(id), uint32(text.length + flag * 2 ** 24), Buffer.from(text))
 const counted = (text: string): Buffer => all(uint32(text.length), Buffer.from(text))
 
-/** Only the first of a connection has zlib's header. */
+/** Only the first header block of a connection has the zlib header. */
 function opening(id: number, type: string): Buffer {
   const block = deflateSync(all(uint32(1), counted('streamtype'), counted(type)), { finishFlush: constants.Z_SYNC_FLUSH })
   return control(1, uint32(id), Buffer.alloc(6), block.subarray(id === 1 ? 0 : 2))
@@ -131,7 +132,7 @@ const spdyFrames = [
   control(3, uint32(5), uint32(5))
 ]
 
-/** Never resolves if the conversation does not learn that its client is gone. */
+/** Never resolves if the session fails to notice that its client has disconnected. */
 async function heardOf({ inbox }: SpdyConversation | WebSocketConversation): Promise<string[]> {
   const kinds: string[] = []
   while (kinds.at(-1) !== 'gone') kinds.push((await inbox.take()).kind)
@@ -146,9 +147,9 @@ async function overSpdy(bytes: Buffer): Promise<string[]> {
   return heardOf(conversation)
 }
 
-fuzz('SPDY', spdyFrames, async bytes => void (await overSpdy(bytes)))
+fuzz('a SPDY session survives mutated input', spdyFrames, async bytes => void (await overSpdy(bytes)))
 
-/** Masked with zeros. */
+/** Builds a WebSocket frame with an all-zero mask. */
 const message = (lead: number, text: string): Buffer => all(Buffer.of(lead, 0x80 | text.length), uint32(0), Buffer.from(text, 'latin1'))
 const messages = [
   message(0x82, '\0typed'),
@@ -177,19 +178,19 @@ async function heardOverWebSocket(bytes: Buffer): Promise<string[]> {
   return heardOf(conversation)
 }
 
-fuzz('WebSocket', messages, async bytes => void (await heardOverWebSocket(bytes)))
+fuzz('a WebSocket session survives mutated input', messages, async bytes => void (await heardOverWebSocket(bytes)))
 
-t.test('undamaged, the input is understood', async t => {
+t.test('the unmutated fuzzing input is decoded correctly', async t => {
   t.strictSame((await overSpdy(all(...spdyFrames))).sort(), ['bytes', 'end', 'gone', 'resize'])
   t.strictSame(await heardOverWebSocket(all(...messages)), ['bytes', 'resize', 'end', 'gone'])
 })
 
-t.test('what ends a SPDY connection', async t => {
+t.test('a SPDY connection is closed on invalid or excessive input', async t => {
   const ping = control(6, uint32(1))
   const rows: readonly (readonly [what: string, bytes: Buffer])[] = [
     ['headers that inflate to megabytes', opening(1, 'a'.repeat(4 << 20))],
-    ['headers that are no deflate', control(1, uint32(1), Buffer.alloc(6), Buffer.from('nonsense'))],
-    ['pings whose answers are not read', Buffer.alloc(100_000 * ping.length, ping)]
+    ['headers that are not valid deflate data', control(1, uint32(1), Buffer.alloc(6), Buffer.from('nonsense'))],
+    ['pings whose replies are not read', Buffer.alloc(100_000 * ping.length, ping)]
   ]
   for (const [what, bytes] of rows) {
     const wire = Object.assign(new Wire(), { isRead: false })
@@ -206,13 +207,13 @@ t.test('what ends a SPDY connection', async t => {
   }
 })
 
-t.test('a client of WebSocket piles up neither pongs nor sizes of its terminal', async t => {
+t.test('a WebSocket client cannot make the server buffer unlimited pongs or resize messages', async t => {
   const wire = new Wire()
   await overWebSocket(wire)
   wire.isRead = false
   const pair = all(message(0x89, 'ping'), message(0x82, '\x04{}'))
   await wire.send(Buffer.alloc(20_000 * pair.length, pair), 1 << 12)
-  t.ok(wire.writableLength < 100, 'one pong waits')
-  t.ok(wire.readableLength > 0, 'and the client does')
+  t.ok(wire.writableLength < 100, 'only one pong is buffered')
+  t.ok(wire.readableLength > 0, 'the client is blocked')
   await closed(wire)
 })

@@ -1,4 +1,5 @@
-// HPACK by the sections of RFC 7541: the examples of its appendix C, what it calls a decoding error, and every code of Huffman as Node writes it.
+// Tests the HPACK decoder against RFC 7541: the examples of appendix C, the decoding errors, and the Huffman codes as
+// Node encodes them.
 
 import { connect } from 'node:http2'
 import { type AddressInfo, createServer } from 'node:net'
@@ -8,7 +9,7 @@ import { field, integer, serveOn, text } from './http2-frames.js'
 
 const hex = (digits: string): Buffer => Buffer.from(digits.replaceAll(' ', ''), 'hex')
 
-/** The fields of the last block, or `error`. */
+/** Returns the fields of the last block, or "error" on a compression error. */
 function decoded(...blocks: readonly Buffer[]): string {
   const decoder = new FieldDecoder()
   let lines: string[] = []
@@ -65,9 +66,10 @@ const examples: readonly (readonly [section: string, blocks: readonly string[], 
   ]
 ]
 
-t.test('appendix C', async t => {
+t.test('the examples of RFC 7541 appendix C decode correctly', async t => {
   for (const [section, blocks, fields] of examples)
-    for (const [at, expected] of fields.entries()) t.equal(decoded(...blocks.slice(0, at + 1).map(hex)), expected, `${section} ${at + 1}`)
+    for (const [at, expected] of fields.entries())
+      t.equal(decoded(...blocks.slice(0, at + 1).map(hex)), expected, `${section}: block ${at + 1} decodes correctly`)
 })
 
 const keep = (name: string, value = ''): Buffer => field(name, value, 0x40)
@@ -76,39 +78,51 @@ const resize = (bytes: number): Buffer => integer(0x20, 5, bytes)
 const all = (...parts: readonly Buffer[]): Buffer => Buffer.concat(parts)
 
 const rows: readonly (readonly [what: string, blocks: readonly Buffer[], fields: string])[] = [
-  ['2.3.1 the last of the static table', [at(61)], 'www-authenticate: '],
-  ['2.3.2 the latest comes first, also twice', [all(keep('a'), keep('b'), keep('b')), all(at(62), at(63), at(64))], 'b: |b: |a: '],
-  ['2.3.3 beyond both tables', [keep('a'), at(63)], 'error'],
-  ['2.3.3 as a name', [all(integer(0x40, 6, 62), text('a'))], 'error'],
-  ['4.1 an entry that just fits', [all(resize(34), keep('a', 'b')), at(62)], 'a: b'],
-  ['4.1 its size is that of its bytes, whatever text they are', [all(resize(68), keep('a', 'b'), keep('c', '\xff')), at(63)], 'a: b'],
-  ['4.2 two changes of size', [keep('a'), all(resize(0), resize(4096), keep('b')), at(63)], 'error'],
-  ['4.2 a change among the fields', [all(at(2), resize(0))], 'error'],
-  ['4.3 a smaller table loses its oldest', [all(keep('a'), keep('b')), all(resize(33), at(62))], 'b: '],
-  ['4.3 which is gone then', [all(keep('a'), keep('b')), all(resize(33), at(63))], 'error'],
-  ['4.4 an entry too large empties the table', [keep('a'), keep('b', 'c'.repeat(4064)), at(62)], 'error'],
-  ['4.4 an entry takes its name from the one it evicts', [all(resize(34), keep('a'), integer(0x40, 6, 62), text('b')), at(62)], 'a: b'],
-  ['5.1 a number that ends too soon', [hex('ff80')], 'error'],
-  ['5.1 a number too large', [hex('ff ffff ffff 0f')], 'error'],
-  ['5.1 a number without end', [hex(`ff${'80'.repeat(100)}00`)], 'error'],
-  ['5.2 a text that ends too soon', [hex('00 0161 0562')], 'error'],
-  ['5.2 no text at all', [hex('00 0161')], 'error'],
+  ['2.3.1 index 61 is the last static table entry', [at(61)], 'www-authenticate: '],
+  [
+    '2.3.2 the newest entry has the lowest index, and duplicates are allowed',
+    [all(keep('a'), keep('b'), keep('b')), all(at(62), at(63), at(64))],
+    'b: |b: |a: '
+  ],
+  ['2.3.3 an index beyond both tables is an error', [keep('a'), at(63)], 'error'],
+  ['2.3.3 a name index beyond both tables is an error', [all(integer(0x40, 6, 62), text('a'))], 'error'],
+  ['4.1 an entry that exactly fits the table is stored', [all(resize(34), keep('a', 'b')), at(62)], 'a: b'],
+  [
+    '4.1 the size of an entry counts raw bytes, even if they are not UTF-8',
+    [all(resize(68), keep('a', 'b'), keep('c', '\xff')), at(63)],
+    'a: b'
+  ],
+  ['4.2 two consecutive size updates both apply', [keep('a'), all(resize(0), resize(4096), keep('b')), at(63)], 'error'],
+  ['4.2 a size update after a field is an error', [all(at(2), resize(0))], 'error'],
+  ['4.3 a shrunken table keeps its newest entry', [all(keep('a'), keep('b')), all(resize(33), at(62))], 'b: '],
+  ['4.3 a shrunken table evicts its oldest entry', [all(keep('a'), keep('b')), all(resize(33), at(63))], 'error'],
+  ['4.4 an oversized entry empties the table', [keep('a'), keep('b', 'c'.repeat(4064)), at(62)], 'error'],
+  [
+    '4.4 an entry can take its name from the entry that it evicts',
+    [all(resize(34), keep('a'), integer(0x40, 6, 62), text('b')), at(62)],
+    'a: b'
+  ],
+  ['5.1 a truncated integer is an error', [hex('ff80')], 'error'],
+  ['5.1 an oversized integer is an error', [hex('ff ffff ffff 0f')], 'error'],
+  ['5.1 an integer with too many continuation bytes is an error', [hex(`ff${'80'.repeat(100)}00`)], 'error'],
+  ['5.2 a truncated string is an error', [hex('00 0161 0562')], 'error'],
+  ['5.2 a missing string is an error', [hex('00 0161')], 'error'],
   ['5.2 padding', [hex('00 0161 811f')], 'a: a'],
-  ['5.2 of more than 7 bits', [hex('00 0161 821fff')], 'error'],
-  ['5.2 of zeros', [hex('00 0161 8118')], 'error'],
-  ['5.2 the code of the end', [hex('00 0161 84ffffffff')], 'error'],
+  ['5.2 padding of more than 7 bits is an error', [hex('00 0161 821fff')], 'error'],
+  ['5.2 padding with zeros is an error', [hex('00 0161 8118')], 'error'],
+  ['5.2 the EOS symbol in a string is an error', [hex('00 0161 84ffffffff')], 'error'],
   ['6.1 index 0', [at(0)], 'error'],
-  ['6.2.2 a field that is not kept', [field('a', 'b'), at(62)], 'error'],
-  ['6.2.3 nor ever', [field('a', 'b', 0x10), at(62)], 'error'],
-  ['6.2.3 but is read', [all(integer(0x10, 4, 23), text('b'))], 'authorization: b'],
-  ['6.3 a larger table than was allowed', [resize(4097)], 'error']
+  ['6.2.2 a literal without indexing is not stored', [field('a', 'b'), at(62)], 'error'],
+  ['6.2.3 a never-indexed literal is not stored', [field('a', 'b', 0x10), at(62)], 'error'],
+  ['6.2.3 a never-indexed literal is decoded', [all(integer(0x10, 4, 23), text('b'))], 'authorization: b'],
+  ['6.3 a table size above the limit is an error', [resize(4097)], 'error']
 ]
 
-t.test('tables, numbers and texts', async t => {
+t.test('the HPACK decoder handles the edge cases of tables, integers and strings', async t => {
   for (const [what, blocks, fields] of rows) t.equal(decoded(...blocks), fields, what)
 })
 
-t.test('appendix B: every byte that text has', async t => {
+t.test('the Huffman code of every byte in UTF-8 text decodes correctly', async t => {
   const server = createServer(socket =>
     serveOn(socket, exchange => exchange.respond(200, {}, Buffer.from(exchange.asked.headers.said ?? '')))
   )
@@ -116,7 +130,7 @@ t.test('appendix B: every byte that text has', async t => {
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
   t.teardown(() => [session.destroy(), server.close()])
   const points = [9, ...Array.from({ length: 0x7e0 }, (_, n) => 0x20 + n), ...Array.from({ length: 272 }, (_, n) => 0x801 + 0x1000 * n)]
-  // Node uses the code only where it shortens a text.
+  // The trailing zeros are needed because Node only uses Huffman coding if it shortens the string.
   const said = `${String.fromCodePoint(...points.filter(point => point !== 0x7f && point !== 0xd801))}${'0'.repeat(30_000)}`
   const stream = session.request({ ':path': '/', said: Buffer.from(said).toString('latin1') })
   t.ok(Buffer.concat(await stream.toArray()).toString() === said)

@@ -1,4 +1,5 @@
-// Drawn frames, sent to our HTTP/2 and to Node's: both must understand the same requests, and refuse the same fault with the same code.
+// Sends random frames to our HTTP/2 server and to Node's. Both must parse the same requests, and reject the same
+// protocol violation with the same code.
 
 import * as http2 from 'node:http2'
 import * as net from 'node:net'
@@ -38,15 +39,15 @@ const nodes = http2.createServer().on('stream', (stream, headers) => {
 for (const server of [ours, nodes]) await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
 t.teardown(() => [ours.close(), nodes.close()])
 
-/** A client that chooses by chance among all that the protocol lets it choose. */
+/** A client that makes a random choice wherever the protocol allows one. */
 class Client {
   readonly sent: Buffer[] = [preface, settingsFrame([])]
-  /** The streams whose answers are awaited. */
+  /** The streams on which a response is expected. */
   readonly asked: number[] = []
   lastId = -1
   readonly #random: Random
   readonly #open: number[] = []
-  readonly #table: (readonly [name: string, value: string])[] = [] // The latest first.
+  readonly #table: (readonly [name: string, value: string])[] = [] // The newest entry is first.
   #tableBytes = 4096
   #bodyBytesLeft = 60_000 // Fits the initial window, so the client never has to wait.
 
@@ -152,7 +153,7 @@ class Client {
   }
 }
 
-/** `id`: a stream that was not opened yet. */
+/** Returns byte sequences that each violate the protocol. `id` must be a stream that has not been opened. */
 function faultsAt(id: number): readonly Buffer[] {
   const fields = Buffer.concat([Buffer.of(0x82, 0x87, 0x84), field(':authority', 'a')])
   const request = (flag: number, ...more: readonly Buffer[]): Buffer => cut(id, Buffer.concat([fields, ...more]), flag)
@@ -184,10 +185,10 @@ function faultsAt(id: number): readonly Buffer[] {
 }
 
 interface Heard {
-  /** By stream: its statuses, then its body. */
+  /** The statuses and the body received on each stream. */
   readonly answers: Record<number, string>
   readonly ended: readonly number[]
-  /** The code of the first RST_STREAM or GOAWAY. Nghttp2 ends a connection for some faults of a stream, as RFC 9113, 5.4.1 allows. */
+  /** The code of the first RST_STREAM or GOAWAY. nghttp2 closes the connection for some stream errors, as RFC 9113, 5.4.1 allows. */
   readonly code: number | undefined
 }
 
@@ -210,7 +211,7 @@ function heardIn(bytes: Buffer, asked: readonly number[]): Heard {
   return { answers, ended: ended.sort((a, b) => a - b), code }
 }
 
-/** The fault is sent when all requests are answered. */
+/** Sends the client's frames, and then the violation once all responses have arrived. */
 function play(server: net.Server, { sent, asked }: Client, fault: Buffer): Promise<Heard> {
   return new Promise(resolve => {
     const socket = net.connect({ host: '127.0.0.1', port: (server.address() as net.AddressInfo).port, noDelay: true })
@@ -231,15 +232,15 @@ function play(server: net.Server, { sent, asked }: Client, fault: Buffer): Promi
   })
 }
 
-t.test(`${seeds} drawn connections`, async t => {
+t.test(`our HTTP/2 server behaves like Node's on ${seeds} random connections`, async t => {
   for (let seed = 1; seed <= seeds; seed++) {
     const client = new Client(seed)
     const faults = faultsAt(client.lastId + 2)
     const fault = faults[seed % faults.length] as Buffer
     const [own, other] = await Promise.all([ours, nodes].map(server => play(server, client, fault)))
     const ended = [...client.asked].sort((a, b) => a - b)
-    // For many faults Node says INTERNAL_ERROR, whatever nghttp2 has found. Those codes are held against the RFC in http2.test.ts.
+    // Node reports INTERNAL_ERROR for many violations, whatever nghttp2 found. `http2.test.ts` checks those codes against the RFC.
     const code = (other?.code === codes.internal ? own?.code : other?.code) ?? 'some code'
-    t.strictSame(own, { answers: other?.answers, ended, code }, `seed ${seed}, then ${fault.toString('hex')}`)
+    t.strictSame(own, { answers: other?.answers, ended, code }, `both servers agree for seed ${seed} followed by ${fault.toString('hex')}`)
   }
 })

@@ -1,4 +1,4 @@
-// Frames of HTTP/2 as a client writes and reads them, and a connection of ours without a socket.
+// Encodes and parses HTTP/2 frames as a client would, and runs our server's connection without a real socket.
 
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
@@ -14,7 +14,7 @@ export const bodyBytesMax = 1 << 20
 export const frame = (type: number, flag: number, id: number, ...body: readonly Uint8Array[]): Buffer =>
   Buffer.concat([frameHead(Buffer.concat(body).length, type, flag, id), ...body])
 
-/** RFC 7541, 5.1. */
+/** Encodes an HPACK integer (RFC 7541, 5.1). */
 export function integer(lead: number, bits: number, value: number): Buffer {
   const most = (1 << bits) - 1
   if (value < most) return Buffer.of(lead | value)
@@ -24,13 +24,13 @@ export function integer(lead: number, bits: number, value: number): Buffer {
   return Buffer.from([...bytes, rest])
 }
 
-/** Each character is a byte. */
+/** Encodes an HPACK string, with one byte per character. */
 export const text = (of: string): Buffer => Buffer.concat([integer(0, 7, of.length), Buffer.from(of, 'latin1')])
 
-/** A field as it is; `lead` 0x40 puts it into the table. */
+/** Encodes a literal header field. A `lead` of 0x40 also adds it to the dynamic table. */
 export const field = (name: string, value: string, lead = 0): Buffer => Buffer.concat([Buffer.of(lead), text(name), text(value)])
 
-/** Header fields in as many frames as they take. */
+/** Splits a header block into a HEADERS frame and as many CONTINUATION frames as it needs. */
 export function cut(id: number, block: Buffer, flag: number = flags.endStream, bytesMax = 16_000): Buffer {
   const parts: Buffer[] = []
   for (let at = 0; at === 0 || at < block.length; at += bytesMax) {
@@ -47,7 +47,7 @@ export interface Frame {
   readonly body: Buffer
 }
 
-/** Those that are whole. */
+/** Returns the complete frames, and ignores a partial one at the end. */
 export function framesOf(bytes: Buffer): Frame[] {
   const found: Frame[] = []
   for (let at = 0; at + frameHeadBytes <= bytes.length; ) {
@@ -62,7 +62,7 @@ export function framesOf(bytes: Buffer): Frame[] {
 
 export type Serve = (exchange: Exchange, body: Uint8Array) => void
 
-/** As the port does, it hands a request over when the frames that came with it have been read. */
+/** Like the real port, this delivers a request only after all frames in the same chunk have been read. */
 export function serveOn(socket: Duplex, serve: Serve, bodies = { leftBytes: 16 * bodyBytesMax }): Http2Connection {
   let id = 0
   const host = { headBytesMax, bodyBytesMax, bodies, exchangeId: () => ++id, began: () => undefined }
@@ -70,10 +70,10 @@ export function serveOn(socket: Duplex, serve: Serve, bodies = { leftBytes: 16 *
   return new Http2Connection(socket as Socket, host, { complete, closed: () => undefined })
 }
 
-/** What the server writes stays in `came`. */
+/** An in-memory socket that collects the server's output in `came`. */
 export class Wire extends Duplex {
   readonly came: Buffer[] = []
-  /** Its client reads. */
+  /** Set this to false to simulate a client that does not read. */
   isRead = true
 
   override _read(): void {}
@@ -83,7 +83,7 @@ export class Wire extends Duplex {
     if (this.isRead) done()
   }
 
-  /** Resolves when the server has done all that it does for them. */
+  /** Sends bytes to the server, and resolves once it has processed them. */
   async send(bytes: Uint8Array, piece = Number.POSITIVE_INFINITY): Promise<void> {
     for (let at = 0; at < bytes.length; at += piece) this.push(bytes.subarray(at, at + piece))
     await new Promise(resolve => setImmediate(resolve))

@@ -1,4 +1,5 @@
-// HTTP/2 frame by frame, by the sections of RFC 9113: what a connection answers to what no library sends, and to who takes little at a time.
+// Tests HTTP/2 frame by frame, including input that no client library sends and clients with small windows. The numbers
+// in the titles are sections of RFC 9113.
 
 import t from 'tap'
 import { FieldDecoder } from '../../../lib/io/http/node/http2/field-decoder.js'
@@ -29,7 +30,7 @@ const expects = field('expect', '100-Continue')
 const keptPath = all(get, https, field(':path', '/kept', 0x40))
 const fromTable = all(get, https, Buffer.of(0xbe))
 
-/** The path is the answer, but for these. */
+/** Responds with the request's path, except for the special paths below. */
 const serve: Serve = exchange => {
   const { path, headers } = exchange.asked
   if (path === '/hang') return
@@ -44,7 +45,7 @@ const serve: Serve = exchange => {
   exchange.end()
 }
 
-/** What comes back to these bytes, a step after the other, without settings and windows. */
+/** Sends each step in turn and describes the server's frames, except SETTINGS and WINDOW_UPDATE. */
 async function answers(steps: readonly Uint8Array[], piece?: number): Promise<string> {
   const wire = new Wire()
   serveOn(wire, serve)
@@ -75,7 +76,7 @@ function statusOf(block: Buffer): string {
       if (name === ':status') status = value
     })
   } catch {
-    // The block goes on in another frame.
+    // The header block continues in another frame.
   }
   return status
 }
@@ -87,188 +88,246 @@ const malformed = 'RESET 1 protocol'
 type Row = readonly [what: string, steps: readonly Uint8Array[], answer: string]
 
 const framing: readonly Row[] = [
-  ['4.1 a frame of an unknown type', [frame(99, 255, 0, zeros(3)), frame(99, 0, 7), request(1)], served(1)],
-  ['4.1 unknown flags, and the reserved bit', [head(0x8000_0001, endStream | 0x52, fields())], served(1)],
-  ['4.2 the longest frame', [open(1), data(1, endStream, 16_384)], served(1)],
-  ['4.2 a longer one', [open(1), data(1, endStream, 16_385)], size],
-  ['4.3 a block that cannot be decoded', [whole(Buffer.of(0x80))], 'GOAWAY compression'],
-  ['4.3 another frame within a block', [frame(frames.headers, 0, 1, get), ping], protocol],
-  ['4.3 an unknown frame within a block', [frame(frames.headers, 0, 1, get), frame(99, 0, 1)], protocol],
-  ['4.3 a field that stands in the table', [whole(keptPath), head(3, endStream, fromTable)], `${served(1, 5)}, ${served(3, 5)}`],
-  ['4.3.1 a lower table is said once', [setting(1, 0), request(1), request(3)], `empty table, ${served(1)}, ${served(3)}`],
-  ['4.3.1 lowered later', [request(1), setting(1, 4095), request(3)], `${served(1)}, empty table, ${served(3)}`],
-  ['4.3.1 lowered and raised', [setting(1, 100), setting(1, 4096), request(1)], `empty table, ${served(1)}`],
-  ['4.3.1 a larger table', [setting(1, 65_536), request(1)], served(1)],
+  ['4.1 a frame of an unknown type is ignored', [frame(99, 255, 0, zeros(3)), frame(99, 0, 7), request(1)], served(1)],
+  ['4.1 unknown flags and the reserved bit are ignored', [head(0x8000_0001, endStream | 0x52, fields())], served(1)],
+  ['4.2 a frame of the maximum size is accepted', [open(1), data(1, endStream, 16_384)], served(1)],
+  ['4.2 an oversized frame is rejected', [open(1), data(1, endStream, 16_385)], size],
+  ['4.3 an undecodable header block is rejected', [whole(Buffer.of(0x80))], 'GOAWAY compression'],
+  ['4.3 another frame within a header block is rejected', [frame(frames.headers, 0, 1, get), ping], protocol],
+  ['4.3 an unknown frame within a header block is rejected', [frame(frames.headers, 0, 1, get), frame(99, 0, 1)], protocol],
+  [
+    '4.3 a later request can reference the dynamic table',
+    [whole(keptPath), head(3, endStream, fromTable)],
+    `${served(1, 5)}, ${served(3, 5)}`
+  ],
+  ['4.3.1 a reduced table size is signalled once', [setting(1, 0), request(1), request(3)], `empty table, ${served(1)}, ${served(3)}`],
+  [
+    '4.3.1 a table size reduced after the first request is signalled',
+    [request(1), setting(1, 4095), request(3)],
+    `${served(1)}, empty table, ${served(3)}`
+  ],
+  [
+    '4.3.1 a table size that is reduced and raised again is signalled',
+    [setting(1, 100), setting(1, 4096), request(1)],
+    `empty table, ${served(1)}`
+  ],
+  ['4.3.1 a larger table size is not signalled', [setting(1, 65_536), request(1)], served(1)],
   ['4.3.1 before 100', [setting(1, 0), open(1, expects)], 'empty table, 100 on 1'],
-  ['6.1 data of the connection', [data(0, 0, 1)], protocol],
+  ['6.1 DATA on stream 0 is rejected', [data(0, 0, 1)], protocol],
   ['6.1 padding', [open(1, field('content-length', '1')), frame(frames.data, padded | endStream, 1, Buffer.of(3), zeros(4))], served(1)],
-  ['6.1 more padding than there is', [open(1), frame(frames.data, padded, 1, Buffer.of(4), zeros(3))], protocol],
-  ['6.1 no room for its length', [open(1), frame(frames.data, padded, 1)], size],
-  ['6.2 fields of the connection', [request(0)], protocol],
-  ['6.2 padding and priority', [head(1, endStream | padded | priority, Buffer.of(2), parent(0), fields(), zeros(2))], served(1)],
-  ['6.2 more padding than there is', [head(1, endStream | padded, Buffer.of(200), fields())], protocol],
-  ['6.2 no room for the priority', [head(1, endStream | priority, zeros(4))], size],
-  ['6.3 a priority of the connection', [frame(frames.priority, 0, 0, parent(1))], protocol],
-  ['6.3 a priority opens no stream', [frame(frames.priority, 0, 5, parent(0)), request(1)], served(1)],
-  ['6.3 of another length', [open(1), frame(frames.priority, 0, 1, zeros(4))], 'RESET 1 size'],
-  ['6.4 no stream that was not opened is reset', [frame(frames.priority, 0, 1, zeros(4))], size],
-  ['6.4 a reset of the connection', [reset(0)], protocol],
-  ['6.4 of another length', [open(1), frame(frames.reset, 0, 1, zeros(3))], size],
-  ['6.5 settings of a stream', [frame(frames.settings, 0, 1)], protocol],
-  ['6.5 of another length', [frame(frames.settings, 0, 0, zeros(5))], size],
-  ['6.5 an acknowledgement that says something', [frame(frames.settings, ack, 0, zeros(6))], size],
+  ['6.1 DATA with more padding than payload is rejected', [open(1), frame(frames.data, padded, 1, Buffer.of(4), zeros(3))], protocol],
+  ['6.1 padded DATA without a pad length is rejected', [open(1), frame(frames.data, padded, 1)], size],
+  ['6.2 HEADERS on stream 0 is rejected', [request(0)], protocol],
+  [
+    '6.2 HEADERS with padding and priority is accepted',
+    [head(1, endStream | padded | priority, Buffer.of(2), parent(0), fields(), zeros(2))],
+    served(1)
+  ],
+  ['6.2 HEADERS with more padding than payload is rejected', [head(1, endStream | padded, Buffer.of(200), fields())], protocol],
+  ['6.2 HEADERS that is too short for its priority is rejected', [head(1, endStream | priority, zeros(4))], size],
+  ['6.3 PRIORITY on stream 0 is rejected', [frame(frames.priority, 0, 0, parent(1))], protocol],
+  ['6.3 PRIORITY does not open a stream', [frame(frames.priority, 0, 5, parent(0)), request(1)], served(1)],
+  ['6.3 PRIORITY of the wrong length resets the stream', [open(1), frame(frames.priority, 0, 1, zeros(4))], 'RESET 1 size'],
+  ['6.4 an error on an idle stream closes the connection', [frame(frames.priority, 0, 1, zeros(4))], size],
+  ['6.4 RST_STREAM on stream 0 is rejected', [reset(0)], protocol],
+  ['6.4 RST_STREAM of the wrong length is rejected', [open(1), frame(frames.reset, 0, 1, zeros(3))], size],
+  ['6.5 SETTINGS on a stream is rejected', [frame(frames.settings, 0, 1)], protocol],
+  ['6.5 SETTINGS of the wrong length is rejected', [frame(frames.settings, 0, 0, zeros(5))], size],
+  ['6.5 a SETTINGS acknowledgement with a payload is rejected', [frame(frames.settings, ack, 0, zeros(6))], size],
   ['6.5.2 push', [setting(2, 2)], protocol],
-  ['6.5.2 a window too large', [setting(4, 2 ** 31)], flow],
-  ['6.5.2 frames too short', [setting(5, 16_383)], protocol],
-  ['6.5.2 frames too long', [setting(5, 2 ** 24)], protocol],
-  ['6.5.2 an unknown setting', [setting(99, 1), request(1)], served(1)],
-  ['6.5.2 longer frames', [setting(5, 40_000), request(1, '/large')], '200 on 1, DATA 1 40000, DATA 1 25535'],
-  ['6.6 a client that pushes', [open(1), frame(frames.push, endHeaders, 1, zeros(4))], protocol],
-  ['6.7 a ping, and the answer to one', [ping, frame(frames.ping, ack, 0, zeros(8))], 'PING'],
-  ['6.7 of a stream', [frame(frames.ping, 0, 1, zeros(8))], protocol],
-  ['6.7 of another length', [frame(frames.ping, 0, 0, zeros(7))], size],
-  ['6.8 a client that goes away has its answers', [open(1), frame(frames.goaway, 0, 0, zeros(8)), data(1, endStream, 0)], served(1)],
-  ['6.8 of a stream', [frame(frames.goaway, 0, 1, zeros(8))], protocol],
-  ['6.8 too short', [frame(frames.goaway, 0, 0, zeros(7))], size],
-  ['6.10 a block in many frames', [cut(1, fields(), endStream, 1)], served(1)],
-  ['6.10 of an answer', [request(1, '/long-head')], '200 on 1 end, CONTINUATION 1'],
-  ['6.10 nothing goes on', [open(1), frame(frames.continuation, endHeaders, 1)], protocol],
-  ['6.10 another stream goes on', [frame(frames.headers, 0, 1, get), frame(frames.continuation, endHeaders, 3)], protocol]
+  ['6.5.2 an oversized initial window is rejected', [setting(4, 2 ** 31)], flow],
+  ['6.5.2 a frame size limit below the minimum is rejected', [setting(5, 16_383)], protocol],
+  ['6.5.2 a frame size limit above the maximum is rejected', [setting(5, 2 ** 24)], protocol],
+  ['6.5.2 an unknown setting is ignored', [setting(99, 1), request(1)], served(1)],
+  ['6.5.2 a raised frame size limit is used', [setting(5, 40_000), request(1, '/large')], '200 on 1, DATA 1 40000, DATA 1 25535'],
+  ['6.6 PUSH_PROMISE from a client is rejected', [open(1), frame(frames.push, endHeaders, 1, zeros(4))], protocol],
+  ['6.7 a PING is acknowledged, and an acknowledgement is not', [ping, frame(frames.ping, ack, 0, zeros(8))], 'PING'],
+  ['6.7 PING on a stream is rejected', [frame(frames.ping, 0, 1, zeros(8))], protocol],
+  ['6.7 PING of the wrong length is rejected', [frame(frames.ping, 0, 0, zeros(7))], size],
+  [
+    '6.8 a client that sends GOAWAY still gets its responses',
+    [open(1), frame(frames.goaway, 0, 0, zeros(8)), data(1, endStream, 0)],
+    served(1)
+  ],
+  ['6.8 GOAWAY on a stream is rejected', [frame(frames.goaway, 0, 1, zeros(8))], protocol],
+  ['6.8 a truncated GOAWAY is rejected', [frame(frames.goaway, 0, 0, zeros(7))], size],
+  ['6.10 a header block can span many frames', [cut(1, fields(), endStream, 1)], served(1)],
+  ['6.10 long response headers use CONTINUATION', [request(1, '/long-head')], '200 on 1 end, CONTINUATION 1'],
+  ['6.10 CONTINUATION without an open header block is rejected', [open(1), frame(frames.continuation, endHeaders, 1)], protocol],
+  [
+    '6.10 CONTINUATION on another stream is rejected',
+    [frame(frames.headers, 0, 1, get), frame(frames.continuation, endHeaders, 3)],
+    protocol
+  ]
 ]
 
 const streams: readonly Row[] = [
   ['5.1 idle: data', [data(1, 0, 1)], protocol],
-  ['5.1 idle: a reset', [reset(1)], protocol],
-  ['5.1 idle: a window', [window(1, 1)], protocol],
-  ['5.1 idle: one that only a server opens', [open(3), data(2, 0, 1)], protocol],
+  ['5.1 RST_STREAM on an idle stream is rejected', [reset(1)], protocol],
+  ['5.1 WINDOW_UPDATE on an idle stream is rejected', [window(1, 1)], protocol],
+  ['5.1 DATA on an even-numbered stream is rejected', [open(3), data(2, 0, 1)], protocol],
   ['5.1 half-closed: data', [request(1, '/hang'), data(1, 0, 1)], 'RESET 1 closed'],
   ['5.1 half-closed: fields', [request(1, '/hang'), trailer(1), request(3)], `RESET 1 closed, ${served(3)}`],
-  ['5.1 half-closed: a window, a priority', [request(1, '/hang'), window(1, 1), frame(frames.priority, 0, 1, parent(0))], ''],
-  ['5.1 closed: a window, a reset', [request(1), window(1, 1), reset(1)], served(1)],
+  [
+    '5.1 a half-closed stream accepts WINDOW_UPDATE and PRIORITY',
+    [request(1, '/hang'), window(1, 1), frame(frames.priority, 0, 1, parent(0))],
+    ''
+  ],
+  ['5.1 a closed stream ignores WINDOW_UPDATE and RST_STREAM', [request(1), window(1, 1), reset(1)], served(1)],
   ['5.1 closed: data', [request(1), data(1, 0, 1), data(1, 0, 1)], `${served(1)}, RESET 1 closed`],
   ['5.1 closed: fields', [request(1), request(1)], `${served(1)}, ${protocol}`],
-  ['5.1 reset by the client: trailers', [open(1), reset(1), trailer(1), request(3)], `RESET 1 closed, ${served(3)}`],
+  ['5.1 trailers after a client reset are a stream error', [open(1), reset(1), trailer(1), request(3)], `RESET 1 closed, ${served(3)}`],
   [
-    '5.1 reset by the server: the rest is passed over',
+    '5.1 frames after a server reset are ignored',
     [open(1, field('A', '')), data(1, 0, 5), trailer(1), request(3)],
     `${malformed}, ${served(3)}`
   ],
   [
-    '5.1 and its trailers still change the table',
+    '5.1 trailers after a server reset still update the HPACK table',
     [open(1, field('A', '')), head(1, endStream, field(':path', '/kept', 0x40)), head(3, endStream, fromTable)],
     `${malformed}, ${served(3, 5)}`
   ],
   [
-    '5.1 also after thousands of other resets',
+    '5.1 frames after a server reset are ignored even after thousands of other resets',
     [times(3000, n => open(2 * n + 1, field('A', ''))), trailer(1), request(7001)],
     '…, DATA 7001 2 end'
   ],
-  ['5.1.1 an even number', [request(2)], protocol],
-  ['5.1.1 a lower number', [request(5), request(3)], `${served(5)}, ${protocol}`],
-  ['5.1.2 one stream too many', [times(4097, n => open(2 * n + 1)), reset(1), request(9001)], `RESET 8193 refused, ${served(9001)}`],
+  ['5.1.1 an even stream id is rejected', [request(2)], protocol],
+  ['5.1.1 a decreasing stream id is rejected', [request(5), request(3)], `${served(5)}, ${protocol}`],
   [
-    '5.3 who depends on himself still changes the table',
+    '5.1.2 a stream beyond the concurrency limit is refused',
+    [times(4097, n => open(2 * n + 1)), reset(1), request(9001)],
+    `RESET 8193 refused, ${served(9001)}`
+  ],
+  [
+    '5.3 HEADERS with a self-dependency still updates the HPACK table',
     [frame(frames.headers, priority, 1, parent(1)), frame(frames.continuation, endHeaders, 1, keptPath), head(3, endStream, fromTable)],
     `${malformed}, ${served(3, 5)}`
   ],
-  ['5.3 by a frame of its own', [open(1), frame(frames.priority, 0, 1, parent(1))], malformed],
-  ['5.4.2 an answer that is given up', [request(1, '/abort'), request(3)], `RESET 1 internal, ${served(3)}`],
-  ['6.9 a window of another length', [frame(frames.window, 0, 0, zeros(3))], size],
-  ['6.9 that does not grow', [open(1), window(1, 0), window(0, 0)], `${malformed}, ${protocol}`],
-  ['6.9.1 too large', [open(1), window(1, 2 ** 31 - 1), window(0, 2 ** 31 - 1)], `RESET 1 flow, ${flow}`],
+  ['5.3 PRIORITY with a self-dependency resets the stream', [open(1), frame(frames.priority, 0, 1, parent(1))], malformed],
+  ['5.4.2 an aborted response resets only its stream', [request(1, '/abort'), request(3)], `RESET 1 internal, ${served(3)}`],
+  ['6.9 WINDOW_UPDATE of the wrong length is rejected', [frame(frames.window, 0, 0, zeros(3))], size],
+  ['6.9 a window increment of zero is rejected', [open(1), window(1, 0), window(0, 0)], `${malformed}, ${protocol}`],
+  ['6.9.1 a window overflow is rejected', [open(1), window(1, 2 ** 31 - 1), window(0, 2 ** 31 - 1)], `RESET 1 flow, ${flow}`],
   [
-    '6.9.1 who takes little at a time has the rest later',
+    '6.9.1 a client with a small window gets the rest after each update',
     [setting(4, 3), request(1, '/abcdefg'), request(3), window(1, 4), window(1, 9)],
     `200 on 1, DATA 1 3, ${served(3)}, DATA 1 4, DATA 1 1 end`
   ],
   [
-    '6.9.1 the window of the connection',
+    '6.9.1 the connection window limits the response',
     [setting(4, 100_000), setting(5, 100_000), request(1, '/large'), window(0, 5000)],
     '200 on 1, DATA 1 65535, DATA 1 4465 end'
   ],
-  ['6.9.2 settings open a window', [setting(4, 0), request(1), setting(4, 2)], served(1)],
+  ['6.9.2 SETTINGS can unblock a stream', [setting(4, 0), request(1), setting(4, 2)], served(1)],
   [
-    '6.9.2 and make it negative',
+    '6.9.2 SETTINGS can make a window negative',
     [setting(4, 3), request(1, '/abcdefg'), setting(4, 1), window(1, 2), window(1, 1)],
     '200 on 1, DATA 1 3, DATA 1 1'
   ],
-  ['6.9.2 or too large', [open(1), window(1, 2 ** 31 - 65_536), setting(4, 65_536)], flow]
+  ['6.9.2 SETTINGS that overflows a window is rejected', [open(1), window(1, 2 ** 31 - 65_536), setting(4, 65_536)], flow]
 ]
 
 const notRequests: readonly (readonly [what: string, ...block: Buffer[]])[] = [
-  ['8.1.1 a length without a body', fields(), field('content-length', '1')],
-  ['8.1.1 a length that is none', fields(), field('content-length', '-0')],
-  ['8.1.1 two lengths', fields(), field('content-length', '0'), field('content-length', '1')],
-  ['8.2.1 a capital', fields(), field('Accept', '')],
-  ['8.2.1 no name', fields(), field('', 'a')],
-  ['8.2.1 a colon in a name', fields(), field('a:b', '')],
-  ...['\0', '\r', '\n', '\x7f'].map(one => [`8.2.1 ${encodeURIComponent(one)} in a value`, fields(), field('a', `b${one}c`)] as const),
+  ['8.1.1 a content-length without a body is malformed', fields(), field('content-length', '1')],
+  ['8.1.1 an invalid content-length is malformed', fields(), field('content-length', '-0')],
+  ['8.1.1 conflicting content-lengths are malformed', fields(), field('content-length', '0'), field('content-length', '1')],
+  ['8.2.1 an upper-case header name is malformed', fields(), field('Accept', '')],
+  ['8.2.1 an empty header name is malformed', fields(), field('', 'a')],
+  ['8.2.1 a colon in a header name is malformed', fields(), field('a:b', '')],
+  ...['\0', '\r', '\n', '\x7f'].map(
+    one => [`8.2.1 ${encodeURIComponent(one)} in a header value is malformed`, fields(), field('a', `b${one}c`)] as const
+  ),
   ...['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade', 'te'].map(
     name => [`8.2.2 ${name}`, fields(), field(name, 'chunked')] as const
   ),
-  ['8.3 an unknown pseudo-field', fields(), field(':a', 'b')],
-  ['8.3 one of answers', fields(), Buffer.of(0x88)],
-  ['8.3 after a field', get, https, field('a', 'b'), field(':path', '/')],
+  ['8.3 an unknown pseudo-header is malformed', fields(), field(':a', 'b')],
+  ['8.3 a response pseudo-header in a request is malformed', fields(), Buffer.of(0x88)],
+  ['8.3 a pseudo-header after a regular header is malformed', get, https, field('a', 'b'), field(':path', '/')],
   ['8.3 twice', fields(), get],
-  ['8.3 two authorities', fields(), field(':authority', 'a'), field(':authority', 'a')],
-  ['8.3.1 no method', https, field(':path', '/')],
-  ['8.3.1 no scheme', get, field(':path', '/')],
-  ['8.3.1 no path', get, https],
-  ['8.3.1 an empty path', fields('')],
-  ['8.3.1 a path without a slash', fields('a')],
-  ['8.3.1 a star for a GET', fields('*')],
-  ['8.3.1 a method with a space', fields('/', 'GET /x')],
-  ['8.5 CONNECT with a path', fields('/', 'CONNECT'), field(':authority', 'a:1')]
+  ['8.3 a repeated :authority is malformed', fields(), field(':authority', 'a'), field(':authority', 'a')],
+  ['8.3.1 a request without :method is malformed', https, field(':path', '/')],
+  ['8.3.1 a request without :scheme is malformed', get, field(':path', '/')],
+  ['8.3.1 a request without :path is malformed', get, https],
+  ['8.3.1 an empty :path is malformed', fields('')],
+  ['8.3.1 a :path without a leading slash is malformed', fields('a')],
+  ['8.3.1 GET * is malformed', fields('*')],
+  ['8.3.1 a method with a space is malformed', fields('/', 'GET /x')],
+  ['8.5 CONNECT with a path is malformed', fields('/', 'CONNECT'), field(':authority', 'a:1')]
 ]
 
 const tooLarge = field('content-length', String(bodyBytesMax + 1))
 const messages: readonly Row[] = [
   ...notRequests.map(([what, ...block]): Row => [what, [whole(...block), request(3)], `${malformed}, ${served(3)}`]),
   ['8.1 trailers', [open(1), data(1, 0, 3), trailer(1)], served(1)],
-  ['8.1 that do not end the stream', [open(1), head(1, 0, field('a', 'b'))], malformed],
-  ['8.1 with a pseudo-field', [open(1), whole(get)], malformed],
-  ['8.1 100 comes before the body', [open(1, expects), ping, data(1, endStream, 3)], `100 on 1, PING, ${served(1)}`],
-  ['8.1 but not without a body', [whole(fields(), expects)], served(1)],
-  ['8.1 nor for one that is refused', [open(1, expects, tooLarge)], served(1)],
-  ['8.1 who is answered before he has said all may go on', [open(1, tooLarge), data(1, 0, 1500), request(3)], `${served(1)}, ${served(3)}`],
-  ['8.1.1 a body that is longer than it was said to be', [open(1, field('content-length', '1')), data(1, 0, 2)], malformed],
-  ['8.1.1 or shorter', [open(1, field('content-length', '3')), data(1, 0, 2), trailer(1)], malformed],
+  ['8.1 trailers without END_STREAM are malformed', [open(1), head(1, 0, field('a', 'b'))], malformed],
+  ['8.1 trailers with a pseudo-header are malformed', [open(1), whole(get)], malformed],
+  ['8.1 100 Continue is sent before the body', [open(1, expects), ping, data(1, endStream, 3)], `100 on 1, PING, ${served(1)}`],
+  ['8.1 100 Continue is not sent for a request without a body', [whole(fields(), expects)], served(1)],
+  ['8.1 100 Continue is not sent for an oversized body', [open(1, expects, tooLarge)], served(1)],
+  [
+    '8.1 a client may keep sending after an early response',
+    [open(1, tooLarge), data(1, 0, 1500), request(3)],
+    `${served(1)}, ${served(3)}`
+  ],
+  ['8.1.1 a body longer than its content-length is malformed', [open(1, field('content-length', '1')), data(1, 0, 2)], malformed],
+  [
+    '8.1.1 a body shorter than its content-length is malformed',
+    [open(1, field('content-length', '3')), data(1, 0, 2), trailer(1)],
+    malformed
+  ],
   ['8.2.2 te: trailers', [whole(fields(), field('te', 'trailers'))], served(1)],
-  ['8.2.3 crumbs of a cookie', [whole(fields('/cookie'), field('cookie', 'a=1'), field('cookie', 'b=2'))], served(1, 'a=1; b=2'.length)],
-  ['8.3.1 a star', [whole(fields('*', 'OPTIONS'))], served(1, 1)],
+  [
+    '8.2.3 cookie headers are joined',
+    [whole(fields('/cookie'), field('cookie', 'a=1'), field('cookie', 'b=2'))],
+    served(1, 'a=1; b=2'.length)
+  ],
+  ['8.3.1 OPTIONS * is accepted', [whole(fields('*', 'OPTIONS'))], served(1, 1)],
   ['HEAD', [whole(fields('/a', 'HEAD'))], '200 on 1 end'],
-  ['HEAD of an answer in pieces', [whole(fields('/pieces/200', 'HEAD'))], '200 on 1 end'],
-  ['an answer in pieces', [request(1, '/pieces/200')], '200 on 1, DATA 1 3, DATA 1 0 end'],
-  ['a status without a body', [request(1, '/whole/204'), request(3, '/pieces/304')], '204 on 1 end, 304 on 3, DATA 3 0 end']
+  ['a streamed response to HEAD has no body', [whole(fields('/pieces/200', 'HEAD'))], '200 on 1 end'],
+  ['a streamed response ends with an empty DATA frame', [request(1, '/pieces/200')], '200 on 1, DATA 1 3, DATA 1 0 end'],
+  [
+    'responses with status 204 and 304 have no body',
+    [request(1, '/whole/204'), request(3, '/pieces/304')],
+    '204 on 1 end, 304 on 3, DATA 3 0 end'
+  ]
 ]
 
 const large = field('large', 'a'.repeat(4000), 0x40)
 const named = (count: number): Buffer => Buffer.alloc(count, 0xbe)
 const bounds: readonly Row[] = [
-  ['10.5.1 long fields', [cut(1, fields(`/${'a'.repeat(60_000)}`))], served(1, 100)],
-  ['10.5.1 too long ones', [cut(1, fields(`/${'a'.repeat(70_000)}`)), request(3)], `431 on 1, DATA 1 68 end, ${served(3)}`],
-  ['10.5.1 endless ones', [cut(1, fields(`/${'a'.repeat(140_000)}`)), request(3)], calm],
-  ['10.5.1 400 MB named by the table', [cut(1, all(fields(), large, named(100_000)))], '431 on 1, DATA 1 68 end'],
+  ['10.5.1 headers within the size limit are accepted', [cut(1, fields(`/${'a'.repeat(60_000)}`))], served(1, 100)],
+  ['10.5.1 oversized headers get 431', [cut(1, fields(`/${'a'.repeat(70_000)}`)), request(3)], `431 on 1, DATA 1 68 end, ${served(3)}`],
+  ['10.5.1 headers of over twice the limit close the connection', [cut(1, fields(`/${'a'.repeat(140_000)}`)), request(3)], calm],
+  ['10.5.1 headers that expand to 400 MB get 431', [cut(1, all(fields(), large, named(100_000)))], '431 on 1, DATA 1 68 end'],
   [
-    '10.5.1 large fields on many streams',
+    '10.5.1 large headers are limited across streams',
     [open(1, large), times(278, n => open(2 * n + 3, named(15)))],
     'RESET 555 refused, RESET 557 refused'
   ],
-  ['10.5 empty frames of fields', [frame(frames.headers, 0, 1), times(2000, () => frame(frames.continuation, 0, 1))], calm],
-  ['10.5 one request after the other is given up', [times(60_000, n => all(open(2 * n + 1), reset(2 * n + 1)))], calm],
-  ['10.5 or ends by its fault', [times(60_000, n => all(open(2 * n + 1), window(2 * n + 1, 0)))], `…, ${calm}`],
-  ['10.5 the windows of all streams change again and again', [times(4000, n => open(2 * n + 1)), times(2000, n => setting(4, n))], calm]
+  [
+    '10.5 a flood of empty CONTINUATION frames closes the connection',
+    [frame(frames.headers, 0, 1), times(2000, () => frame(frames.continuation, 0, 1))],
+    calm
+  ],
+  ['10.5 a flood of client resets closes the connection', [times(60_000, n => all(open(2 * n + 1), reset(2 * n + 1)))], calm],
+  ['10.5 a flood of stream errors closes the connection', [times(60_000, n => all(open(2 * n + 1), window(2 * n + 1, 0)))], `…, ${calm}`],
+  [
+    '10.5 a flood of initial window changes closes the connection',
+    [times(4000, n => open(2 * n + 1)), times(2000, n => setting(4, n))],
+    calm
+  ]
 ]
 
-t.test('what a connection answers', async t => {
+t.test('the server responds to each frame sequence as RFC 9113 requires', async t => {
   for (const [what, steps, answer] of [...framing, ...streams, ...messages, ...bounds])
     t.equal(await answers([hello, ...steps]), answer, what)
-  for (const [what, steps, answer] of framing) t.equal(await answers([hello, ...steps], 7), answer, `${what}, in small pieces`)
+  for (const [what, steps, answer] of framing) t.equal(await answers([hello, ...steps], 7), answer, `${what}, when sent in small chunks`)
 })
 
-t.test('3.4 how a connection begins', async t => {
-  t.equal(await answers([Buffer.from('GET / HTTP/1.1\r\n\r\n')]), protocol, 'another protocol')
-  t.equal(await answers([preface, ping]), protocol, 'no settings')
+t.test('a connection must start with the preface and SETTINGS', async t => {
+  t.equal(await answers([Buffer.from('GET / HTTP/1.1\r\n\r\n')]), protocol, 'an HTTP/1.1 request is rejected')
+  t.equal(await answers([preface, ping]), protocol, 'a first frame other than SETTINGS is rejected')
   const wire = new Wire()
   serveOn(wire, serve)
   await wire.send(hello)
@@ -280,7 +339,7 @@ t.test('3.4 how a connection begins', async t => {
   ])
 })
 
-t.test('6.8 a server that closes names the last stream that it has taken', async t => {
+t.test('a closing server reports the last accepted stream in GOAWAY', async t => {
   const wire = new Wire()
   const connection = serveOn(wire, serve)
   await wire.send(all(hello, request(1), request(5, '/hang')))
@@ -290,14 +349,14 @@ t.test('6.8 a server that closes names the last stream that it has taken', async
   t.equal(framesOf(Buffer.concat(wire.came)).at(-1)?.body.readUInt32BE(0), 5)
 })
 
-t.test('10.5 a client that reads no answers to its pings loses its connection', async t => {
+t.test('a client that does not read its ping acknowledgements is disconnected', async t => {
   const wire = Object.assign(new Wire(), { isRead: false })
   serveOn(wire, serve)
   await wire.send(all(hello, Buffer.alloc(150_000 * ping.length, ping)), 1 << 16)
   t.ok(wire.destroyed)
 })
 
-t.test('a body that comes byte by byte is whole', async t => {
+t.test('a body that is sent byte by byte is reassembled', async t => {
   const wire = new Wire()
   const sent = Buffer.from(Array.from({ length: 1000 }, (_, n) => n))
   let body: Uint8Array = none
@@ -315,7 +374,7 @@ t.test('a body that comes byte by byte is whole', async t => {
   t.ok(sent.equals(body))
 })
 
-t.test('fields that come again are the same, and each answer has its own', async t => {
+t.test('a cached header block is copied for each response, and only reused for the same status and headers', async t => {
   const headers = { 'content-type': 'application/json', 'x-other': 'ä' }
   const first = headBlock(200, headers, 0)
   const fields = Buffer.from(first.subarray(frameHeadBytes))

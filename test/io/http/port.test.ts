@@ -1,4 +1,4 @@
-// The http port over real sockets: HTTP/1.1, HTTP/2, certificates, limits, fan-out, stalled readers.
+// Tests the HTTP port over real sockets: HTTP/1.1, HTTP/2, certificates, limits, fan-out and stalled readers.
 
 import { EventEmitter } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
@@ -88,7 +88,7 @@ function owner(state: OwnerState, pki: Pki | undefined): Actor<OwnerProtocol, vo
 
 const parts = [1, 70_000, 0, 3, 16_384, 200_000, 9].map((length, index) => Buffer.alloc(length, String(index)))
 
-/** A whole answer that is more than a client takes at once. */
+/** Sends a response that is larger than the client's flow-control window. */
 function* deliver(ctx: Context<OwnerProtocol>, mine: OwnerState, id: number): Flow<void> {
   const answered = yield* ask(ctx.port(httpPort), 60_000, 'respond', { id, status: 200, headers: {}, body: Buffer.alloc(4 << 20) })
   if (answered.ok) mine.taken.push(id)
@@ -177,18 +177,18 @@ function h1(port: number, tls: object, method: string, path: string, body?: Uint
 
 t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
-t.test('certificates are made once, kept private, and made anew when they expire or do not cover a name', async t => {
+t.test('certificates are created once with private permissions, and renewed when they expire or lack a name', async t => {
   const pki = join(directory, 'pki')
   const first = await ensurePki({ directory: pki, nowMs })
   t.equal(statSync(pki).mode & 0o777, 0o700)
   for (const file of ['ca.key', 'ca.crt', 'apiserver.key', 'admin.key']) t.equal(statSync(join(pki, file)).mode & 0o777, 0o600, file)
-  t.strictSame(await ensurePki({ directory: pki, nowMs }), first, 'reused')
+  t.strictSame(await ensurePki({ directory: pki, nowMs }), first, 'existing certificates are reused')
   const wider = await ensurePki({ directory: pki, nowMs, hosts: ['10.96.0.1', 'api.example'] })
   t.equal(wider.caPem, first.caPem)
   t.strictSame(wider.admin, first.admin)
   t.not(wider.server.certPem, first.server.certPem)
   const nextYear = await ensurePki({ directory: pki, nowMs: nowMs + 364 * 86_400_000 })
-  t.equal(nextYear.caPem, first.caPem, 'the authority lasts longer than what it signed')
+  t.equal(nextYear.caPem, first.caPem, 'the CA outlives the certificates that it signed')
   t.not(nextYear.admin.certPem, first.admin.certPem)
   const file = join(directory, 'kubeconfig')
   writeKubeconfig(file, { cluster: 'kabuki', user: 'admin', server: 'https://127.0.0.1:1', caPem: first.caPem, client: first.admin })
@@ -197,7 +197,7 @@ t.test('certificates are made once, kept private, and made anew when they expire
 })
 
 // Waiting for `drain` and `close` must leave no listener behind.
-t.test('a stream that drains is told of once, and keeps nothing of who waited', async t => {
+t.test('onceDrained calls back once and removes its listeners', async t => {
   for (const first of ['drain', 'close'] as const) {
     const stream = new EventEmitter()
     let told = 0
@@ -212,12 +212,12 @@ t.test('a stream that drains is told of once, and keeps nothing of who waited', 
   }
 })
 
-t.test('large bodies wait for those before them, but not for ever', async t => {
+t.test('a large body waits for earlier ones, but is admitted eventually', async t => {
   const came: string[] = []
   const guest = (name: string) => ({ goOn: () => void came.push(name) })
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(guest) as [ReturnType<typeof guest>, ...ReturnType<typeof guest>[]]
   const queue = new BodyQueue(10, 10)
-  t.ok(queue.enter(a, 100), 'alone, whatever it has')
+  t.ok(queue.enter(a, 100), 'an oversized body is admitted when the queue is empty')
   for (const [one, bytes] of [
     [b, 6],
     [c, 6],
@@ -225,12 +225,12 @@ t.test('large bodies wait for those before them, but not for ever', async t => {
   ] as const)
     t.notOk(queue.enter(one as typeof a, bytes))
   queue.leave(a)
-  t.strictSame(came, ['b'], 'in their order')
-  await until('nobody leaves', () => came.length === 3)
+  t.strictSame(came, ['b'], 'bodies are admitted in order')
+  await until('the waiting bodies are admitted after the timeout', () => came.length === 3)
   t.strictSame(came, ['b', 'c', 'd'])
 })
 
-t.test('what large bodies leave is collected once, when no more come', async t => {
+t.test('garbage from large bodies is collected once, when the thread is idle', async t => {
   let collected = 0
   const idleGc = new IdleGc(() => void collected++)
   const megabytes = [0, 40, 0, 0, 5, 0, 0, 20, 20, 0]
@@ -241,7 +241,7 @@ t.test('what large bodies leave is collected once, when no more come', async t =
   })
   t.strictSame(after, [0, 0, 1, 1, 1, 1, 1, 1, 1, 2])
 
-  // And V8 then still takes the code that it compiled before.
+  // A forced collection must not invalidate V8's code cache.
   const cachedData = new Script('1 + 1').createCachedData()
   const real = new IdleGc()
   real.add(1 << 30)
@@ -250,7 +250,7 @@ t.test('what large bodies leave is collected once, when no more come', async t =
   t.notOk(new Script('1 + 1', { cachedData, filename: 'another' }).cachedDataRejected)
 })
 
-t.test('over TLS', async t => {
+t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
   const pki = await ensurePki({ directory: join(directory, 'tls'), nowMs })
   const stranger = await ensurePki({ directory: join(directory, 'stranger'), nowMs })
   const { state, host, call, port } = await scene(pki)
@@ -260,7 +260,7 @@ t.test('over TLS', async t => {
   t.teardown(() => session.destroy())
   const me = { commonName: 'kubernetes-admin', organizations: ['system:masters'] }
 
-  await t.test('the client certificate says who asks, over both protocols', async t => {
+  await t.test('the client certificate identifies the user over both protocols', async t => {
     const two = await h2(session, 'POST', '/a?b=c', Buffer.from('body'))
     t.equal(two.status, 200)
     t.hasStrict(JSON.parse(two.body), { method: 'POST', path: '/a?b=c', client: me, body: 'body' })
@@ -270,12 +270,12 @@ t.test('over TLS', async t => {
     t.hasStrict(JSON.parse((await h1(port, { ca: pki.caPem }, 'GET', '/')).body), { client: null })
     const forged = { ca: pki.caPem, cert: stranger.admin.certPem, key: stranger.admin.keyPem }
     t.equal(state.requests.at(-1)?.refusedCertificate, undefined)
-    t.hasStrict(JSON.parse((await h1(port, forged, 'GET', '/')).body), { client: null }, 'another authority is not believed')
+    t.hasStrict(JSON.parse((await h1(port, forged, 'GET', '/')).body), { client: null }, 'a certificate from another CA is not trusted')
     t.equal(state.requests.at(-1)?.refusedCertificate, true)
     t.equal(state.requests.at(-1)?.headers.host, `127.0.0.1:${port}`)
   })
 
-  await t.test('it shows the certificate that belongs to a name, and another from when it has one', async t => {
+  await t.test('the server selects its certificate by SNI name, and can replace the default one', async t => {
     const shown = (servername: string) =>
       new Promise<string>((resolve, reject) => {
         const socket = connectTls({ host: '127.0.0.1', port, servername, rejectUnauthorized: false }, () => {
@@ -290,14 +290,14 @@ t.test('over TLS', async t => {
     t.hasStrict(
       JSON.parse((await h1(port, { ...admin, ca: stranger.caPem }, 'GET', '/')).body),
       { client: me },
-      'and still asks for theirs'
+      'client certificates still work after the replacement'
     )
     await call('identify', { port, ...pki.server })
   })
 
-  await t.test('header fields are text, sent as UTF-8, without what would end one', async t => {
+  await t.test('header values are encoded as UTF-8, without control characters', async t => {
     const said = 'schön, 世界 😀'
-    const bytes = Buffer.from(said).toString('latin1') // As node knows them.
+    const bytes = Buffer.from(said).toString('latin1') // Node represents header values with one character per byte.
     for (const ask of [
       h1(port, admin, 'GET', '/', undefined, { 'x-say': bytes }),
       h2(session, 'GET', '/', undefined, { 'x-say': bytes })
@@ -308,12 +308,12 @@ t.test('over TLS', async t => {
     }
   })
 
-  await t.test('an answer in parts is one', async t => {
+  await t.test('a response given as chunks arrives as one body', async t => {
     const whole = text(Buffer.concat(parts))
     for (const { body } of [await h2(session, 'GET', '/parts'), await h1(port, admin, 'GET', '/parts')]) t.ok(body === whole)
   })
 
-  await t.test('long paths are taken, and longer ones refused in words', async t => {
+  await t.test('long paths are accepted, and oversized ones are rejected with an explanation', async t => {
     const path = (length: number): string => `/${'a'.repeat(length - 1)}`
     for (const length of [20_000, 60_000]) {
       t.equal(JSON.parse((await h2(session, 'GET', path(length))).body).path.length, length)
@@ -321,10 +321,10 @@ t.test('over TLS', async t => {
     }
     t.equal((await h1(port, admin, 'GET', path(1_000_000))).status, 200)
     t.match(await h1(port, admin, 'GET', path(1_100_000)), { status: 431, body: /header fields of a request have at most 1048576 bytes/ })
-    t.equal(session.remoteSettings.maxHeaderListSize, 1 << 20, 'clients of HTTP/2 are told')
+    t.equal(session.remoteSettings.maxHeaderListSize, 1 << 20, 'the limit is advertised to HTTP/2 clients')
   })
 
-  await t.test('a body over the limit is told as such, and the connection goes on', async t => {
+  await t.test('an oversized body is reported to the owner, and an HTTP/2 connection stays usable', async t => {
     const big = Buffer.alloc(bodyBytesMax + 1)
     t.hasStrict(await h2(session, 'POST', '/big', big), { status: 413 })
     t.hasStrict(JSON.parse((await h2(session, 'POST', '/big', big.subarray(1))).body), { fault: undefined })
@@ -332,7 +332,7 @@ t.test('over TLS', async t => {
     t.equal(state.requests.filter(request => request.fault === 'too large').length, 2)
   })
 
-  await t.test('large bodies come a few at a time, and all of them come', async t => {
+  await t.test('large bodies are received a few at a time, and all of them arrive', async t => {
     const body = Buffer.alloc(1 << 20, 'a')
     const holding = Array.from({ length: 8 }, () => session.request({ ':method': 'POST', ':path': '/hang' }))
     for (const stream of holding) {
@@ -340,16 +340,19 @@ t.test('over TLS', async t => {
       stream.end(body)
     }
     const before = state.requests.length
-    await until('as many as there is room for', () => state.requests.length >= before + 2)
+    await until('the first large bodies arrive', () => state.requests.length >= before + 2)
     const others = [1, 2, 3].flatMap(() => [h2(session, 'POST', '/a', body), h1(port, admin, 'POST', '/a', body)])
     t.hasStrict(JSON.parse((await h2(session, 'POST', '/a', Buffer.from('small'))).body), { body: 'small' })
     for (const stream of holding) stream.close()
     for (const { status, body: said } of await Promise.all(others)) t.strictSame([status, JSON.parse(said).body.length], [200, body.length])
-    await until('those are over', () => state.closed.length === state.requests.filter(({ path }) => path === '/hang').length)
+    await until(
+      'the hanging requests are closed',
+      () => state.closed.length === state.requests.filter(({ path }) => path === '/hang').length
+    )
     state.closed.length = 0
   })
 
-  await t.test('one write reaches every stream; who does not read is told once and bounds nothing but himself', async t => {
+  await t.test('one write reaches every stream, and a stalled reader is reported once without blocking the others', async t => {
     const readers: { stream: ClientHttp2Stream; bytes: number }[] = []
     const known = state.requests.length
     const lazySession = connect(`https://127.0.0.1:${port}`, { ...admin, settings: { initialWindowSize: 65_535 } })
@@ -371,43 +374,43 @@ t.test('over TLS', async t => {
     const writes = bufferedBytesMax / chunk.length + 12
     for (let index = 1; index <= writes; index++) {
       await call('fan', { ids, bytes: chunk })
-      await until('every reader has all of it', () => readers.every(reader => reader.bytes === index * chunk.length))
+      await until('every reader has received all bytes', () => readers.every(reader => reader.bytes === index * chunk.length))
     }
     t.strictSame(state.stalled, [lazyId])
     const flood = call<{ taken: boolean }>('flood', { id: ids[0], bytes: Buffer.alloc(4 << 20) })
-    t.strictSame(await flood, { taken: true }, 'an asked write is answered when it was taken')
-    t.strictSame(state.stalled, [lazyId], 'and stalls nobody')
+    t.strictSame(await flood, { taken: true }, 'a write sent with ask replies once the client has read it')
+    t.strictSame(state.stalled, [lazyId], 'a write sent with ask does not stall the stream')
     lazySession.destroy()
-    await until('the owner hears of it', () => state.closed.includes(lazyId))
+    await until('the owner is notified that the lazy stream closed', () => state.closed.includes(lazyId))
     for (const reader of readers) reader.stream.close()
-    await until('the owner hears of all', () => state.closed.length === 51)
+    await until('the owner is notified that all streams closed', () => state.closed.length === 51)
     t.equal((await h2(session, 'GET', '/')).status, 200)
-    t.equal(state.closed.length, 51, 'an answered request is not told as closed')
+    t.equal(state.closed.length, 51, 'a completed request is not reported as closed')
   })
 
-  await t.test('a large answer is over when it was taken', async t => {
+  await t.test('respond replies only once the client has read a large response', async t => {
     const slow = connect(`https://127.0.0.1:${port}`, { ...admin, settings: { initialWindowSize: 65_535 } })
     const stream = slow.request({ ':path': '/large' })
     await new Promise(resolve => stream.on('response', resolve))
     await h2(session, 'GET', '/')
-    t.strictSame(state.taken, [], 'it waits for its client')
+    t.strictSame(state.taken, [], 'respond does not reply before the client reads')
     stream.resume()
-    await until('it was taken', () => state.taken.length === 1)
+    await until('the response is delivered', () => state.taken.length === 1)
     slow.close()
   })
 
-  await t.test('what a dead owner held is closed', async t => {
+  await t.test('the listener and its connections close when the owner dies', async t => {
     const hanging = session.request({ ':path': '/hang' })
     hanging.on('error', () => undefined)
     const ended = new Promise(resolve => hanging.on('close', resolve))
-    await until('it hangs', () => state.requests.at(-1)?.path === '/hang')
+    await until('the hanging request arrives', () => state.requests.at(-1)?.path === '/hang')
     host.kill('m/owner')
     await ended
     await t.rejects(h1(port, admin, 'GET', '/'))
   })
 })
 
-t.test('without TLS it is plain HTTP/1.1, chunked where the length is not known', async t => {
+t.test('without TLS the port serves HTTP/1.1, with chunked encoding for streamed responses', async t => {
   const { state, host, call, port } = await scene(undefined)
   t.teardown(() => host.close())
   const socket = connectTcp(port, '127.0.0.1')
@@ -417,12 +420,12 @@ t.test('without TLS it is plain HTTP/1.1, chunked where the length is not known'
     seen += bytes
   })
   socket.write('GET /watch HTTP/1.1\r\nHost: a\r\nX-Twice: 1\r\nX-Twice: 2\r\n\r\n')
-  await until('the head', () => seen.includes('\r\n\r\n'))
+  await until('the response headers arrive', () => seen.includes('\r\n\r\n'))
   t.match(seen, /^HTTP\/1.1 200 OK\r\nx-kind: watch\r\n/)
   t.notMatch(seen, /date:/i)
   t.equal(state.requests[0]?.headers['x-twice'], '1, 2')
   await call('fan', { ids: [state.requests[0]?.id], bytes: Buffer.from('hello\n') })
-  await until('the chunk', () => seen.endsWith('6\r\nhello\n\r\n'))
+  await until('the chunk arrives', () => seen.endsWith('6\r\nhello\n\r\n'))
   const busy = await call<{ code?: string }>('serve')
   t.type((busy as { port?: number }).port, 'number')
 })

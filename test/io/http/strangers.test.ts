@@ -11,7 +11,7 @@ const limits = {
   knownOfOneMax: 7
 }
 
-/** Connections are called `a1`: the letter is the address. */
+/** Connections have names such as `a1`, where the letter is the client's address. */
 function door() {
   const strangers = new Strangers(limits)
   const ended: string[] = []
@@ -23,12 +23,12 @@ function door() {
   return { strangers, ended, come }
 }
 
-t.test('the address that has the most loses its oldest', async t => {
+t.test('at a connection limit, the address with the most connections loses its oldest', async t => {
   const table: [come: string, ended: string][] = [
     ['a1 a2 a3 b1', ''],
     ['b1 a1 a2 a3 a4', 'a1'],
     ['b1 a1 a2 a3 c1 d1', 'a1 a2'],
-    ['a1 a2 a3 a4 a5 a6', 'a1 a2 a6'] // The last is one too many for a second.
+    ['a1 a2 a3 a4 a5 a6', 'a1 a2 a6'] // The last connection exceeds the per-second limit.
   ]
   for (const [names, wanted] of table) {
     const { come, ended } = door()
@@ -37,7 +37,7 @@ t.test('the address that has the most loses its oldest', async t => {
   }
 })
 
-t.test('who has proved himself counts only among the connections of his address', async t => {
+t.test('an authenticated connection only counts towards the total for its address', async t => {
   const { strangers, come, ended } = door()
   const known = [1, 2, 3, 4, 5, 6, 7].map(number => {
     const connection = come(`a${number}`)
@@ -53,16 +53,16 @@ t.test('who has proved himself counts only among the connections of his address'
   t.strictSame(ended, ['a8'])
 })
 
-t.test('age and bytes are bounded', async t => {
+t.test('unauthenticated connections are closed when they exceed the age or byte limits', async t => {
   const { strangers, come, ended } = door()
   const [small, first, second, large] = [come('b1'), come('a1', 5000), come('a2', 5000), come('c1', 5000)]
   large.bytesRead = 60
   strangers.charge(large, 41)
-  t.strictSame(ended, ['c1'], 'of one')
+  t.strictSame(ended, ['c1'], 'the per-connection byte limit is enforced')
   Object.assign(small, { bytesRead: 70 })
   for (const connection of [first, second]) connection.bytesRead = 50
   strangers.sweep(6000)
-  t.strictSame(ended, ['c1', 'a1'], 'of all')
+  t.strictSame(ended, ['c1', 'a1'], 'the total byte limit is enforced')
   strangers.sweep(10_001)
   t.strictSame(ended, ['c1', 'a1', 'b1'])
 })

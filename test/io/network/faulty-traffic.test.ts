@@ -1,4 +1,4 @@
-// What faults of links do to real sockets: the dialler is on worker-1, and 127.0.0.1 stands for a server on control-0.
+// Tests the effect of link faults on real sockets. The client is on worker-1, and 127.0.0.1 represents a server on control-0.
 
 import { randomBytes } from 'node:crypto'
 import * as dgram from 'node:dgram'
@@ -15,7 +15,7 @@ import { networkFaultsOf } from '../../../lib/runtime/threads/index.js'
 import { PortHarness } from '../port-harness.js'
 
 const limitMs = 60_000
-const quietMs = 60 // For what must not happen.
+const quietMs = 60 // How long to wait when checking that something does not happen.
 const hourMs = 3_600_000
 
 async function reaching(t: Test, server: net.Server | dgram.Socket) {
@@ -47,7 +47,7 @@ function counted(socket: net.Socket): () => number {
   return () => bytes
 }
 
-t.test('a cut one way stalls an open connection, which goes on when it heals; a new one times out', async t => {
+t.test('a one-way cut stalls an open connection until it heals, and a new connection times out', async t => {
   const server = net.createServer()
   const { to, port, set, connect } = await reaching(t, server)
   const [[far], near] = (await Promise.all([once(server, 'connection'), connect()])) as [[net.Socket], net.Socket]
@@ -59,7 +59,7 @@ t.test('a cut one way stalls an open connection, which goes on when it heals; a 
   far.write(Buffer.alloc(100_000))
   await sleep(quietMs)
   t.equal(there(), 0, 'nothing passes the cut')
-  t.ok(here() < 15_000, 'the other way stalls once it is not acknowledged')
+  t.ok(here() < 15_000, 'the opposite direction stalls without acknowledgements')
   t.hasStrict(await port.ask('dial', { ...to, timeoutMs: quietMs }), { error: { code: 'ETIMEDOUT' } })
   set()
   await until(() => there() === 4 && here() === 100_001)
@@ -67,7 +67,7 @@ t.test('a cut one way stalls an open connection, which goes on when it heals; a 
   far.destroy()
 })
 
-t.test('over a slow and lossy link all bytes arrive in order, with their end', async t => {
+t.test('all bytes and the end of the stream arrive in order over a slow and lossy link', async t => {
   const { set, connect } = await reaching(
     t,
     net.createServer({ allowHalfOpen: true }, socket => socket.pipe(socket))
@@ -81,7 +81,7 @@ t.test('over a slow and lossy link all bytes arrive in order, with their end', a
   t.ok(bytes.equals(await buffer(socket)))
 })
 
-t.test('a request is late, and a long delay does not outlast its healing', async t => {
+t.test('a delayed request arrives as soon as the delay is healed', async t => {
   let asked = 0
   const { to, port, set } = await reaching(
     t,
@@ -95,7 +95,7 @@ t.test('a request is late, and a long delay does not outlast its healing', async
   t.hasStrict(await fetched, { status: 200, body: new TextEncoder().encode('answer 1') })
 })
 
-t.test('datagrams are lost and doubled in the direction that has the fault', async t => {
+t.test('datagrams are lost or duplicated only in the direction that has the fault', async t => {
   let heard = 0
   const server = dgram.createSocket('udp4', (bytes, { port, address }) => {
     heard++

@@ -1,4 +1,5 @@
-// Whoever names an address for a pod reaches no program of the host; what an administrator names does. The programs are this test's own.
+// Tests that an address specified for a pod cannot reach a host program, while one specified by an administrator can.
+// The test starts those programs itself.
 
 import * as dgram from 'node:dgram'
 import * as http from 'node:http'
@@ -24,7 +25,7 @@ let endpoints: readonly Destination[] = []
 const port = await PortHarness.start('sockets', loadSockets, { connection: () => ({ endpoints }) })
 t.teardown(() => port.kill())
 port.addresses.place({ range: `${net}.0/24`, machine: 'worker-1' })
-// As the API has in a cluster whose first family is IPv6.
+// The API has such an alias in a cluster whose primary IP family is IPv6.
 port.addresses.place({ range: 'fd00:10:244::a', twin: '127.0.0.1' })
 
 let connections = 0
@@ -47,7 +48,7 @@ const addresses = ['127.0.0.1', 'localhost', 'LOCALHOST', '0.0.0.0', '::', '::1'
 addresses.push('::ffff:127.0.0.1', '::ffff:7f00:1', '0:0:0:0:0:FFFF:7F00:0001', '::ffff:0.0.0.0', '::127.0.0.1')
 const names = ['127.1', '2130706433', '0x7f000001', '0177.0.0.1', '127.000.000.001', '0', '', 'localhost.', '::1%lo', '[::1]']
 
-t.test('no spelling of loopback leads to the host', { skip }, async t => {
+t.test('no spelling of the loopback address reaches a host program', { skip }, async t => {
   const at = await program('127.0.0.1')
   const rows = [...addresses.map(one => [one, 'ECONNREFUSED']), ...names.map(one => [one, 'ENOTFOUND'])]
   for (const [address, code] of rows) {
@@ -58,13 +59,13 @@ t.test('no spelling of loopback leads to the host', { skip }, async t => {
       codes.add(await said('dial', { ...to, timeoutMs }))
       codes.add(await said('exchange', { ...exchange, ...to }))
     }
-    t.strictSame([...codes], [code], `"${address}"`)
+    t.strictSame([...codes], [code], `"${address}" does not reach the host`)
   }
   t.equal(connections, 0)
   t.equal(await said('fetch', { ...get, address: '127.0.0.1', port: at, allowsHost: true }), 'host')
 })
 
-t.test('a closed port refuses even if the system picks it as the source port', { skip }, async t => {
+t.test('a connection to a closed port is refused even if the system picks that port as the source port', { skip }, async t => {
   const at = await program('127.0.0.1')
   const { connect } = Socket.prototype
   t.teardown(() => void Object.assign(Socket.prototype, { connect }))
@@ -74,12 +75,12 @@ t.test('a closed port refuses even if the system picks it as the source port', {
   t.equal(await said('dial', { address: pod, port: at, from: pod, timeoutMs }), 'ECONNREFUSED')
 })
 
-t.test('loopback addresses that are not of this cluster are the host’s', { skip }, async t => {
+t.test("a pod cannot reach loopback addresses outside the cluster's ranges", { skip }, async t => {
   for (const address of ['127.0.0.2', `127.${claimed.serviceOctet}.7.7`])
     t.equal(await said('fetch', { ...get, address, port: await program(address), from: pod }), 'ECONNREFUSED', address)
 })
 
-t.test('datagrams', { skip }, async t => {
+t.test('a pod cannot send datagrams to a host program', { skip }, async t => {
   const server = dgram.createSocket('udp4')
   const heard: string[] = []
   server.on('message', (bytes, client) => {
@@ -95,24 +96,32 @@ t.test('datagrams', { skip }, async t => {
   t.strictSame(heard, ['allowed'])
 })
 
-t.test('localhost is the pod or node that dials', { skip }, async t => {
+t.test('localhost resolves to the pod or node that connects', { skip }, async t => {
   const serve = (address: string, at: number) =>
     port.must<SocketAddress>('listen', { transport: 'TCP', address, port: at, serves: Buffer.from(address) })
   for (const from of [pod, node]) {
     await serve(from, 20_000)
     for (const address of ['localhost', '127.0.0.2', '0.0.0.0', '::1', '::ffff:127.0.0.1'])
-      t.equal(await said('exchange', { ...exchange, address, port: 20_000, from }), from, `${address} from ${from}`)
+      t.equal(
+        await said('exchange', { ...exchange, address, port: 20_000, from }),
+        from,
+        `${address} from ${from} reaches the client itself`
+      )
   }
   const nodePort = await serve('127.0.0.1', 0)
-  t.equal(await said('exchange', { ...exchange, ...nodePort, from: node }), '127.0.0.1', 'a node finds what the cluster serves there')
+  t.equal(
+    await said('exchange', { ...exchange, ...nodePort, from: node }),
+    '127.0.0.1',
+    'a node reaches what the cluster serves on 127.0.0.1'
+  )
 })
 
-t.test('a policy holds for every spelling of a pod’s address', { skip }, async t => {
+t.test("a network policy also applies to the IPv4-mapped form of a pod's address", { skip }, async t => {
   await port.must('fence', { gates: [], pods: { [pod]: { into: [] } }, services: {} })
   t.equal(await said('dial', { address: `::ffff:${pod}`, port: 20_000, from: `${net}.6`, timeoutMs: 50 }), 'ETIMEDOUT')
 })
 
-t.test('a Service leads to the host by Endpoints, and not by the status of a pod', async t => {
+t.test("a Service can reach the host through manual Endpoints, but not through a pod's status", async t => {
   const at = await program('127.0.0.1')
   const service = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })
   endpoints = [endpointAt('127.0.0.1', at, { kind: 'Pod' })]
@@ -121,13 +130,13 @@ t.test('a Service leads to the host by Endpoints, and not by the status of a pod
   t.equal(await said('fetch', { ...get, ...service }), 'host')
 })
 
-t.test('a pod that asks for a port of an administrator’s program does not get its calls', async t => {
+t.test("a pod that requests the port of an administrator's program does not receive its traffic", async t => {
   const at = { address: '127.0.0.1', port: await program('127.0.0.1') }
   await port.must('listen', { ...at, transport: 'TCP', serves: 'echo' })
   t.equal(await said('fetch', { ...get, ...at, allowsHost: true }), 'host')
 })
 
-t.test('which addresses are the host’s; none is dialled', async t => {
+t.test('isHostAddress recognizes interface, multicast and broadcast addresses', async t => {
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
   for (const address of [...own, '224.0.0.1', '255.255.255.255', 'ff02::1', '0.1.2.3']) t.ok(isHostAddress(address), address)
   for (const address of ['203.0.113.80', '2001:db8::80']) t.notOk(isHostAddress(address), address)

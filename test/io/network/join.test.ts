@@ -31,7 +31,7 @@ t.test('a response arrives after the client has closed its half', async t => {
   t.equal(Buffer.concat(await client.toArray()).toString(), 'response')
 })
 
-t.test('a reset is passed on', async t => {
+t.test('a reset on one socket is forwarded to the other', async t => {
   const [[client, one], [other, server]] = [await pair(t), await pair(t)]
   joinSockets(one, other)
   server.resetAndDestroy()
@@ -41,7 +41,7 @@ t.test('a reset is passed on', async t => {
 t.test('a socket that was ended with unsent data is reset, not closed', async t => {
   const [reader, writer] = await pair(t)
   const resets = t.capture(writer, 'resetAndDestroy', writer.resetAndDestroy)
-  writer.end(Buffer.alloc(64 << 20)) // More than the kernel buffers.
+  writer.end(Buffer.alloc(64 << 20)) // This is more than the kernel can buffer.
   resetSocket(writer)
   await Promise.all([once(writer, 'close'), endOf(reader)])
   t.equal(resets().length, 1)

@@ -1,4 +1,4 @@
-// What every sockets port does, real or simulated.
+// Tests the behaviour that the real and the simulated sockets port have in common.
 
 import t from 'tap'
 import type { FetchResponse, SocketAddress, SocketsOwner } from '../../../lib/io/sockets/index.js'
@@ -9,9 +9,9 @@ export type Decide = (connection: Connection) => { endpoints: readonly SocketAdd
 
 export interface SocketsHarness {
   ask<T>(type: string, body?: unknown): Promise<Outcome<T>>
-  /** An HTTP server that answers 200 with `<method> <path>`. */
+  /** Starts an HTTP server that responds with 200 and `<method> <path>`. */
   http(): Promise<SocketAddress>
-  /** Has another process take a free port. */
+  /** Occupies a free port, as another process would. */
   taken(): Promise<SocketAddress>
   stop(): void | Promise<void>
 }
@@ -38,8 +38,8 @@ export function socketsConformance(name: string, start: (decide: Decide) => Prom
   const text = (value: Uint8Array): string => new TextDecoder().decode(value)
   const get = { scheme: 'http', method: 'GET', path: '/a', headers: {}, timeoutMs, bodyBytesMax: 1000 }
 
-  t.test(`${name} sockets`, async t => {
-    await t.test('listen, serve, close', t =>
+  t.test(`the ${name} sockets port conforms to the protocol`, async t => {
+    await t.test('a TCP listener serves connections until it is closed', t =>
       within(
         () => ({ endpoints: [] }),
         async port => {
@@ -56,7 +56,7 @@ export function socketsConformance(name: string, start: (decide: Decide) => Prom
         }
       )
     )
-    await t.test('UDP', t =>
+    await t.test('a UDP listener responds to a datagram', t =>
       within(
         () => ({ endpoints: [] }),
         async port => {
@@ -66,7 +66,7 @@ export function socketsConformance(name: string, start: (decide: Decide) => Prom
         }
       )
     )
-    await t.test('connections go where the owner says', async t => {
+    await t.test('a connection is proxied to the endpoints that the owner chooses', async t => {
       const asked: Connection[] = []
       let endpoints: readonly SocketAddress[] = []
       const decide: Decide = connection => {
@@ -82,12 +82,16 @@ export function socketsConformance(name: string, start: (decide: Decide) => Prom
         t.equal(text(response.body), 'GET /a')
         t.hasStrict(asked, [{ transport: 'TCP', listener: { address: at.address, port: at.port }, client: { address: '127.0.0.1' } }])
         endpoints = [nowhere]
-        t.hasStrict(await port.ask('fetch', { ...get, ...at }), { ok: false, error: { code: 'ECONNRESET' } }, 'nobody takes it')
+        t.hasStrict(
+          await port.ask('fetch', { ...get, ...at }),
+          { ok: false, error: { code: 'ECONNRESET' } },
+          'the connection is reset if no endpoint accepts it'
+        )
         t.hasStrict(await port.ask('fetch', { ...get, ...nowhere }), { ok: false, error: { code: 'ECONNREFUSED' } })
         t.hasStrict(await port.ask('dial', { ...server, timeoutMs }), { ok: true })
       })
     })
-    await t.test('a port of another process is moved', t =>
+    await t.test('a listener is remapped if another process has its port', t =>
       within(
         () => ({ endpoints: [] }),
         async port => {

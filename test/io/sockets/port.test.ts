@@ -20,7 +20,7 @@ const start = (decide: Decide = nobody, owner?: string, addresses?: SharedArrayB
 
 const table = (): SharedArrayBuffer => new SharedArrayBuffer(addressTableBytes)
 
-/** A program of the host, as an administrator names it. */
+/** Starts a host program, and returns it as a destination that an administrator specified. */
 const listening = (server: net.Server, address = '127.0.0.1'): Promise<Destination> =>
   new Promise(resolve =>
     server.listen(0, address, () => resolve({ address, port: (server.address() as net.AddressInfo).port, allowsHost: true }))
@@ -58,35 +58,42 @@ const oneAddress = !(await new Promise(resolve => {
   const server = net.createServer().on('error', () => resolve(false))
   server.listen(0, '127.77.77.1', () => server.close(() => resolve(true)))
 }))
-/** Who else wants a port that is the same for everybody does not have it there. */
+/** A per-process address, so that concurrent tests do not compete for the same fixed port. */
 const ownAddress = oneAddress ? '127.0.0.1' : `127.77.${process.pid % 250}.${(process.pid >> 8) % 250}`
 const skipOneAddress = oneAddress && 'this system has only 127.0.0.1'
 
-t.test('pipes to the endpoint the owner names, from the address of the client, with half-close', { skip: skipOneAddress }, async t => {
-  const clients: string[] = []
-  const server = net.createServer({ allowHalfOpen: true }, socket => {
-    clients.push(socket.remoteAddress ?? '')
-    collected(socket).then(text => socket.end(`heard ${text}`))
-  })
-  const refusing = { address: '127.0.0.1', port: 1 }
-  const endpoint = await listening(server, '127.77.1.9')
-  const asked: unknown[] = []
-  const port = await start(request => {
-    asked.push(request)
-    return { endpoints: [refusing, endpoint] }
-  })
-  t.teardown(() => [port.kill(), server.close()])
-  const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.77.0.5', port: 0 })
-  t.hasStrict(at, { address: '127.77.0.5', moved: false })
-  const socket = connect(at, '127.77.1.3')
-  socket.end('hello')
-  t.equal(await collected(socket), 'heard hello', 'what came after our half-close arrived')
-  t.strictSame(clients, ['127.77.1.3'])
-  t.hasStrict(asked, [{ transport: 'TCP', listener: { address: '127.77.0.5', port: at.port }, client: { address: '127.77.1.3' } }])
-  t.ok(await eventually(async () => (await port.must<SocketsMetrics>('metrics')).connections === 0), 'the connection is forgotten')
-})
+t.test(
+  "a connection is proxied to the owner's endpoint, preserving the client's address and half-close",
+  { skip: skipOneAddress },
+  async t => {
+    const clients: string[] = []
+    const server = net.createServer({ allowHalfOpen: true }, socket => {
+      clients.push(socket.remoteAddress ?? '')
+      collected(socket).then(text => socket.end(`heard ${text}`))
+    })
+    const refusing = { address: '127.0.0.1', port: 1 }
+    const endpoint = await listening(server, '127.77.1.9')
+    const asked: unknown[] = []
+    const port = await start(request => {
+      asked.push(request)
+      return { endpoints: [refusing, endpoint] }
+    })
+    t.teardown(() => [port.kill(), server.close()])
+    const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.77.0.5', port: 0 })
+    t.hasStrict(at, { address: '127.77.0.5', moved: false })
+    const socket = connect(at, '127.77.1.3')
+    socket.end('hello')
+    t.equal(await collected(socket), 'heard hello', "data sent after the client's half-close arrives")
+    t.strictSame(clients, ['127.77.1.3'])
+    t.hasStrict(asked, [{ transport: 'TCP', listener: { address: '127.77.0.5', port: at.port }, client: { address: '127.77.1.3' } }])
+    t.ok(
+      await eventually(async () => (await port.must<SocketsMetrics>('metrics')).connections === 0),
+      'the closed connection is no longer counted'
+    )
+  }
+)
 
-t.test('a connection nobody takes is reset', async t => {
+t.test('a connection that no endpoint accepts is reset', async t => {
   const port = await start(() => ({ endpoints: [{ address: '127.0.0.1', port: 1 }] }))
   t.teardown(() => port.kill())
   const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })
@@ -121,21 +128,21 @@ t.test('a slow reader slows the writer down', async t => {
     last = sent
     return still
   })
-  t.ok(sent < 32 << 20, `the kernel and we hold ${sent} bytes`)
-  t.ok(process.memoryUsage().arrayBuffers - before < 8 << 20, 'the process holds little of it')
+  t.ok(sent < 32 << 20, `only ${sent} bytes are buffered in the kernel and the proxy`)
+  t.ok(process.memoryUsage().arrayBuffers - before < 8 << 20, 'the process itself buffers little data')
   let received = 0
   accepted?.on('data', data => {
     received += data.length
   })
   accepted?.resume()
-  t.ok(await eventually(() => received >= total), 'all of it arrives once it is read')
+  t.ok(await eventually(() => received >= total), 'all data arrives once the reader resumes')
   accepted?.resetAndDestroy()
-  t.equal(await closedWith(socket), 'ECONNRESET', 'a break of one side breaks the other')
+  t.equal(await closedWith(socket), 'ECONNRESET', 'a reset on one side resets the other')
 })
 
-t.test('moved ports', async t => {
+t.test('a listener is remapped when its port is not available', async t => {
   const root = process.getuid?.() === 0
-  t.test('a port taken by another process is moved, and dials from inside find it', async t => {
+  t.test('a port that another process holds is remapped, and clients in the cluster still reach it', async t => {
     const other = net.createServer()
     const taken = { address: '127.0.0.1', port: (await listening(other)).port }
     const addresses = table()
@@ -154,12 +161,12 @@ t.test('moved ports', async t => {
     t.hasStrict(
       await elsewhere.ask('listen', listener),
       { ok: false, error: { code: 'EADDRINUSE', definite: true } },
-      'taken by the cluster itself'
+      'a second listener in the cluster is rejected'
     )
     port.kill()
     t.hasStrict(await elsewhere.ask('listen', { ...listener, mayMove: false }), { ok: false, error: { code: 'EADDRINUSE' } })
   })
-  t.test('a port held by the cluster is refused, and free once its holder died', async t => {
+  t.test('a port that the cluster holds is unavailable until its owner dies', async t => {
     const addresses = table()
     const [one, two] = [await start(nobody, 'worker-1/a', addresses), await start(nobody, 'worker-1/b', addresses)]
     t.teardown(() => two.kill())
@@ -168,7 +175,7 @@ t.test('moved ports', async t => {
     one.kill()
     t.hasStrict(await two.ask('listen', same), { ok: true, value: { port: same.port, moved: false } })
   })
-  t.test('a privileged port is had by root', { skip: !root && 'not root' }, async t => {
+  t.test('root can bind a privileged port', { skip: !root && 'not root' }, async t => {
     const port = await start()
     t.teardown(() => port.kill())
     t.hasStrict(await port.ask('listen', { transport: 'TCP', address: ownAddress, port: 997 }), {
@@ -176,7 +183,7 @@ t.test('moved ports', async t => {
       value: { port: 997, moved: false }
     })
   })
-  t.test('a privileged port is moved for others', async t => {
+  t.test('a privileged port is remapped for other users', async t => {
     const port = await start()
     t.teardown(() => port.kill())
     if (root) process.seteuid?.(65_534)
@@ -194,7 +201,7 @@ t.test('moved ports', async t => {
   })
 })
 
-t.test('where a port of the cluster stands on the host', async t => {
+t.test('each cluster port maps to the expected candidate host ports', async t => {
   const cases: [port: number, promised: boolean, tried: number[]][] = [
     [80, false, [80, 50_080, 0]],
     [1023, false, [1023, 51_023, 0]],
@@ -207,10 +214,11 @@ t.test('where a port of the cluster stands on the host', async t => {
     [0, false, [0]],
     [0, true, [0]]
   ]
-  for (const [port, promised, tried] of cases) t.strictSame(hostPorts(port, promised), tried, `${port} ${promised}`)
+  for (const [port, promised, tried] of cases)
+    t.strictSame(hostPorts(port, promised), tried, `port ${port} has the expected candidates (host-facing: ${promised})`)
 })
 
-t.test('the cluster and the programs of the host do not take ports from each other', { skip: skipOneAddress }, async t => {
+t.test('a pod and a host program can use the same port number', { skip: skipOneAddress }, async t => {
   let wanted = 11_000 + (process.pid % 4000)
   while (!(await canListen('0.0.0.0', wanted)) || !(await canListen('0.0.0.0', wanted + movedBy))) wanted++
   const program = (host: string, port = wanted): Promise<net.Server> =>
@@ -227,21 +235,25 @@ t.test('the cluster and the programs of the host do not take ports from each oth
       return answer.ok ? Buffer.from(answer.value).toString() : answer.error.code
     }
     const before = await program(host)
-    t.equal(await heard(), 'ECONNREFUSED', `${host}: no program answers for a pod that does not listen`)
+    t.equal(await heard(), 'ECONNREFUSED', `${host}: a host program does not receive connections for a pod that is not listening`)
     const expected = { address: pod.address, port: wanted + movedBy, moved: true }
-    t.strictSame(await port.must('listen', { ...pod, serves: Buffer.from('the pod') }), expected, `${host}: a pod after the program`)
+    t.strictSame(
+      await port.must('listen', { ...pod, serves: Buffer.from('the pod') }),
+      expected,
+      `${host}: a pod can listen after the host program`
+    )
     t.equal(await heard(), 'the pod')
-    t.hasStrict(await port.ask('listen', pod), { ok: false, error: { code: 'EADDRINUSE' } }, 'one listener for each port of a pod')
+    t.hasStrict(await port.ask('listen', pod), { ok: false, error: { code: 'EADDRINUSE' } }, 'a pod cannot listen twice on one port')
     await new Promise(resolve => before.close(resolve))
     const after = await program(host)
-    t.equal(await heard(), 'the pod', `${host}: a program after the pod`)
+    t.equal(await heard(), 'the pod', `${host}: a host program can listen after the pod`)
     t.equal(await heard({ transport: 'TCP', address: '127.0.0.1', port: wanted, allowsHost: true }), 'a program of the host')
     await new Promise(resolve => after.close(resolve))
     port.kill()
   }
 })
 
-t.test('one loopback address: all others are names for ports of 127.0.0.1', async t => {
+t.test('with a single loopback address, all other addresses map to ports of 127.0.0.1', async t => {
   const addresses = table()
   new AddressTable(addresses).confine()
   const port = await start(({ listener }) => ({ endpoints: [{ address: '127.77.1.4', port: listener.port }] }), 'root/fabric', addresses)
@@ -261,7 +273,7 @@ t.test('one loopback address: all others are names for ports of 127.0.0.1', asyn
   }
 })
 
-t.test('UDP sessions', { skip: skipOneAddress }, async t => {
+t.test('UDP datagrams are proxied in one session per client', { skip: skipOneAddress }, async t => {
   const port = await start(() => ({ endpoints: [echo] }))
   const echo = await port.must<SocketAddress>('listen', { transport: 'UDP', address: '127.77.1.9', port: 0, serves: 'echo' })
   const at = await port.must<SocketAddress>('listen', { transport: 'UDP', address: '127.77.0.5', port: 0 })
@@ -276,14 +288,14 @@ t.test('UDP sessions', { skip: skipOneAddress }, async t => {
   const back: string[] = []
   client.on('message', bytes => back.push(bytes.toString()))
   for (const word of ['a', 'b', 'c']) client.send(word, at.port, at.address)
-  t.ok(await eventually(() => back.length === 3), 'what came before the decision was kept')
-  t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 1, accepted: 2 } }, 'one session a client')
+  t.ok(await eventually(() => back.length === 3), 'datagrams that arrive before an endpoint is chosen are buffered')
+  t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 1, accepted: 2 } }, 'each client has one session')
   client.close()
   const silent = { ...request, address: '127.0.0.1', port: 9, timeoutMs: 200 }
   t.hasStrict(await port.ask('exchange', silent), { ok: false })
 })
 
-t.test('one-shot clients', async t => {
+t.test('fetch and dial return a result or the system error code', async t => {
   const seen: unknown[] = []
   const server = http.createServer((request, response) => {
     seen.push([request.method, request.url, request.headers.host, request.socket.remoteAddress])
@@ -298,7 +310,7 @@ t.test('one-shot clients', async t => {
   const base = { scheme: 'http', method: 'GET', headers: {}, ...at, timeoutMs: limitMs, bodyBytesMax: 100 }
   t.hasStrict(await port.ask('fetch', { ...base, path: '/a?b' }), { ok: true, value: { status: 200, headers: { 'x-one': 'a' } } })
   const cut = await port.ask<{ body: Uint8Array }>('fetch', { ...base, path: '/' })
-  t.equal(cut.ok && cut.value.body.length, 100, 'the body is cut')
+  t.equal(cut.ok && cut.value.body.length, 100, 'the body is truncated to the limit')
   t.hasStrict(await port.ask('fetch', { ...base, path: '/moved' }), { ok: true, value: { status: 302 } }, 'redirects are not followed')
   t.hasStrict(await port.ask('fetch', { ...base, path: '/slow', timeoutMs: 50 }), {
     ok: false,
@@ -306,7 +318,7 @@ t.test('one-shot clients', async t => {
   })
   t.hasStrict(await port.ask('fetch', { ...base, path: '/', port: 1 }), { ok: false, error: { code: 'ECONNREFUSED' } })
   for (const odd of [{ path: '/odd' }, { path: '/a b' }, { path: '/', headers: { 'a b': '' } }, { path: '/', port: 70_000 }])
-    t.equal((await port.ask('fetch', { ...base, ...odd })).ok, false, 'what cannot be sent or passed on is refused')
+    t.equal((await port.ask('fetch', { ...base, ...odd })).ok, false, 'an invalid request or response status is rejected')
   t.strictSame(await port.ask('dial', { ...at, timeoutMs: limitMs }), { ok: true, value: undefined })
   t.hasStrict(await port.ask('dial', { address: '127.0.0.1', port: 1, timeoutMs: limitMs }), { ok: false, error: { code: 'ECONNREFUSED' } })
   if (!oneAddress) {
@@ -315,7 +327,7 @@ t.test('one-shot clients', async t => {
   }
 })
 
-t.test('machines that are cut off', { skip: skipOneAddress }, async t => {
+t.test('a cut between two machines breaks their connections until it heals', { skip: skipOneAddress }, async t => {
   const server = net.createServer(socket => socket.on('error', () => undefined).pipe(socket))
   const endpoint = await listening(server, '127.77.2.9')
   const port = await start(() => ({ endpoints: [endpoint] }))
@@ -332,10 +344,10 @@ t.test('machines that are cut off', { skip: skipOneAddress }, async t => {
   t.ok(await eventually(() => echoed === 2))
   const broken = closedWith(ours)
   port.setFaults({ cut: ['worker-2>worker-1', 'worker-1>worker-2'], slowMs: {} })
-  t.equal(await broken, 'ECONNRESET', 'an open connection breaks')
+  t.equal(await broken, 'ECONNRESET', 'an open connection is reset')
   same.write('x')
-  t.ok(await eventually(() => echoed === 3), 'one within a machine goes on')
-  t.equal(await closedWith(connect(at, '127.77.1.3')), 'ECONNRESET', 'a new one is refused')
+  t.ok(await eventually(() => echoed === 3), 'a connection within one machine keeps working')
+  t.equal(await closedWith(connect(at, '127.77.1.3')), 'ECONNRESET', 'a new connection is reset')
   t.hasStrict(await port.ask('dial', { ...endpoint, from: '127.77.1.3', timeoutMs: limitMs }), {
     ok: false,
     error: { code: 'EHOSTUNREACH' }
@@ -343,14 +355,14 @@ t.test('machines that are cut off', { skip: skipOneAddress }, async t => {
   t.hasStrict(
     await port.ask('dial', { ...endpoint, timeoutMs: limitMs }),
     { ok: false, error: { code: 'EHOSTUNREACH' } },
-    'the owner is on worker-1'
+    "a dial without a source address comes from the owner's machine"
   )
   port.setFaults({ cut: [], slowMs: {} })
   t.hasStrict(await port.ask('dial', { ...endpoint, from: '127.77.1.3', timeoutMs: limitMs }), { ok: true })
   same.destroy()
 })
 
-t.test('what a port holds is closed with its owner', async t => {
+t.test("a port's sockets are closed when its owner exits", async t => {
   const port = await start()
   const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0, serves: 'echo' })
   const socket = connect(at)
@@ -361,7 +373,7 @@ t.test('what a port holds is closed with its owner', async t => {
   t.hasStrict(
     await port.ask('listen', { transport: 'TCP', ...at }),
     { ok: true, value: { moved: false } },
-    'the next life binds it again at once'
+    'the next incarnation can bind the same port immediately'
   )
   t.equal(await closed, 'ECONNRESET')
   port.kill()

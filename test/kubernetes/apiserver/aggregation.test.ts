@@ -1,4 +1,4 @@
-// Groups of the API that another server serves: when it counts as available, what discovery says of it, and what reaches it.
+// Tests aggregated API servers: when they count as available, how discovery lists them, and which requests reach them.
 
 import t from 'tap'
 import type { FetchRequest } from '../../../lib/io/sockets/index.js'
@@ -54,7 +54,7 @@ t.teardown(() => cluster.close())
 const condition = async () => (await cluster.get(`${services}/${name}`)).body.status.conditions?.[0]
 const becomes = (reason: string) => cluster.until(reason, async () => (await condition())?.reason === reason)
 
-t.test('an APIService becomes available step by step', async t => {
+t.test('an APIService reports each missing prerequisite until it becomes available', async t => {
   const spec = {
     group,
     version: 'v1alpha1',
@@ -70,7 +70,7 @@ t.test('an APIService becomes available step by step', async t => {
   t.hasStrict(discovered.body.groups.at(0), { name: 'apiregistration.k8s.io' })
   t.ok(
     discovered.body.groups.some((one: { name: string }) => one.name === group),
-    'discovery names it all the same'
+    'discovery lists the group even while it is unavailable'
   )
   const service = (port: number) => ({ metadata: { name: 'api' }, spec: { ports: [{ port, targetPort: 7443 }] } })
   await cluster.post('/api/v1/namespaces/default/services', service(80))
@@ -96,7 +96,7 @@ t.test('an APIService becomes available step by step', async t => {
   t.hasStrict(await condition(), { status: 'True', message: 'all checks passed' })
 })
 
-t.test('a request reaches it, with who asks', async t => {
+t.test("a request is proxied to the aggregated server with the user's identity", async t => {
   asked = []
   const path = `${base}/namespaces/default/flunders?limit=5`
   t.hasStrict(await cluster.get(path), { status: 200, body: { path } })
@@ -104,11 +104,11 @@ t.test('a request reaches it, with who asks', async t => {
   t.hasStrict({ address, port }, { address: '10.1.2.3', port: 7443 })
   t.hasStrict(headers, { 'x-remote-user': 'system:root', 'x-remote-group': ['system:masters', 'system:authenticated'] })
   t.match(trust, { serverName: 'api.default.svc', caPem: /^$/ })
-  t.strictSame((await cluster.get(base)).body.resources[0].verbs, ['get', 'list'], 'a component cannot watch it')
-  t.hasStrict(await cluster.get(`${base}/flunders`, 'nobody/there'), { status: 403 }, 'whoever may not is not sent on')
+  t.strictSame((await cluster.get(base)).body.resources[0].verbs, ['get', 'list'], 'the watch verb is hidden from built-in components')
+  t.hasStrict(await cluster.get(`${base}/flunders`, 'nobody/there'), { status: 403 }, 'an unauthorized request is not proxied')
 })
 
-t.test('its documents are among the others', async t => {
+t.test("an aggregated server's OpenAPI documents are merged with the built-in ones", async t => {
   const index = await cluster.get('/openapi/v3')
   t.equal(index.body.paths[base.slice(1)].serverRelativeURL, `/openapi/v3${base}?hash=ABC`)
   t.ok(index.body.paths['apis/apps/v1'])
@@ -116,32 +116,35 @@ t.test('its documents are among the others', async t => {
   const { paths, definitions } = (await cluster.get('/openapi/v2')).body
   t.hasStrict(paths[`${base}/flunders`].get.responses[200], reference('Flunder'))
   const renamed = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta_v2'
-  t.hasStrict(definitions.Flunder.properties.metadata, reference(renamed).schema, 'what means something else there has a name of its own')
+  t.hasStrict(definitions.Flunder.properties.metadata, reference(renamed).schema, 'a conflicting definition is renamed')
   t.hasStrict(definitions[renamed], { description: 'of old' })
   t.notOk(definitions.Unused)
 })
 
-t.test('what is known here is served here until another server is there', async t => {
+t.test('the built-in metrics API is served while its aggregated server is unavailable', async t => {
   const usage = async () => (await cluster.get('/apis/metrics.k8s.io/v1beta1/nodes')).body.kind
   const at = `${services}/v1beta1.metrics.k8s.io`
-  t.equal((await cluster.get(at)).status, 404, 'whoever installs metrics-server makes it')
+  t.equal((await cluster.get(at)).status, 404, 'the metrics API has no APIService by default')
   t.equal(await usage(), 'NodeMetricsList')
   const service = { name: 'metrics-server', namespace: 'kube-system' }
   const spec = { group: 'metrics.k8s.io', version: 'v1beta1', service, groupPriorityMinimum: 100, versionPriority: 100 }
   const made = { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService', metadata: { name: 'v1beta1.metrics.k8s.io' }, spec }
   t.equal((await cluster.post(services, made)).status, 201)
-  await cluster.until('nobody answers', async () => (await cluster.get(at)).body.status?.conditions?.[0]?.reason === 'ServiceNotFound')
+  await cluster.until(
+    'the APIService is unavailable',
+    async () => (await cluster.get(at)).body.status?.conditions?.[0]?.reason === 'ServiceNotFound'
+  )
   t.equal(await usage(), 'NodeMetricsList')
   await cluster.remove(at)
   t.equal(await usage(), 'NodeMetricsList')
 })
 
-t.test('without its server the group is known, and not served', async t => {
+t.test('a group returns 503 without its Service, and disappears with its APIService', async t => {
   isUp = false
   await cluster.remove('/api/v1/namespaces/default/services/api')
   await becomes('ServiceNotFound')
   t.hasStrict(await cluster.get(`${base}/flunders`), { status: 503, body: { message: 'service unavailable' } })
   await cluster.remove(`${services}/${name}`)
-  await cluster.until('it is gone', async () => (await cluster.get(base)).status === 404)
+  await cluster.until('the group is removed', async () => (await cluster.get(base)).status === 404)
   t.notOk((await cluster.get('/apis')).body.groups.some((one: { name: string }) => one.name === group))
 })

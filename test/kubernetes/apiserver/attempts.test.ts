@@ -1,12 +1,14 @@
-// Attempts: what people, programs and machines try that they may not, and what they are told, as the text attempts.txt has it. Played in their order.
+// Replays the forbidden requests in attempts.txt in order, and compares the responses with those recorded there. The
+// syntax is:
 //
-//     ned: GET /path                       who asks: a user of users.csv below; without a name the administrator
-//     ivy as alice,devs: GET /path         and whom he claims to be, with which groups
-//     $token = POST /path/token {…}        keeps the token of the answer; `$token: GET /path` shows it
-//     'Bearer x': GET /path                shows exactly this
+//     ned: GET /path                       sends as a user from users.csv; the default is the administrator
+//     ivy as alice,devs: GET /path         impersonates a user and groups
+//     $token = POST /path/token {…}        saves the response's token, which `$token: GET /path` then presents
+//     'Bearer x': GET /path                sends exactly this Authorization header
 //
-// `KABUKI_RECORD=1` writes what kabuki says. With the address of a new kube-apiserver, as in `KABUKI_RECORD=https://127.0.0.1:6443`, it writes what that
-// says, which knows the users by `--token-auth-file`: read the difference. Every request goes to the one server, and none of them leads it elsewhere.
+// `KABUKI_RECORD=1` records kabuki's responses. With the address of a fresh kube-apiserver, as in
+// `KABUKI_RECORD=https://127.0.0.1:6443`, it records that server's responses for comparison. That server must load the
+// users with `--token-auth-file`. All requests go to that one server, and none makes it contact another.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
@@ -21,7 +23,7 @@ const record = process.env.KABUKI_RECORD
 const upstream = record?.startsWith('http') ? record : undefined
 const attemptsMin = 100
 
-t.test('what one may not do', { timeout: 120_000 }, async t => {
+t.test('forbidden requests get the responses recorded in attempts.txt', { timeout: 120_000 }, async t => {
   const users = parseTokenFile(readFileSync(`${directory}/users.csv`, 'utf8'))
   const listedTokens = users.ok ? users.tokens : []
   const admissionPlugins = ['OwnerReferencesPermissionEnforcement']
@@ -45,5 +47,5 @@ t.test('what one may not do', { timeout: 120_000 }, async t => {
     if (record === undefined) t.strictSame(lines, expected, line)
   }
   if (record !== undefined) writeFileSync(file, `${said.join('\n')}\n`)
-  t.ok(refused >= attemptsMin, `${refused} are refused`)
+  t.ok(refused >= attemptsMin, `${refused} requests are rejected`)
 })

@@ -1,4 +1,4 @@
-// The audit log: which requests its policy wants, and what is written of them.
+// Tests which requests the audit policy selects, and what the audit log records about them.
 
 import t from 'tap'
 import { legacyLine } from '../../../lib/kubernetes/apiserver/audit/log-outlet.js'
@@ -16,7 +16,7 @@ function policyOf(rules: readonly object[], more = {}): AuditPolicy {
   return read.policy
 }
 
-t.test('a policy that is wrong says where', async t => {
+t.test('an invalid audit policy is reported with the path of the invalid field', async t => {
   for (const [value, fault] of [
     [undefined, 'apiVersion: must be audit.k8s.io/v1'],
     ['text', 'it: must be a map'],
@@ -34,11 +34,11 @@ t.test('a policy that is wrong says where', async t => {
     const read = auditPolicyOf(value)
     const faults = read.ok ? [] : read.faults
     const isThere = faults.some(one => (typeof fault === 'string' ? one === fault : fault.test(one)))
-    t.ok(isThere, `${JSON.stringify(value)}: ${faults}`)
+    t.ok(isThere, `${JSON.stringify(value)} gives the expected error among: ${faults}`)
   }
 })
 
-t.test('the first rule that fits decides', async t => {
+t.test('an audit rule matches by user, group, verb, namespace, resource and URL', async t => {
   const nothing = { group: '', resource: '', subresource: '', namespace: '', name: '' }
   const of = (verb: string, path: string) => {
     const [resource = '', subresource = ''] = path.split('/')
@@ -71,14 +71,14 @@ t.test('the first rule that fits decides', async t => {
   ] as const) {
     const policy = policyOf([{ level: 'Request', ...rule }])
     const { level } = rulingOf(policy, bob, of(verb, path))
-    t.equal(level, fits ? 'Request' : 'None', `${JSON.stringify(rule)} ${verb} ${path}`)
+    t.equal(level, fits ? 'Request' : 'None', `the rule ${JSON.stringify(rule)} gives the expected level for ${verb} ${path}`)
   }
 })
 
 const rotation = { bytesMax: 1, backupsMax: 0, ageMsMax: 0 }
 const delivery = { mode: 'batch', waitingMax: 10_000, batchEventsMax: 10_000, batchWaitMs: 0 } as const
 
-t.test('a request is written down as upstream does', async t => {
+t.test('audit events have the same stages and fields as upstream', async t => {
   const lines: string[] = []
   let isFull = false
   const file = {
@@ -151,12 +151,12 @@ t.test('a request is written down as upstream does', async t => {
 
   isFull = true
   await cluster.get('/version')
-  await cluster.until('a loss that is told', () => cluster.host.logged.some(({ event }) => event === 'audit events lost'))
+  await cluster.until('the lost event is logged', () => cluster.host.logged.some(({ event }) => event === 'audit events lost'))
   t.hasStrict(cluster.host.logged.find(({ event }) => event === 'audit events lost')?.fields, { count: 1, why: 'no space left' })
   t.match((await cluster.get('/metrics')).body, /apiserver_audit_error_total\{plugin="log"\} 1\n/)
 })
 
-t.test('before 1.8 an event was a line of text', async t => {
+t.test('the legacy format writes an event as one line of text', async t => {
   const event = {
     level: 'Metadata',
     auditID: 'a1',
@@ -187,7 +187,7 @@ t.test('before 1.8 an event was a line of text', async t => {
   )
 })
 
-t.test('a webhook gets events in batches, and again if it fails; requests wait if they are to', async t => {
+t.test('the audit webhook receives batches with retries, and blocking-strict mode makes requests wait for it', async t => {
   const posts: any[] = []
   let status = 500
   const sockets = {
@@ -212,8 +212,8 @@ t.test('a webhook gets events in batches, and again if it fails; requests wait i
     const { status } = await overHttps(cluster, { path, body: { metadata: { name }, data: { value } } })
     return status
   }
-  t.equal(await make('a'), 500, 'what cannot be written down does not happen')
-  t.equal(posts.length, 5, 'it was tried five times')
+  t.equal(await make('a'), 500, 'a request that cannot be audited fails')
+  t.equal(posts.length, 5, 'the delivery was attempted five times')
   t.hasStrict(posts[0], { method: 'POST', path: '/events', headers: { authorization: 'Bearer me' }, trust })
   t.hasStrict(posts[0], { kind: 'EventList', apiVersion: 'audit.k8s.io/v1', items: [{ stage: 'RequestReceived', verb: 'create' }] })
   status = 200

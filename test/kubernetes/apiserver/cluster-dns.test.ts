@@ -1,4 +1,4 @@
-// When the built-in DNS server is an endpoint of `kube-dns`, and when it steps aside.
+// Tests when the built-in DNS server is an endpoint of `kube-dns`, and when a user's server replaces it.
 
 import t from 'tap'
 import { planClusterDns, planDnsReadiness } from '../../../lib/kubernetes/apiserver/bootstrap/cluster-dns-plan.js'
@@ -11,28 +11,36 @@ const plan = (service: any, ...slices: any[]) => planClusterDns({ service, endpo
 const own: any = plan(service())[0]?.[2]
 const marked = { annotations: { 'kabuki.dev/dns-replaced': 'true' } }
 
-t.test('the writes for each state', async t => {
+t.test('planClusterDns plans the expected writes for each state of the Service and its slices', async t => {
   const selected = slice('kube-dns-x', { labels: { 'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io' } })
   const local = (manager: string) => service({ internalTrafficPolicy: 'Local' }, setBy(manager, 'internalTrafficPolicy'))
   const selector = { app: 'dns' }
   for (const [title, writes, wanted] of [
-    ['a new cluster', plan(service()), 'POST 10.208.0.5'],
-    ['nothing has changed', plan(service(), own, slice('kube-dns-m1')), ''],
-    ['no Service', plan(undefined), ''],
-    ['data of an earlier release', plan(local('kube-apiserver'), slice('kube-dns')), 'PUT Service, PUT 10.208.0.5'],
-    ['a traffic policy of the user', plan(local('kubectl'), own), ''],
-    ['a selector', plan(service({ selector }), own), 'PUT Service, PUT empty'],
-    ['a selector, and the slice is deleted', plan(service({ selector }, marked), selected), ''],
-    ['a slice of the user', plan(service(), own, slice('mine')), 'PUT Service, PUT empty'],
-    ['an edited slice', plan(service({}, marked), slice('kube-dns', setBy('kubectl', 'endpoints'))), ''],
-    ['a removed selector', plan(service({}, marked), selected), 'PUT Service, POST 10.208.0.5, DELETE kube-dns-x']
+    ['a new cluster gets the built-in slice', plan(service()), 'POST 10.208.0.5'],
+    ['an up-to-date cluster needs no writes', plan(service(), own, slice('kube-dns-m1')), ''],
+    ['nothing is written without the Service', plan(undefined), ''],
+    ['data from an earlier release is migrated', plan(local('kube-apiserver'), slice('kube-dns')), 'PUT Service, PUT 10.208.0.5'],
+    ['a traffic policy set by the user is preserved', plan(local('kubectl'), own), ''],
+    ['a selector empties the built-in slice', plan(service({ selector }), own), 'PUT Service, PUT empty'],
+    ['a deleted built-in slice is not recreated while there is a selector', plan(service({ selector }, marked), selected), ''],
+    ["a user's slice empties the built-in slice", plan(service(), own, slice('mine')), 'PUT Service, PUT empty'],
+    [
+      'a built-in slice that the user edited is left unchanged',
+      plan(service({}, marked), slice('kube-dns', setBy('kubectl', 'endpoints'))),
+      ''
+    ],
+    [
+      'removing the selector restores the built-in server',
+      plan(service({}, marked), selected),
+      'PUT Service, POST 10.208.0.5, DELETE kube-dns-x'
+    ]
   ] as const) {
     const textOf = ({ endpoints }: any): string => (endpoints === undefined ? 'Service' : (endpoints[0]?.addresses[0] ?? 'empty'))
     t.equal(writes.map(([method, path, body]) => `${method} ${body ? textOf(body) : path.split('/').at(-1)}`).join(', '), wanted, title)
   }
 })
 
-t.test('a server is ready while its process has a lease', async t => {
+t.test('a DNS server is ready only while its process has a lease', async t => {
   t.strictSame(planDnsReadiness([own], [server.advertised]), [])
   t.hasStrict(planDnsReadiness([own], ['192.0.2.2'])[0]?.[2], { endpoints: [{ conditions: { ready: false } }] })
 })

@@ -1,6 +1,6 @@
-// Drawer: requests that no person would ask, by the operations that an OpenAPI document names, from a seed.
+// Generates random, often nonsensical requests from a seed, for the operations in an OpenAPI document.
 //
-// Left out are operations that reach out to other servers: nobody knows what answers at an address that was drawn.
+// Operations that contact other servers are excluded, because a random address could belong to anything.
 
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
@@ -28,7 +28,7 @@ export function operationsOf({ paths }: any): Operation[] {
   )
 }
 
-/** As often as they stand here. */
+/** Methods are repeated to weight the random choice. */
 const methods = ['POST', 'POST', 'POST', 'POST', 'PUT', 'PUT', 'PATCH', 'PATCH', 'PATCH', 'PATCH', 'GET', 'DELETE'] as const
 const names = ['a', 'a', 'a', 'a', 'b', 'b', 'web', 'default', 'system:basic-user', 'A_b', '%00', 'a%2Fb']
 const namespaces = ['default', 'default', 'default', 'kube-system', 'none']
@@ -87,7 +87,7 @@ export class Drawer {
     }
   }
 
-  /** It is there now, and shall be asked for again. */
+  /** Records the path of a created object, so that later requests can target it. */
   know(path: string): void {
     this.#known.push(path)
   }
@@ -101,7 +101,7 @@ export class Drawer {
     return template.replace('{namespace}', this.#of(namespaces)).replace(/\{\w+\}/g, () => this.#of(names))
   }
 
-  /** A right one half of the time. */
+  /** Returns a sample object, which is mutated half of the time. */
   #object(apiVersion: string, kind: string, path = ''): unknown {
     const own = bases.filter(base => base.apiVersion === apiVersion && base.kind === kind)
     const base: object = own.length === 0 ? { apiVersion, kind, metadata: {}, spec: {} } : this.#of(own)

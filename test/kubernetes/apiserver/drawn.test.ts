@@ -1,5 +1,6 @@
-// Drawn requests: what no person would ask, by the operations that the server's own OpenAPI names. Each is answered, none with a fault of the
-// server's, and what was stored can be read and written back as it is. `KABUKI_LONG` draws for a minute, `KABUKI_DRAWN_SEED` is where to begin.
+// Fuzzes the apiserver with random requests for the operations in its own OpenAPI document. Every request must get a
+// response that is not an unexpected server error, and every stored object must survive being read and written back.
+// `KABUKI_LONG` runs for a minute, and `KABUKI_DRAWN_SEED` sets the first seed.
 
 import t from 'tap'
 import { isLong } from '../../long.js'
@@ -7,11 +8,11 @@ import { Drawer, type Operation, operationsOf } from './drawer.js'
 import { type Answer, TestCluster } from './fixture-cluster.js'
 
 const firstSeed = Number(process.env.KABUKI_DRAWN_SEED ?? 1)
-const requestsOfSeed = 250 // Then a new server: what was drawn before may have closed the door to everything.
+const requestsOfSeed = 250 // Each seed gets a new server, because earlier requests may have made the server reject everything.
 const seedsUsual = 1
 const longMs = 60_000
 
-/** Those that upstream answers so, too, and what is not built. */
+/** These server errors are expected, because upstream returns them too or the feature is not implemented. */
 const allowed =
   /^Timeout: Too large resource version|^resourceVersion should not be set on objects to be created$|^failed to create typed patch object|is not served by this server|range is full$/
 
@@ -21,7 +22,7 @@ function faultOf({ status, body }: Answer): string | undefined {
   return status < 500 || allowed.test(body.message) ? undefined : 'a fault of the server'
 }
 
-/** What is there can be written back as it is, and does not change by it. */
+/** Checks that an object can be written back unchanged without getting a new resourceVersion. */
 async function writtenBack(cluster: TestCluster, path: string): Promise<string | undefined> {
   const { status, body } = await cluster.get(path)
   if (status !== 200) return undefined
@@ -33,7 +34,7 @@ async function writtenBack(cluster: TestCluster, path: string): Promise<string |
     : `changes by being written back: ${JSON.stringify([body, again.body])}`
 }
 
-t.test('whatever is asked is answered', { timeout: 10 * longMs }, async t => {
+t.test('every random request gets a valid response, and stored objects can be written back', { timeout: 10 * longMs }, async t => {
   const beganMs = performance.now()
   const statuses = new Map<string, number>()
   let operations: Operation[] | undefined
@@ -62,5 +63,5 @@ t.test('whatever is asked is answered', { timeout: 10 * longMs }, async t => {
     cluster.close()
   }
   t.comment(Object.fromEntries([...statuses].sort()))
-  t.ok((statuses.get('POST 201') ?? 0) > 20, 'and some of it is done')
+  t.ok((statuses.get('POST 201') ?? 0) > 20, 'some of the random requests create objects')
 })

@@ -1,4 +1,4 @@
-// Rules of the API: whom they match, when they fire, and each effect as a client sees it, over HTTPS and by message.
+// Tests API fault rules: which requests they match, when they fire, and how each effect appears to HTTPS and actor clients.
 
 import { once } from 'node:events'
 import { connect } from 'node:http2'
@@ -11,18 +11,20 @@ import { overHttps } from './fixture-https.js'
 
 const cluster = await TestCluster.start({ listen: true })
 cluster.startServer(1)
-await cluster.until('both are ready', () => ['control-0', 'control-1'].every(name => cluster.facts(`${name}/apiserver`).complete === true))
+await cluster.until('both servers are ready', () =>
+  ['control-0', 'control-1'].every(name => cluster.facts(`${name}/apiserver`).complete === true)
+)
 const counter = new RuleCounter({ countsMissed: true })
 cluster.host.start(ruleCounterAddress, counter.actor)
 t.teardown(() => cluster.close())
 
 const path = '/api/v1/namespaces/default/configmaps'
 const admin = 'kubernetes-admin'
-const component = 'control-9/apiserver' // It may do everything.
+const component = 'control-9/apiserver' // This component has all permissions.
 let made = 0
 let ruleId = ''
 
-/** Some of these waits take a second, which the fixture would spend spinning. */
+/** Sleeps between polls, because some waits take a second and the fixture's `until` would busy-wait. */
 const until = (what: string, holds: () => boolean): Promise<void> => cluster.until(what, () => holds() || sleep(10, false))
 
 async function tell(type: string, body: object): Promise<void> {
@@ -39,7 +41,7 @@ const held = (count: number): Promise<void> => until(`${count} held`, () => coun
 const create = (name: string) => overHttps(cluster, { path, body: { metadata: { name } } })
 const store = (name: string) => cluster.post(path, { metadata: { name } })
 const isStored = async (name: string): Promise<boolean> => (await cluster.get(`${path}/${name}`)).status === 200
-/** The server hears of it with the next turn of their callers. */
+/** Closes the watches. The extra requests give their callers a turn, in which they notify the server. */
 async function close(...watchings: Watching[]): Promise<void> {
   for (const one of watchings) one.close()
   for (const from of [component, 'root/test']) await cluster.get('/version', from)
@@ -48,7 +50,7 @@ const fail = (code: number) => ({ is: 'fail', code }) as const
 
 t.afterEach(() => enforce())
 
-t.test('a refusal has upstream’s Status, and stores nothing', async t => {
+t.test("an injected failure returns upstream's Status and stores nothing", async t => {
   const denied = `configmaps is forbidden: User "${admin}" cannot create resource "configmaps" in API group "" in the namespace "default"`
   for (const [code, body] of [
     [403, { reason: 'Forbidden', message: denied }],
@@ -60,16 +62,16 @@ t.test('a refusal has upstream’s Status, and stores nothing', async t => {
   ] as const) {
     await enforce({ user: admin, effect: fail(code) })
     t.hasStrict(await create('refused'), { status: code, body })
-    t.equal((await overHttps(cluster, { path })).status, code === 409 ? 200 : code, 'a read has no conflict')
+    t.equal((await overHttps(cluster, { path })).status, code === 409 ? 200 : code, 'a read fails too, except with 409')
   }
   t.equal(await isStored('refused'), false)
   await enforce({ effect: { is: 'fail', code: 429, retryAfterSeconds: 7 } })
   t.hasStrict(await cluster.get(path, component), { status: 429, body: { details: { retryAfterSeconds: 7 } } })
   const watching = cluster.watch(`${path}?watch=true`, { from: component })
-  await until('the watch is refused', () => watching.refused?.status === 429)
+  await until('the watch is rejected', () => watching.refused?.status === 429)
 })
 
-t.test('a rule matches all that it names', async t => {
+t.test('a rule matches only requests that satisfy all its conditions', async t => {
   const deployment = '/apis/apps/v1/namespaces/shop/deployments/web'
   const table: readonly [Omit<ApiRule, 'id' | 'effect'>, string, boolean][] = [
     [{}, path, true],
@@ -103,20 +105,28 @@ t.test('a rule matches all that it names', async t => {
   ]
   for (const [rule, asked, isHit] of table) {
     await enforce({ ...rule, effect: fail(500) })
-    t.equal((await cluster.get(asked, component)).status === 500, isHit, `${JSON.stringify(rule)} ${asked}`)
+    t.equal(
+      (await cluster.get(asked, component)).status === 500,
+      isHit,
+      `the rule ${JSON.stringify(rule)} matches ${asked} only if expected`
+    )
   }
   await enforce({ name: 'named', effect: fail(500) })
-  t.strictSame([(await create('named')).status, (await create('unnamed')).status], [500, 201], 'the name in a body')
+  t.strictSame(
+    [(await create('named')).status, (await create('unnamed')).status],
+    [500, 201],
+    'a rule matches the name in the body of a create'
+  )
   await enforce({ name: 'web-?????', effect: fail(500) })
   const generate = async (generateName: string) => (await overHttps(cluster, { path, body: { metadata: { generateName } } })).status
-  t.strictSame([await generate('web-'), await generate('web-a-')], [500, 201], 'a name that is yet to be generated')
+  t.strictSame([await generate('web-'), await generate('web-a-')], [500, 201], 'a rule matches a name that is yet to be generated')
   await enforce({ effect: fail(500) })
-  t.equal((await cluster.get(path)).status, 200, 'tools are spared')
-  t.equal((await cluster.get(path, 'worker-1/stranger')).status, 403, 'authorization comes first')
+  t.equal((await cluster.get(path)).status, 200, "kabuki's own tools are not affected")
+  t.equal((await cluster.get(path, 'worker-1/stranger')).status, 403, 'authorization runs before fault rules')
   t.strictSame(counter.counts, { [ruleId]: { hits: 0, held: 0 } })
 })
 
-t.test('requests are counted across servers', async t => {
+t.test('nth, times and share count requests across all servers', async t => {
   const statuses = async (...rules: Omit<ApiRule, 'id'>[]): Promise<string> => {
     await enforce(...rules)
     let all = ''
@@ -138,7 +148,7 @@ t.test('requests are counted across servers', async t => {
   t.not(await statuses({ share: 0.5, seed: 2, effect }), drawn)
 })
 
-t.test('a write is stored, and its answer lost', async t => {
+t.test('a write is stored even though its response is lost', async t => {
   await enforce({ effect: { is: 'lose', by: 'timeout' } })
   t.hasStrict(await create('lost-1'), { status: 504, body: { reason: 'Timeout' } })
   await enforce({ effect: { is: 'lose', by: 'reset' } })
@@ -173,7 +183,7 @@ for (const [effect, status, isKept] of [
   [{ is: 'wait', at: 'before' }, 200, false],
   [{ is: 'wait', at: 'after' }, 200, true]
 ] as const)
-  t.test(`only writes that change something count: ${JSON.stringify(effect)}`, async t => {
+  t.test(`a rule with \`changes\` counts only writes that change something: ${JSON.stringify(effect)}`, async t => {
     const name = `changing-${made}`
     const put = (value: string, more = {}, query = '') =>
       cluster.put(`${path}/${name}${query}`, { metadata: { name, ...more }, data: { value } }, component)
@@ -196,7 +206,7 @@ for (const [effect, status, isKept] of [
     t.strictSame([await stored(), counter.counts[ruleId]?.hits], [status === 500 ? 'a' : 'b', 1])
   })
 
-t.test('a late request is served', async t => {
+t.test('a delayed request succeeds after the delay', async t => {
   await enforce({ effect: { is: 'wait', at: 'before', delayMs: 50 } })
   const beganMs = performance.now()
   t.equal((await create('delayed')).status, 201)
@@ -220,9 +230,9 @@ t.test('a stale list is the snapshot of an older revision', async t => {
   await enforce({ effect: { is: 'stale', revision: Number(before.metadata.resourceVersion) } })
   t.strictSame((await overHttps(cluster, { path: `${path}?resourceVersion=0` })).body, before)
   await overHttps(cluster, { path: '/api/v1/namespaces?resourceVersion=0' })
-  t.equal(counter.counts[ruleId]?.hits, 1, 'a list that is the same now is no hit')
+  t.equal(counter.counts[ruleId]?.hits, 1, 'a list that has not changed since the revision is not counted')
   const watching = cluster.watch(`${path}?watch=true&resourceVersion=${before.metadata.resourceVersion}`)
-  await until('the rest', () => watching.events.length === 3)
+  await until('the watch delivers the missing changes', () => watching.events.length === 3)
   t.strictSame(watching.types, ['DELETED stale-gone', 'MODIFIED stale-changed', 'ADDED stale-new'])
   await close(watching)
 })
@@ -234,17 +244,17 @@ async function watchFromNow(from = component, more = ''): Promise<Watching> {
   return watching
 }
 
-t.test('watches are held back, and then miss nothing', async t => {
+t.test('a held watch delivers all its events after release', async t => {
   const [early, spared] = [await watchFromNow(), await watchFromNow('root/test')]
   await enforce({ resource: 'configmaps', effect: { is: 'watch', how: 'hold' } })
   const later = await watchFromNow()
   await held(2)
   for (const name of ['w1', 'w2']) await store(name)
-  await until('others are told', () => spared.events.length === 2)
+  await until('the unaffected watch receives the events', () => spared.events.length === 2)
   t.strictSame([early.types, later.types], [[], []])
   await tell('release', {})
   await store('w3')
-  await until('all are told', () => early.events.length + later.events.length === 6)
+  await until('the released watches receive all events', () => early.events.length + later.events.length === 6)
   for (const one of [early, later]) t.strictSame([one.types, one.ended], [['ADDED w1', 'ADDED w2', 'ADDED w3'], undefined])
   await close(early, later, spared)
 })
@@ -255,13 +265,13 @@ t.test('a watch is held until the last rule that holds it ends', async t => {
   const apiservers = ['control-0/apiserver']
   await tell('enforce', { rules: [short], apiservers })
   await tell('enforce', { rules: [short, long], apiservers })
-  await until('both hold it', () => counter.counts.short?.held === 1 && counter.counts.long?.held === 1)
+  await until('both rules hold the watch', () => counter.counts.short?.held === 1 && counter.counts.long?.held === 1)
   await store('stacked-1')
   await tell('enforce', { rules: [long], apiservers })
   await store('stacked-2')
   t.strictSame(watching.types, [])
   await enforce()
-  await until('it is told', () => watching.events.length === 2)
+  await until('the watch receives the events', () => watching.events.length === 2)
   t.strictSame([watching.types, watching.ended], [['ADDED stacked-1', 'ADDED stacked-2'], undefined])
   await close(watching)
 })
@@ -278,7 +288,7 @@ t.test('a rule that makes a request wait does not hide it from later rules', asy
   }
 })
 
-t.test('a watch that holds back too much ends behind what it has', async t => {
+t.test('a held watch that exceeds its buffer delivers the buffered events and then ends', async t => {
   const watching = await watchFromNow()
   await enforce({ effect: { is: 'watch', how: 'hold' } })
   await held(1)
@@ -286,23 +296,23 @@ t.test('a watch that holds back too much ends behind what it has', async t => {
   for (const name of names) await cluster.post(path, { metadata: { name }, data: { large: 'x'.repeat(1_000_000) } })
   for (const name of names) await cluster.remove(`${path}/${name}`)
   await tell('release', {})
-  await until('it ends', () => watching.ended !== undefined)
+  await until('the watch ends', () => watching.ended !== undefined)
   t.strictSame([watching.types, watching.ended], [names.slice(0, 17).map(name => `ADDED ${name}`), 'end'])
 })
 
-t.test('a late watch keeps its order, and its end comes last', async t => {
+t.test('a delayed watch delivers its events in order before it ends', async t => {
   await enforce({ effect: { is: 'watch', how: 'hold', delayMs: 50 } })
   const watching = await watchFromNow(component, '&timeoutSeconds=1&allowWatchBookmarks=true')
   const beganMs = performance.now()
   await store('late-1')
-  await until('it comes', () => watching.events.length > 0)
+  await until('the event arrives', () => watching.events.length > 0)
   t.ok(performance.now() - beganMs >= 50)
   await held(0)
-  await until('it ends', () => watching.ended !== undefined)
+  await until('the watch ends', () => watching.ended !== undefined)
   t.strictSame([watching.types, watching.ended], [['ADDED late-1', 'BOOKMARK'], 'end'])
 })
 
-t.test('a silent watch says nothing, and ends when it is healed', async t => {
+t.test('a silenced watch delivers nothing, and ends when the fault is healed', async t => {
   const [watching, leaving] = [await watchFromNow(), await watchFromNow()]
   await enforce({ effect: { is: 'watch', how: 'silence' } })
   await held(2)
@@ -310,11 +320,11 @@ t.test('a silent watch says nothing, and ends when it is healed', async t => {
   await close(leaving)
   await held(1)
   await enforce()
-  await until('it ends', () => watching.ended !== undefined)
+  await until('the watch ends', () => watching.ended !== undefined)
   t.strictSame([watching.types, watching.ended], [[], 'end'])
 })
 
-t.test('a gap ends in 410, and counts the watches that missed something', async t => {
+t.test('a watch gap ends with 410, and the rule counts the watches that missed events', async t => {
   const [watching, idle] = [
     await watchFromNow(),
     await watchFromNow(component, '&fieldSelector=metadata.name=none&allowWatchBookmarks=true')
@@ -326,7 +336,7 @@ t.test('a gap ends in 410, and counts the watches that missed something', async 
   await cluster.get(path)
   t.strictSame(counter.counts[ruleId], { hits: 2, held: 2, missed: 1 })
   await enforce()
-  await until('they end', () => watching.ended !== undefined && idle.ended !== undefined)
+  await until('both watches end', () => watching.ended !== undefined && idle.ended !== undefined)
   t.strictSame([watching.events.map(({ type, object }) => [type, object.code]), watching.ended], [[['ERROR', 410]], 'end'])
 })
 
@@ -337,7 +347,7 @@ t.test('only watches from before a revision expire', async t => {
   const from = (version: number | string) => cluster.watch(`${path}?watch=true&resourceVersion=${version}`, { from: component })
   const [again, spared] = [from(before - 1), [from(before), from(0), from('')]]
   await store('heard')
-  await until('the others go on', () => spared.every(({ types }) => types.includes('ADDED heard')))
+  await until('the newer watches receive the event', () => spared.every(({ types }) => types.includes('ADDED heard')))
   for (const one of [old, again]) t.strictSame([one.events.at(-1)?.object.code, one.ended], [410, 'end'])
   await close(...spared)
 })
@@ -347,7 +357,7 @@ for (const [how, ended, codes, resetCode] of [
   ['reset', 'failed: down', [], 2],
   ['expire', 'end', [410], 0]
 ] as const)
-  t.test(`--watch ${how} hits a watch that is open and one that comes`, async t => {
+  t.test(`--watch ${how} affects both open and new watches`, async t => {
     const { caPem, admin } = cluster.pki as NonNullable<typeof cluster.pki>
     const session = connect(`https://127.0.0.1:${cluster.port}`, { ca: caPem, cert: admin.certPem, key: admin.keyPem })
     t.teardown(() => session.destroy())
@@ -360,10 +370,10 @@ for (const [how, ended, codes, resetCode] of [
     await closed
     t.strictSame([text === '' ? [] : [JSON.parse(text).object.code], stream.rstCode], [codes, resetCode])
     const later = await watchFromNow()
-    await until('it ends', () => later.ended !== undefined)
+    await until('the new watch ends', () => later.ended !== undefined)
     t.strictSame([later.events.map(({ object }) => object.code), later.ended], [codes, ended])
     const third = await watchFromNow()
     await store(`after-${how}`)
-    await until('the rule is spent', () => third.events.length === 1)
+    await until('a watch works once the rule is used up', () => third.events.length === 1)
     await close(third)
   })

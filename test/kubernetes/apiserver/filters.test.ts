@@ -1,4 +1,4 @@
-// The chain of filters: what a new filter sees and can do, however the request came; and authorizers that have to wait.
+// Tests what a new filter in the chain can see and do on each transport, and tests asynchronous authorizers.
 
 import t from 'tap'
 import { filters } from '../../../lib/kubernetes/apiserver/filters/chain.js'
@@ -33,11 +33,11 @@ for (const [by, user, post] of [
   ['message', 'system:root', (body: object) => cluster.post(path, body)]
 ] as const)
   for (const hook of ['before', 'after'] as const)
-    t.test(`a filter holds and refuses a request by ${by} ${hook} it is served`, async t => {
+    t.test(`a filter can hold and reject a request sent by ${by}, ${hook} it is served`, async t => {
       const name = `${by}-${hook}`
       ;[faulty, isHeld, seen.length] = [hook, true, 0]
       const answer = post({ metadata: { name } })
-      await cluster.until('it is held', () => seen.at(-1)?.startsWith(hook) === true)
+      await cluster.until('the request is held', () => seen.at(-1)?.startsWith(hook) === true)
       await cluster.settle()
       t.equal(seen.at(-1), `${hook} ${user} create configmaps/ answer`)
       isHeld = false
@@ -47,10 +47,10 @@ for (const [by, user, post] of [
       t.equal((await cluster.get(`${path}/${name}`)).status, hook === 'after' ? 200 : 404)
     })
 
-t.test('a filter sees and refuses watches, logs and connections', async t => {
+t.test('a filter can see and reject watch, log and exec requests', async t => {
   ;[faulty, seen.length] = ['before', 0]
   const watching = cluster.watch(`${path}?watch=true&fieldSelector=metadata.name=a`)
-  await cluster.until('it is refused', () => watching.refused !== undefined)
+  await cluster.until('the watch is rejected', () => watching.refused !== undefined)
   t.equal(watching.refused?.status, 503)
   for (const rest of ['configmaps?watch=true', 'pods/a/log', 'pods/a/exec'])
     t.equal((await overHttps(cluster, { path: `/api/v1/namespaces/default/${rest}` })).status, 503)
@@ -66,7 +66,7 @@ t.test('a filter sees and refuses watches, logs and connections', async t => {
   )
 })
 
-t.test('the expressions of a policy get the answers of an authorizer that waits, each asked once', async t => {
+t.test('policy expressions can use an asynchronous authorizer, which is called once per check', async t => {
   const asked: string[] = []
   function* verdict(verb: string): Flow<object> {
     asked.push(verb)
@@ -90,8 +90,8 @@ t.test('the expressions of a policy get the answers of an authorizer that waits,
     metadata,
     spec: { policyName: 'slow', validationActions: ['Deny'] }
   })
-  await cluster.get(path) // The cache has them now.
-  // Without an opinion the next authorizer is asked, which lets an administrator do everything.
+  await cluster.get(path) // This consistent read ensures that the cache has the policy and its binding.
+  // After "no opinion" the next authorizer decides, and it allows the administrator everything.
   for (const [name, status, questions] of [
     ['yes', 201, ['yes']],
     ['no', 422, ['yes', 'no']],

@@ -1,4 +1,4 @@
-// An apiserver for tests, on stores in memory, spoken to by message as some user or over HTTPS.
+// Runs an apiserver on in-memory stores for tests. Tests reach it by actor message, as any user, or over HTTPS.
 
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -29,7 +29,7 @@ import type { StoreRef } from '../../../lib/store/storage/index.js'
 import { TestHost } from './fixture-host.js'
 import { MemoryStore, memberActor } from './fixture-store.js'
 
-/** Why tests of the real kubectl are skipped here. */
+/** The reason to skip tests that need the real kubectl, or false if it is available. */
 export const noKubectl = process.platform !== 'linux' || process.arch !== 'x64' ? 'its executable is for Linux on x86-64' : false
 
 export interface Answer {
@@ -37,7 +37,7 @@ export interface Answer {
   readonly body: any
 }
 
-/** Lines of a watch as they come. */
+/** Collects the events of a watch as they arrive. */
 export class Watching {
   readonly events: { type: string; object: any }[] = []
   ended: string | undefined
@@ -108,7 +108,7 @@ export class TestCluster {
   pki: Pki | undefined
   readonly #given: Pick<ApiserverArgs, 'listedTokens' | 'settings' | 'gates' | 'admissionPlugins' | 'ranges' | 'limits'>
   port = 0
-  /** The apiservers as they are inside: for what nobody can ask for from without. */
+  /** The apiserver instances, for tests of internal state that the API does not expose. */
   readonly servers: ApiServer[] = []
   readonly #callers = new Set<string>()
 
@@ -186,16 +186,17 @@ export class TestCluster {
     return path
   }
 
-  /** What the real kubectl says, on both of its outputs. */
+  /** Runs the real kubectl and returns its standard output and standard error. */
   kubectl(args: readonly string[], { cwd, input = '' }: { readonly cwd?: string; readonly input?: string } = {}): Promise<string> {
-    const env = { HOME: this.directory, GOGC: 'off' } // It ends before its garbage is worth a third of its processor time.
+    // Garbage collection would take a third of the CPU time of this short-lived process.
+    const env = { HOME: this.directory, GOGC: 'off' }
     return new Promise(resolve => {
       const words = [`--kubeconfig=${this.kubeconfig()}`, ...args]
       execFile(kubectlPath(), words, { cwd, env }, (_error, out, err) => resolve(out + err)).stdin?.end(input)
     })
   }
 
-  /** By message, as the actor of that address. */
+  /** Sends a request by message, as the actor with the address `from`. */
   request(request: Omit<ApiRequest, 'body'> & { body?: unknown }, from = 'root/test', server = 0, parse = JSON.parse): Promise<Answer> {
     const { body, ...rest } = request
     const bytes = body === undefined ? {} : { body: Buffer.from(typeof body === 'string' ? body : JSON.stringify(body)) }
@@ -223,11 +224,11 @@ export class TestCluster {
     return watching
   }
 
-  /** So that pods can be made in `default`: accounts are made by a controller, of which there is none here. */
+  /** Creates the service account that pods in `default` need. A controller normally does this, but none runs here. */
   async admitPods(): Promise<void> {
     const account = { metadata: { name: 'default' } }
     await this.until(
-      'an account for pods',
+      'the default service account is created',
       async () => (await this.post('/api/v1/namespaces/default/serviceaccounts', account)).status === 201
     )
   }
@@ -240,7 +241,7 @@ export class TestCluster {
     }
   }
 
-  /** After every turn that is due. */
+  /** Waits for pending actor turns to run. */
   async settle(): Promise<void> {
     for (let turn = 0; turn < 20; turn++) await new Promise(resolve => setImmediate(resolve))
   }

@@ -1,4 +1,5 @@
-// Examples: an object of any kind with all its fields, made by its schema; lists have one or two items, and no value is a zero value.
+// Generates an example object of any kind from its schema, with every field set. Lists have one or two items, and no
+// value is a zero value.
 
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
 import { integerBelow, type Random } from '../../../lib/runtime/std/index.js'
@@ -12,7 +13,7 @@ const formats: Readonly<Record<string, readonly string[]>> = {
   byte: ['AQID', 'eA==']
 }
 
-/** Fields of a custom kind's schema that hold a schema or something else, which their own schemas do not tell. */
+/** Values for the fields of a CRD schema that have union types, which their own schemas do not describe. */
 const eithers: Readonly<Record<string, readonly unknown[]>> = {
   additionalItems: [true, { type: 'string' }],
   additionalProperties: [true, { type: 'string' }],
@@ -33,7 +34,7 @@ export class Examples {
     return { ...(this.#value({ ref: model }, 0) as object), apiVersion, kind }
   }
 
-  /** Undefined: it would be nested too deeply. */
+  /** Returns undefined if the value would be nested too deeply. */
   #value(given: Schema, depth: number): unknown {
     const schema = given.ref === undefined ? given : (this.#models[given.ref] as Schema)
     if (depth > depthMax) return undefined
@@ -66,7 +67,7 @@ export class Examples {
       properties === undefined && additionalProperties !== undefined
         ? ['b', 'a', 'example.com/c'].map(key => [key, additionalProperties] as const)
         : Object.entries(properties ?? {})
-    // Objects within objects do not say what they are.
+    // Embedded objects omit apiVersion and kind.
     const isObject = properties?.metadata !== undefined
     const ofSchema = properties?.['x-kubernetes-int-or-string'] !== undefined
     const entries = named

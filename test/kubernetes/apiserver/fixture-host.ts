@@ -1,4 +1,4 @@
-// A host for tests: one Dispatcher on this thread in real time, with ports.
+// A host for tests, which runs one `Dispatcher` and its ports on this thread in real time.
 
 import { type AnyActor, Dispatcher, type Envelope, type PortFactory, type Shell } from '../../../lib/runtime/actor/index.js'
 import { type Random, seededRandom } from '../../../lib/runtime/std/index.js'
@@ -22,7 +22,7 @@ export class TestHost implements Shell {
   clusterMs(): number {
     return Date.now() + this.#aheadMs
   }
-  /** Moves the cluster's clock on. */
+  /** Advances the cluster's clock. */
   advance(ms: number): void {
     this.#aheadMs += ms
     this.posted()

@@ -1,4 +1,4 @@
-// One request over HTTPS to an apiserver for tests, as its administrator or as whoever its fields say.
+// Sends one HTTPS request to a test apiserver, as the administrator or with the given credentials.
 
 import { request } from 'node:https'
 import { text } from 'node:stream/consumers'
@@ -8,7 +8,7 @@ interface Asked {
   readonly path: string
   readonly body?: object
   readonly headers?: Readonly<Record<string, string>>
-  /** Default: the administrator's. Null: none is shown. */
+  /** The client certificate, which defaults to the administrator's. Null presents no certificate. */
   readonly client?: { readonly certPem: string; readonly keyPem: string } | null
 }
 

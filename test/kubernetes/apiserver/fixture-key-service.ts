@@ -1,4 +1,5 @@
-// A key management service for tests: a plugin as a kube-apiserver asks it, on a Unix socket. It hides keys by turning their bits, each key of its own way.
+// A fake KMS plugin for tests, which serves kube-apiserver's protocol on a Unix socket. It "encrypts" data by XORing it
+// with the key id.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Http2Server, type ServerHttp2Session } from 'node:http2'

@@ -1,4 +1,4 @@
-// Play: sends the lines of attempts.txt and versions.txt to one server, each as the user that it names.
+// Sends the request lines of attempts.txt and versions.txt to one server, each as the user that the line names.
 
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { text } from 'node:stream/consumers'
@@ -8,7 +8,7 @@ import { asked } from './told.js'
 const form = /^(?:(\$\w+) = )?(?:('[^']*'|[$\w-]+)(?: as ([^:]*(?::[^: ]+)*))?: )?([A-Z]+ .*)$/
 
 export class Play {
-  /** The Warning header of the last answer. */
+  /** The Warning header of the last response. */
   warning: string | undefined
   readonly #url: string
   readonly #tokens = new Map<string, string>()
@@ -22,7 +22,7 @@ export class Play {
     this.#session?.destroy()
   }
 
-  /** Upstream lets those go who show a bad token. */
+  /** Reconnects if necessary, because upstream closes the connection of a client that presents an invalid token. */
   #connected(): ClientHttp2Session {
     if (this.#session !== undefined) return this.#session
     const session = connect(this.#url, { rejectUnauthorized: false })
@@ -63,7 +63,7 @@ export class Play {
   }
 }
 
-/** `alice,devs`; `,devs`: a group, and no user; `alice;uid=1;scopes=all`. */
+/** Parses `alice,devs` (a user and a group), `,devs` (a group only) or `alice;uid=1;scopes=all` (a uid and extra values). */
 function claims(claimed: string | undefined): Record<string, string> {
   if (claimed === undefined) return {}
   const [names = '', ...more] = claimed.split(';')

@@ -1,4 +1,4 @@
-// Serves the API on stores in memory until it is ended: for looking at it by hand.
+// Serves the API on in-memory stores until it is interrupted, for manual testing. Usage:
 // node dist/test/kubernetes/apiserver/fixture-serve.js [port]
 
 import { TestCluster } from './fixture-cluster.js'

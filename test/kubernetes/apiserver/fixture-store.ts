@@ -1,4 +1,4 @@
-// A store for tests: one Mvcc in memory, shared by any number of member actors. A member may die; what it held stays.
+// An in-memory store for tests. Any number of member actors share one `Mvcc`, so the data survives when a member dies.
 
 import { type Actor, refuse, type Sink, sleep } from '../../../lib/runtime/actor/index.js'
 import { unpacked } from '../../../lib/runtime/std/index.js'
@@ -15,7 +15,7 @@ import type {
 
 export class MemoryStore {
   readonly mvcc = new Mvcc()
-  /** Whoever shall do something before or instead of the next transactions. */
+  /** A hook that runs before each transaction. It can make the member hang after it applies the transaction. */
   onTxn: ((txn: StoreTxn) => 'hang after' | undefined) | undefined
   txns = 0
 }

@@ -1,4 +1,5 @@
-// Priority and fairness: which level a request is of, how many seats it has, who is served next, and what becomes of those for whom there is no room.
+// Tests API Priority and Fairness: how requests are classified, how seats are divided, which request runs next, and
+// what happens under overload.
 
 import t from 'tap'
 import type { FetchRequest } from '../../../lib/io/sockets/index.js'
@@ -18,7 +19,7 @@ import { TestCluster } from './fixture-cluster.js'
 const levels = priorityLevels as readonly PriorityLevelConfiguration[]
 const names = levels.map(({ metadata }) => metadata.name ?? '')
 
-t.test('schemas', async t => {
+t.test('each request matches the expected default FlowSchema', async t => {
   const schemas = inOrder(flowSchemas('') as readonly FlowSchema[])
   const none = { group: '', resource: '', subresource: '', namespace: '', name: '' }
   const lease = { ...none, group: 'coordination.k8s.io', resource: 'leases', namespace: 'kube-system', verb: 'update' }
@@ -39,11 +40,15 @@ t.test('schemas', async t => {
   ]
   for (const [expected, name, groups, attributes] of cases) {
     const found = schemas.find(schema => matches(schema, { name, groups: groups.split(' ') }, attributes)) ?? schemas.at(-1)
-    t.equal(found?.metadata.name, expected, `${name} ${attributes.verb} ${attributes.path ?? attributes.resource}`)
+    t.equal(
+      found?.metadata.name,
+      expected,
+      `${name} ${attributes.verb} ${attributes.path ?? attributes.resource} matches the expected schema`
+    )
   }
 })
 
-t.test('seats', async t => {
+t.test('seats are divided among priority levels by their shares and their demand', async t => {
   const shares = sharesOf(levels)
   const seats = (peaks: Readonly<Record<string, number>>) => {
     const peakOf = (index: number): number => peaks[names[index] ?? ''] ?? 0
@@ -61,14 +66,14 @@ t.test('seats', async t => {
     'workload-low': 245
   })
   const busy = seats({ 'global-default': 400 })
-  t.ok((busy['global-default'] ?? 0) > 300, 'who needs more borrows what others do not need')
-  t.ok((busy['leader-election'] ?? 0) >= 25, 'but what they do not lend')
+  t.ok((busy['global-default'] ?? 0) > 300, 'a busy level borrows unused seats')
+  t.ok((busy['leader-election'] ?? 0) >= 25, 'a level keeps the seats that it does not lend')
   const all = seats(Object.fromEntries(names.map(name => [name, name === 'exempt' ? 0 : 1000])))
-  t.hasStrict(all, { 'catch-all': 13, 'global-default': 49, 'workload-low': 245 }, 'when all need more nobody borrows')
-  t.hasStrict(seats({ exempt: 600, 'workload-low': 1000 }), { exempt: 600, 'workload-low': 24 }, 'what is exempt comes first')
+  t.hasStrict(all, { 'catch-all': 13, 'global-default': 49, 'workload-low': 245 }, 'no level borrows when all are busy')
+  t.hasStrict(seats({ exempt: 600, 'workload-low': 1000 }), { exempt: 600, 'workload-low': 24 }, 'exempt requests take precedence')
 })
 
-t.test('who is served next', async t => {
+t.test('a priority level dispatches queued requests fairly', async t => {
   let nowMs = 0
   const clock = {
     get nowMs() {
@@ -77,7 +82,7 @@ t.test('who is served next', async t => {
   }
   const entrant = (flow: string, seats = 1): Entrant => ({ flow, seats, state: 'new' })
   const queuing = { queues: 64, handSize: 6, queueLengthLimit: 50 }
-  t.test('a client that asks for much does not hold up another', async t => {
+  t.test('a client with many requests does not starve another', async t => {
     const level = new Level(clock, 4, queuing)
     const noisy = Array.from({ length: 250 }, () => entrant('noisy'))
     const isIn = noisy.map(one => level.arrive(one))
@@ -90,21 +95,21 @@ t.test('who is served next', async t => {
       nowMs += 3
       level.leave(noisy.find(({ state }) => state === 'served') as Entrant)
     }
-    t.ok(turns <= 7, `after ${turns} others, of 250`)
+    t.ok(turns <= 7, `the quiet client is served after ${turns} of the 250 other requests`)
   })
-  t.test('queues are full at last, and what leaves makes room', async t => {
+  t.test('a full queue rejects requests, and a cancelled request leaves the queue', async t => {
     const level = new Level(clock, 1, { queues: 1, handSize: 1, queueLengthLimit: 2 })
     const all = Array.from({ length: 4 }, () => entrant('a'))
     t.strictSame(
       all.map(one => level.arrive(one)),
       [true, true, true, false]
     )
-    level.leave(all[1] as Entrant) // Its client gave up.
+    level.leave(all[1] as Entrant) // This request's client has disconnected.
     t.strictSame(level.leave(all[0] as Entrant), [all[2]])
     t.strictSame(level.leave(all[2] as Entrant), [])
     t.ok(level.isIdle)
   })
-  t.test('what is wide waits for all its seats, and is not passed by', async t => {
+  t.test('a wide request waits for all its seats and is not overtaken', async t => {
     const level = new Level(clock, 4, { queues: 1, handSize: 1, queueLengthLimit: 9 })
     const [first, wide, last] = [entrant('a', 2), entrant('a', 4), entrant('a')]
     for (const one of [first, wide, last]) level.arrive(one)
@@ -116,9 +121,9 @@ t.test('who is served next', async t => {
     const huge = entrant('a', 10)
     level.leave(last)
     level.arrive(huge)
-    t.equal(huge.state, 'served', 'alone it may have more than there are')
+    t.equal(huge.state, 'served', 'a request that is wider than the level runs when the level is idle')
   })
-  t.test('without queues what finds no seat is refused', async t => {
+  t.test('without queues, a request that finds no seat is rejected', async t => {
     const level = new Level(clock, 1)
     t.strictSame([level.arrive(entrant('a')), level.arrive(entrant('b'))], [true, false])
   })
@@ -127,7 +132,7 @@ t.test('who is served next', async t => {
   t.ok(hand.every(index => index >= 0 && index < 128))
 })
 
-t.test('the more are refused, the later they shall come again', async t => {
+t.test('Retry-After grows while many requests are rejected, and shrinks afterwards', async t => {
   const retry = new RetryAfter()
   const told = Array.from({ length: 12 }, (_, second) => Array.from({ length: 40 }, () => retry.refuse(second * 1000)).at(-1) ?? 0)
   t.equal(told[0], 1)
@@ -136,7 +141,7 @@ t.test('the more are refused, the later they shall come again', async t => {
   t.equal(retry.refuse(300_000), 1)
 })
 
-t.test('requests wait and are refused by what the objects say', async t => {
+t.test('requests are queued and rejected according to FlowSchema and PriorityLevelConfiguration objects', async t => {
   let isHeld = true
   function* fetch({ body }: FetchRequest): Flow<object> {
     while (isHeld) yield* sleep('real', 5)
@@ -164,7 +169,7 @@ t.test('requests wait and are refused by what the objects say', async t => {
   const made = await cluster.post(`${flowControl}/flowschemas`, schema)
   t.equal(made.status, 201)
   const condition = async () => (await cluster.get(`${flowControl}/flowschemas/narrow`)).body.status?.conditions?.[0]
-  await cluster.until('it is dangling', async () => (await condition())?.status === 'True')
+  await cluster.until('the schema is dangling', async () => (await condition())?.status === 'True')
   t.match(await condition(), { type: 'Dangling', reason: 'NotFound', message: /"narrow" but there is no such object$/ })
   const level = (name: string, limited: object) => ({ metadata: { name }, spec: { type: 'Limited', limited } })
   const queuing = { queues: 1, handSize: 1, queueLengthLimit: 1 }
@@ -172,7 +177,7 @@ t.test('requests wait and are refused by what the objects say', async t => {
   const wide = { nominalConcurrencyShares: 1_000_000, limitResponse: { type: 'Reject' } }
   const levelsPath = `${flowControl}/prioritylevelconfigurations`
   for (const one of [level('narrow', narrow), level('wide', wide)]) t.equal((await cluster.post(levelsPath, one)).status, 201)
-  await cluster.until('it is not', async () => (await condition())?.status === 'False')
+  await cluster.until('the schema is no longer dangling', async () => (await condition())?.status === 'False')
   const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['secrets'] }]
   const clientConfig = { url: 'https://127.0.0.1:9443/' }
   const webhook = {
@@ -189,24 +194,24 @@ t.test('requests wait and are refused by what the objects say', async t => {
   const create = (name: string) =>
     cluster.post('/api/v1/namespaces/default/secrets', { metadata: { name } }, 'control-0/controller-manager')
   const first = create('first')
-  await cluster.until('it has the seat', () => gate?.stateOf('narrow')?.seatsInUse === 1)
+  await cluster.until('the first request has the seat', () => gate?.stateOf('narrow')?.seatsInUse === 1)
   const second = create('second')
-  await cluster.until('one waits', () => gate?.stateOf('narrow')?.waiting === 1)
+  await cluster.until('the second request is queued', () => gate?.stateOf('narrow')?.waiting === 1)
   t.hasStrict(await create('third'), {
     status: 429,
     body: { reason: 'TooManyRequests', message: 'Too many requests, please try again later.', details: { retryAfterSeconds: 1 } }
   })
-  t.hasStrict(await cluster.get('/api/v1/namespaces/default/secrets'), { status: 200 }, 'others do not notice')
+  t.hasStrict(await cluster.get('/api/v1/namespaces/default/secrets'), { status: 200 }, 'other priority levels are not affected')
   isHeld = false
   t.hasStrict(await Promise.all([first, second]), [{ status: 201 }, { status: 201 }])
-  await cluster.until('all have left', () => gate?.stateOf('narrow')?.isIdle === true)
+  await cluster.until('the level is idle', () => gate?.stateOf('narrow')?.isIdle === true)
 })
 
-t.test('a starved thread serves elections at once, and the others in turn', async t => {
+t.test('an overloaded thread serves leader election first, and other users in turn', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   await cluster.until('complete', () => cluster.facts('control-0/apiserver').complete === true)
-  // Its clock stands still, but for what each request that begins takes of it.
+  // Freeze the clock, so that it only advances by `costMs` for each request that starts.
   const { host } = cluster
   const { flowControl, authorization } = (cluster.servers[0] as ApiServer).parts
   let nowMs = host.nowMs()
@@ -230,12 +235,12 @@ t.test('a starved thread serves elections at once, and the others in turn', asyn
     cluster.get('/api/v1/nodes/a', scheduler),
     cluster.get('/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/a', manager)
   ])
-  t.strictSame(new Set(answers.map(({ status }) => status)), new Set([404]), 'all are served')
-  t.ok(begun.indexOf('system:kube-controller-manager leases') <= 3, 'the Lease waits for one slice')
-  t.ok(begun.indexOf('system:kube-scheduler nodes') <= 5, 'another user waits for one turn')
+  t.strictSame(new Set(answers.map(({ status }) => status)), new Set([404]), 'all requests are served')
+  t.ok(begun.indexOf('system:kube-controller-manager leases') <= 3, 'the Lease request waits for at most one time slice')
+  t.ok(begun.indexOf('system:kube-scheduler nodes') <= 5, 'another user waits for at most one round')
 
   costMs = 5_000
   const refused = (await Promise.all(many(12))).filter(({ status }) => status === 429)
-  t.hasStrict(refused[0]?.body, { details: { retryAfterSeconds: 1 } }, 'whose turn would come too late is told in time')
-  await cluster.until('all have left', () => flowControl.stateOf('workload-high')?.isIdle === true)
+  t.hasStrict(refused[0]?.body, { details: { retryAfterSeconds: 1 } }, 'a request that would start too late is rejected early')
+  await cluster.until('the level is idle', () => flowControl.stateOf('workload-high')?.isIdle === true)
 })

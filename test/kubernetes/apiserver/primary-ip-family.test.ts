@@ -1,4 +1,4 @@
-// Data of a cluster whose Services have addresses of another family first: what the server says instead of serving it.
+// Tests the error that the server reports if the stored Services have another primary IP family than its range.
 
 import t from 'tap'
 import { familyFault, rangeFault } from '../../../lib/kubernetes/apiserver/bootstrap/primary-ip-family.js'
@@ -9,17 +9,29 @@ const six = ['fd00:10:96::/112']
 const both = ['fd00:10:96::/112', '10.96.0.0/16']
 
 const cases: [string, string | undefined, readonly string[] | undefined, readonly string[], string | undefined][] = [
-  ['a new cluster', undefined, undefined, six, undefined],
-  ['the same family', '10.96.0.1', chosen, own, undefined],
-  ['a second family is added', '127.20.0.1', own, ['10.96.0.0/16', ...six], undefined],
-  ['IPv6 before, nothing said now', 'fd00:10:96::1', six, own, 'with --service-cluster-ip-range fd00:10:96::/112'],
-  ['both before', 'fd00:10:96::1', both, chosen, 'with --service-cluster-ip-range fd00:10:96::/112,10.96.0.0/16'],
-  ['IPv4 of the user before', '10.96.0.1', chosen, both, 'with --service-cluster-ip-range 10.96.0.0/16'],
-  ['IPv4 of kabuki before', '127.20.0.1', own, six, 'without --service-cluster-ip-range'],
-  ['data of before there were ranges', '127.20.0.1', undefined, six, 'without --service-cluster-ip-range']
+  ['a new cluster accepts any IP family', undefined, undefined, six, undefined],
+  ['another range of the same IP family is accepted', '10.96.0.1', chosen, own, undefined],
+  ['a secondary IP family can be added', '127.20.0.1', own, ['10.96.0.0/16', ...six], undefined],
+  ['IPv6 data is rejected with the default range', 'fd00:10:96::1', six, own, 'with --service-cluster-ip-range fd00:10:96::/112'],
+  [
+    'IPv6-first dual-stack data is rejected with an IPv4 range',
+    'fd00:10:96::1',
+    both,
+    chosen,
+    'with --service-cluster-ip-range fd00:10:96::/112,10.96.0.0/16'
+  ],
+  [
+    "data with a user's IPv4 range is rejected with an IPv6-first range",
+    '10.96.0.1',
+    chosen,
+    both,
+    'with --service-cluster-ip-range 10.96.0.0/16'
+  ],
+  ['data with the default IPv4 range is rejected with an IPv6 range', '127.20.0.1', own, six, 'without --service-cluster-ip-range'],
+  ['IPv4 data without a ServiceCIDR is rejected with an IPv6 range', '127.20.0.1', undefined, six, 'without --service-cluster-ip-range']
 ]
 
-t.test('with real pods the Services have to be of the very range', async t => {
+t.test('with real pods, the stored Services must be inside the configured range', async t => {
   t.equal(rangeFault(undefined, undefined, chosen), undefined)
   t.equal(rangeFault('10.96.0.1', chosen, ['10.96.0.0/12']), undefined)
   t.match(rangeFault('127.20.0.1', own, chosen), 'start it with --service-cluster-ip-range 127.20.0.0/16, or ')

@@ -1,4 +1,4 @@
-// Proxies to pods and services: whom a request reaches, as what, and what becomes of the answer.
+// Tests the proxy subresources of pods and Services: where a request goes, what it looks like there, and how the response is rewritten.
 
 import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../../lib/io/sockets/index.js'
@@ -7,7 +7,7 @@ import { TestCluster } from './fixture-cluster.js'
 
 const encoder = new TextEncoder()
 const page = '<a href="/next">next</a> <img src=\'//other/x\'> <p>/next</p>'
-const notQuiteJson = '{"a":1,}' // Nobody reads it on the way.
+const notQuiteJson = '{"a":1,}' // The proxy must pass the body on without parsing it.
 const seen: FetchRequest[] = []
 
 function fetch(request: FetchRequest): FetchResponse | ReturnType<typeof refuse> {
@@ -59,7 +59,7 @@ function ask(method: string, path: string, body = ''): Promise<{ status: number;
   })
 }
 
-t.test('requests and their answers', async t => {
+t.test('a proxy request reaches the right endpoint, and its response is relayed', async t => {
   await cluster.admitPods()
   const containers = [{ name: 'c', image: 'i', ports: [{ containerPort: 8080 }] }]
   await cluster.post(`${base}/pods`, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers } })
@@ -120,7 +120,7 @@ t.test('requests and their answers', async t => {
   }
   t.notOk(
     seen.some(({ address }) => !address.startsWith('127.9.2.')),
-    'nobody outside was asked'
+    'no address outside the cluster was contacted'
   )
   t.hasStrict(await ask('GET', '/pods/web/proxy?a=1'), { status: 301, location: `${base}/pods/web/proxy/?a=1` })
   t.hasStrict(await ask('GET', '/pods/web/proxy/away'), { status: 302, location: `${base}/pods/web/proxy/page` })

@@ -1,4 +1,4 @@
-// What a kubelet from outside may have: which serving certificates, and which versions.
+// Tests which serving certificates an external kubelet gets, and which kubelet versions are accepted.
 
 import t from 'tap'
 import { der, numbered, octets, oid, sequence, set, tags, wrapped } from '../../../lib/io/crypto/node/x509/der.js'
@@ -15,11 +15,11 @@ interface Asked {
   readonly by?: string
   readonly commonNames?: readonly string[]
   readonly usages?: readonly string[]
-  /** A second extension of alternative names. */
+  /** The names for a second subjectAltName extension. */
   readonly more?: readonly Buffer[]
 }
 
-/** Without a key and a signature: admission has checked those. */
+/** Builds a CSR without a key or a signature, because admission has already checked those. */
 function request(
   hosts: readonly Buffer[],
   { by = 'far', commonNames = [`system:node:${by}`], usages = ['server auth'], more }: Asked
@@ -45,7 +45,7 @@ const node = (name: string, ...addresses: string[]): any => ({
   status: { addresses: addresses.map(address => ({ address })) }
 })
 const service = (name: string, spec = {}): any => ({ metadata: { name, namespace: 'shop' }, spec })
-// The node `far` claims every address that it asks for below, but for .9.
+// The node "far" lists every address that it requests below, except 192.0.2.9.
 const claims = ['192.0.2.2', '2001:db8:0::2', '192.0.2.1', '192.0.2.3', '192.0.2.4', '10.96.0.1', '10.244.3.3', '127.0.0.1']
 const named = ['kubernetes', 'kubelet', 'web.shop', 'web.shop.svc', 'new.shop.svc.cluster.local']
 const cluster = {
@@ -56,31 +56,31 @@ const cluster = {
 }
 
 const requests: readonly (readonly [what: string, hosts: readonly Buffer[], verdict: RegExp, asked?: Asked])[] = [
-  ['its name and addresses', [dns('far'), ip('192.0.2.2'), ipSix('20010db8000000000000000000000002')], /^approve/],
-  ['the subject of another node', [dns('far')], /^deny .*CN=system:node:far/, { commonNames: ['system:node:other'] }],
-  ['a second common name', [ip('192.0.2.2')], /^deny .*subject/, { commonNames: ['kubernetes', 'system:node:far'] }],
-  ['a usage of clients', [dns('far')], /^deny .*client auth/, { usages: ['server auth', 'client auth'] }],
-  ['no name', [], /^deny .*nothing else/],
-  ['a URI', [dns('far'), uri('spiffe://far')], /^deny .*nothing else/],
-  ['a name in a second extension', [dns('far')], /^deny kubernetes is/, { more: [dns('kubernetes')] }],
-  ['the name of another node', [dns('OTHER')], /^deny .*another node/],
-  ['a name of kabuki’s nodes', [dns('worker-9')], /^deny .*kabuki's own/, { by: 'worker-9' }],
-  ...named.map(by => [`a node called ${by}`, [dns(by)], /^deny .*of the API, of a Service/, { by }] as const),
-  ['the API’s address', [dns('far'), ip('192.0.2.1')], /^deny .*of the API/],
-  ['the same, mapped to IPv6', [ipSix('00000000000000000000ffffc0000201')], /^deny .*of the API/],
-  ['another node’s address', [ip('192.0.2.3')], /^deny .*the node other/],
-  ['a Service’s address', [ip('10.96.0.1')], /^deny .*10\.96\.0\.0\/16/],
-  ['a pod’s address', [ip('10.244.3.3')], /^deny .*10\.192\.0\.0\/10/],
-  ['loopback', [ip('127.0.0.1')], /^deny/],
-  ['a doubtful name beside a wrong one', [dns('far.example'), dns('localhost')], /^deny/],
-  ['a wildcard', [dns('*.example')], /^wait .*not the node's name/],
-  ['an address that its Node lacks', [ip('192.0.2.9')], /^wait .*not among/],
-  ['an external address of a Service', [ip('192.0.2.4')], /^wait .*shop\/edge/],
-  ['a node called as a Service', [dns('web')], /^wait a Service/, { by: 'web' }],
-  ['a node without a Node', [dns('late')], /^wait there is no Node/, { by: 'late' }]
+  ["a node's own name and addresses are approved", [dns('far'), ip('192.0.2.2'), ipSix('20010db8000000000000000000000002')], /^approve/],
+  ['the subject of another node is denied', [dns('far')], /^deny .*CN=system:node:far/, { commonNames: ['system:node:other'] }],
+  ['a second common name is denied', [ip('192.0.2.2')], /^deny .*subject/, { commonNames: ['kubernetes', 'system:node:far'] }],
+  ['the client auth usage is denied', [dns('far')], /^deny .*client auth/, { usages: ['server auth', 'client auth'] }],
+  ['a request without names is denied', [], /^deny .*nothing else/],
+  ['a URI is denied', [dns('far'), uri('spiffe://far')], /^deny .*nothing else/],
+  ['a reserved name in a second extension is denied', [dns('far')], /^deny kubernetes is/, { more: [dns('kubernetes')] }],
+  ['the name of another node is denied', [dns('OTHER')], /^deny .*another node/],
+  ["a name reserved for kabuki's nodes is denied", [dns('worker-9')], /^deny .*kabuki's own/, { by: 'worker-9' }],
+  ...named.map(by => [`a node called ${by} is denied`, [dns(by)], /^deny .*of the API, of a Service/, { by }] as const),
+  ["the API's address is denied", [dns('far'), ip('192.0.2.1')], /^deny .*of the API/],
+  ["the API's address in IPv4-mapped form is denied", [ipSix('00000000000000000000ffffc0000201')], /^deny .*of the API/],
+  ["another node's address is denied", [ip('192.0.2.3')], /^deny .*the node other/],
+  ["a Service's address is denied", [ip('10.96.0.1')], /^deny .*10\.96\.0\.0\/16/],
+  ["a pod's address is denied", [ip('10.244.3.3')], /^deny .*10\.192\.0\.0\/10/],
+  ['a loopback address is denied', [ip('127.0.0.1')], /^deny/],
+  ['a forbidden name is denied even beside an unverified one', [dns('far.example'), dns('localhost')], /^deny/],
+  ['a wildcard stays pending', [dns('*.example')], /^wait .*not the node's name/],
+  ['an address that the Node does not list stays pending', [ip('192.0.2.9')], /^wait .*not among/],
+  ["a Service's external IP stays pending", [ip('192.0.2.4')], /^wait .*shop\/edge/],
+  ['a node with the name of a Service stays pending', [dns('web')], /^wait a Service/, { by: 'web' }],
+  ['a request without a Node object stays pending', [dns('late')], /^wait there is no Node/, { by: 'late' }]
 ]
 
-t.test('serving certificates', async t => {
+t.test("a kubelet's serving certificate is approved only for its own name and addresses", async t => {
   for (const [what, hosts, verdict, asked = {}] of requests)
     t.match(Object.values(judgeServingRequest(request(hosts, asked), cluster)).join(' '), verdict, what)
 })
@@ -92,11 +92,12 @@ t.test('only a request from the API’s address gets a certificate for that addr
     return judgeServingRequest(asked, cluster).is
   }
   t.equal(verdictOf('192.0.2.1', '192.0.2.1'), 'approve')
-  for (const source of ['192.0.2.2', '127.0.0.1', undefined]) t.equal(verdictOf('192.0.2.1', source), 'deny', `from ${source}`)
+  for (const source of ['192.0.2.2', '127.0.0.1', undefined])
+    t.equal(verdictOf('192.0.2.1', source), 'deny', `a request from ${source} is denied`)
   for (const address of ['127.0.0.1', '192.0.2.3', '10.96.0.1']) t.equal(verdictOf(address, address), 'deny', address)
 })
 
-t.test('versions of kubelets', async t => {
+t.test('a kubelet may be up to three minor versions older than the server, but not newer', async t => {
   t.match(skewFault('v1.33.0', gatesOf({ kubernetesVersion: '1.37' })), /1\.34 to 1\.37$/)
   for (const version of ['v1.34.3', 'v1.31.0-eks-1', '']) t.equal(skewFault(version, gatesOf()), undefined, version)
   for (const version of ['v1.35.0-alpha.1', 'v1.30.14', 'v2.34.0', 'v1.3.4'])

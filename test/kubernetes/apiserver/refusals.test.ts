@@ -1,10 +1,11 @@
-// Refusals: bad requests over all kinds and what upstream answers them, as the text refusals.txt has them. They are played in their order.
+// Replays the invalid requests in refusals.txt in order, for all kinds, and compares the responses with upstream's. The
+// syntax is:
 //
-//     POST /path {a: b}            the body is YAML; `PATCH merge /path …` names the kind of patch
-//       422 Invalid jobs.batch/a   status, reason and what it is about, then the message or its causes; of what succeeds only the status
+//     POST /path {a: b}            the body is YAML; `PATCH merge /path …` selects the patch type
+//       422 Invalid jobs.batch/a   the status, reason and object, then the message or causes; a success has only its status
 //
-// `KABUKI_RECORD=http://127.0.0.1:8001` writes what upstream says, where `kubectl proxy` of a new kube-apiserver listens; `KABUKI_RECORD=1`
-// what kabuki says: read the difference.
+// `KABUKI_RECORD=http://127.0.0.1:8001` records upstream's responses through a `kubectl proxy` to a fresh
+// kube-apiserver. `KABUKI_RECORD=1` records kabuki's, so that you can review the diff.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -13,7 +14,7 @@ import { type Answer, TestCluster } from './fixture-cluster.js'
 import { type Asked, asked, partsOf, told } from './told.js'
 
 const file = 'test/kubernetes/apiserver/refusals.txt'
-const servedMs = 3_000 // Upstream serves the objects of a definition a moment after it was made.
+const servedMs = 3_000 // Upstream needs a moment to start serving a new CRD.
 const record = process.env.KABUKI_RECORD
 const upstream = record?.startsWith('http') ? record : undefined
 async function ofUpstream({ method, path, body, contentType = 'application/json' }: Asked): Promise<Answer> {
@@ -27,7 +28,7 @@ async function ofUpstream({ method, path, body, contentType = 'application/json'
   return { status: answer.status, body: text.startsWith('{') ? JSON.parse(text) : text }
 }
 
-t.test('what bad requests get', { timeout: 300_000 }, async t => {
+t.test('invalid requests get the responses recorded in refusals.txt', { timeout: 300_000 }, async t => {
   const cluster = upstream === undefined ? await TestCluster.start() : undefined
   t.teardown(() => cluster?.close())
   const parts = partsOf(readFileSync(file, 'utf8'))
@@ -45,5 +46,5 @@ t.test('what bad requests get', { timeout: 300_000 }, async t => {
     if (record === undefined) t.strictSame(lines, expected, line)
   }
   if (record !== undefined) writeFileSync(file, `${said.join('\n')}\n`)
-  t.ok(refused >= 150, `${refused} are refused`)
+  t.ok(refused >= 150, `${refused} requests are rejected`)
 })

@@ -1,4 +1,4 @@
-// Samples: objects that tests of the API server send, and where to.
+// Sample objects and collection paths for the API server's tests.
 
 export const configMaps = '/api/v1/namespaces/default/configmaps'
 export const pods = '/api/v1/namespaces/default/pods'
@@ -19,7 +19,7 @@ export const service = (name: string, spec: object = {}) => ({
   spec: { ports: [{ port: 80 }], ...spec }
 })
 
-/** Two nginx. */
+/** Returns a Deployment with two nginx replicas. */
 export const deployment = (name: string) => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',

@@ -1,4 +1,4 @@
-// Apiservers of several machines on one store, with clocks that differ by hours, under virtual time.
+// Tests apiservers on several machines that share one store, in simulated time and with clocks that differ by hours.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -48,7 +48,7 @@ class Servers {
     return { status: answer.value.status, body: text.startsWith('{') ? JSON.parse(text) : text }
   }
 
-  /** The Endpoints of the Service `kubernetes`, provided that its EndpointSlice agrees. */
+  /** Describes the Endpoints of the Service `kubernetes`, and also its EndpointSlice if the two differ. */
   endpoints(index = 0): string {
     const [{ addresses, ports }] = this.ask(index, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.subsets
     const slice = this.ask(index, 'GET', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes').body
@@ -67,7 +67,7 @@ class Servers {
   }
 }
 
-t.test('the Service kubernetes leads to the servers that live', async t => {
+t.test('the Service kubernetes lists exactly the live servers', async t => {
   const servers = new Servers()
   const { world } = servers
   const version = (): string => servers.ask(0, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.metadata.resourceVersion
@@ -80,7 +80,7 @@ t.test('the Service kubernetes leads to the servers that live', async t => {
   servers.pass(8_000)
   servers.link('heal', 1, 2)
   servers.pass(30_000)
-  t.equal(version(), before, 'neither the clocks nor an outage of the store remove anybody')
+  t.equal(version(), before, 'neither clock skew nor a store outage removes a server')
 
   inject(world, { fault: 'crashMachine', machine: 'm1', power: true })
   servers.pass(22_000)
@@ -91,14 +91,14 @@ t.test('the Service kubernetes leads to the servers that live', async t => {
 
   servers.ask(0, 'DELETE', '/api/v1/namespaces/default/endpoints/kubernetes')
   servers.pass(4_000)
-  t.equal(servers.endpoints(), '1,2,3 at 6443', 'they come back')
+  t.equal(servers.endpoints(), '1,2,3 at 6443', 'deleted Endpoints are recreated')
   servers.run(() => ask(server(2), 1_000, 'leave'))
-  t.equal(servers.endpoints(), '1,2 at 6443', 'one that stops is gone at once')
+  t.equal(servers.endpoints(), '1,2 at 6443', 'a server that stops gracefully is removed immediately')
   servers.pass(10_000)
   t.equal(servers.endpoints(), '1,2 at 6443')
 })
 
-t.test('of servers on different ports, those of the oldest are named', async t => {
+t.test("if servers use different ports, only those on the oldest server's port are listed", async t => {
   const servers = new Servers([7001, 7002, 7001])
   t.equal(servers.endpoints(), '1,3 at 7001')
   inject(servers.world, { fault: 'crashMachine', machine: 'm0', power: true })
@@ -126,7 +126,7 @@ t.test('a server that is cut off from the store is not ready, ends its watches, 
   t.equal(servers.endpoints(1), '1,2,3 at 6443')
 })
 
-t.test('an Event lives for an hour, whatever the clocks say', async t => {
+t.test('an Event expires after an hour regardless of clock skew', async t => {
   const servers = new Servers()
   const events = '/api/v1/namespaces/default/events'
   const names = (): string[] => servers.ask(0, 'GET', events).body.items.map(({ metadata }: any) => metadata.name)
@@ -138,7 +138,7 @@ t.test('an Event lives for an hour, whatever the clocks say', async t => {
   t.strictSame(names(), [])
 })
 
-t.test('a token of a server whose clock is ahead is good at once', async t => {
+t.test('a token from a server whose clock is ahead is valid immediately', async t => {
   const servers = new Servers()
   const accounts = '/api/v1/namespaces/default/serviceaccounts'
   servers.ask(1, 'POST', accounts, { metadata: { name: 'robot' } })
@@ -146,7 +146,7 @@ t.test('a token of a server whose clock is ahead is good at once', async t => {
   t.equal(servers.ask(0, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } }).body.status.authenticated, true)
 })
 
-t.test('a scheduler is healthy while its Lease changes, whatever time that names', async t => {
+t.test('a scheduler is healthy while its Lease changes, regardless of the timestamp in the Lease', async t => {
   const servers = new Servers()
   const spec = { holderIdentity: 'm0/scheduler', leaseDurationSeconds: 15, renewTime: formatMicroTime(servers.world.cluster.at(0)) }
   servers.ask(0, 'POST', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases', { metadata: { name: 'kube-scheduler' }, spec })

@@ -1,4 +1,4 @@
-// Told: requests as lines of text, and what is answered as the lines below them: the form of refusals.txt and attempts.txt.
+// Parses and formats the transcripts in refusals.txt and attempts.txt. Each request is one line, and its response is indented below it.
 
 import { parse } from 'yaml'
 import type { Answer } from './fixture-cluster.js'
@@ -10,7 +10,7 @@ const patches: Readonly<Record<string, string>> = {
   apply: 'application/apply-patch+yaml'
 }
 
-/** Each request with its answer. */
+/** Splits a transcript into entries, each a request with its response. */
 export const partsOf = (text: string): readonly string[] => text.trimEnd().split(/\n(?! )/)
 
 export interface Asked {
@@ -27,7 +27,7 @@ export function asked(line: string): Asked {
   return { method, path, ...(patch === undefined ? {} : { contentType: patches[patch] ?? patch }), ...body }
 }
 
-/** Without what each run has of its own, and without whole objects, which Go shows as its structures. */
+/** Masks values that differ between runs, and whole objects, which Go prints as its own structs. */
 const settled = (text: string): string =>
   text
     .replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'UID')
@@ -44,6 +44,6 @@ export function told({ status, body }: Answer): string[] {
   const about = [[kind, group].filter(Boolean).join('.'), name].filter(Boolean).join('/')
   const message = causes === undefined ? body.message : body.message.replace(/( is invalid): .*$/s, '$1')
   const lines = (causes ?? []).map(({ field, reason, message }: any) => `  ${field ?? ''}: ${reason}: ${message}`).sort()
-  // Upstream may tell the same twice.
+  // Upstream may report the same cause twice.
   return [...new Set([`${status} ${[body.reason, about].filter(Boolean).join(' ')}: ${message}`, ...lines].map(settled))]
 }

@@ -1,9 +1,11 @@
-// Versions: requests that the versions of Kubernetes answer differently, as versions.txt has them. Its lines are those of attempts.txt, and:
+// Replays the requests in versions.txt, whose responses differ between Kubernetes versions. The syntax extends that of
+// attempts.txt:
 //
-//     GET /path => items.0.kind <= TYPE    shows that part of the answer, and accepts that media type
-//       1.35 422 Invalid …                 the answer from that version on
+//     GET /path => items.0.kind <= TYPE    records that field of the response, and sends that Accept header
+//       1.35 422 Invalid …                 the response from that version on
 //
-// `KABUKI_RECORD=1.37=https://127.0.0.1:6443` writes what a new kube-apiserver of that version says, which knows users.csv and has RBAC.
+// `KABUKI_RECORD=1.37=https://127.0.0.1:6443` records the responses of a fresh kube-apiserver of that version, which
+// must use users.csv and RBAC.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,7 +18,7 @@ import { partsOf, told } from './told.js'
 
 const file = 'test/kubernetes/apiserver/versions.txt'
 const [recorded, upstream] = process.env.KABUKI_RECORD?.split('=') ?? []
-const settleMs = 2_500 // Upstream acts on roles, definitions and policies a moment after they were made.
+const settleMs = 2_500 // Upstream needs a moment before new roles, CRDs and policies take effect.
 const parts = partsOf(readFileSync(file, 'utf8')).map(part => part.split('\n'))
 const isRequest = (line: string): boolean => line !== '' && !line.startsWith('#')
 
@@ -67,7 +69,7 @@ for (const kubernetesVersion of upstream === undefined ? kubernetesVersions : []
       if (isRequest(line)) t.strictSame(await answerOf(play, line), expectedOf(answers, kubernetesVersion), line)
   })
 
-t.test('usage, flags, gates, and a pod that asks as its node', async t => {
+t.test('version 1.37 serves metrics v1 and /flagz, honors feature gates, and lets a pod impersonate its own node', async t => {
   const extra = { 'authentication.kubernetes.io/node-name': ['a'] }
   const listedTokens = [
     { token: 'admin-token', user: { name: 'admin', groups: ['system:masters'] } },
@@ -97,6 +99,6 @@ t.test('usage, flags, gates, and a pod that asks as its node', async t => {
     subjects: [{ kind: 'Group', ...metadata }]
   })
   const asNode = async (node: string) => (await play.ask(`agent as system:node:${node}: GET /api/v1/services`)).status
-  await cluster.until('a pod may ask as its own node', async () => (await asNode('a')) === 200)
+  await cluster.until('the pod may impersonate its own node', async () => (await asNode('a')) === 200)
   t.equal(await asNode('b'), 403)
 })

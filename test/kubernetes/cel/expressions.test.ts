@@ -1,5 +1,5 @@
-// What expressions mean, what is wrong with them, and what they cost. Expectations are upstream's: Kubernetes' reference of its CEL libraries, and
-// the costs by which it decides which rules a definition may have.
+// Tests the results, errors and costs of CEL expressions. The expected values come from upstream: the Kubernetes
+// reference for its CEL libraries, and the cost estimates that decide which rules a CRD may have.
 
 import t from 'tap'
 import { compileRule, Programs, type RuleSchema } from '../../../lib/kubernetes/cel/index.js'
@@ -14,7 +14,7 @@ function ask(rule: string, given: RuleSchema = schema, data: unknown = self): st
 }
 
 const holding: Readonly<Record<string, readonly string[]>> = {
-  'numbers, and their order among types': [
+  'arithmetic and comparisons across numeric types': [
     'self.int + 1 == 8 && -self.int < 0 && 7 / 2 == 3 && -7 / 2 == -3 && -7 % 2 == -1',
     'self.int > self.double && 1 < 1.5 && 2u > 1 && dyn(1) == 1.0 && !(dyn(1) == "1")',
     '9223372036854775807 > 0 && -9223372036854775808 < 0 && 0x10 == 16 && 1e3 == 1000.0',
@@ -29,7 +29,7 @@ const holding: Readonly<Record<string, readonly string[]>> = {
     `r"\\d" == "\\\\d" && '''a"b''' == "a\\"b" && "\\u00e9\\x41\\101" == "éAA" && strings.quote("a\\nb") == '"a\\\\nb"'`,
     'self.bytes == b"AB" && bytes("é") == b"\\xc3\\xa9" && string(b"AB") == "AB" && size(b"é") == 2'
   ],
-  'regular expressions as Go has them': [
+  'regular expressions in Go syntax': [
     'self.text.matches("^(?i)rook") && !"ab".matches("^b") && "x".matches("[[:alpha:]]") && "é".matches("^\\\\pL$")',
     '"a1b22".find("[0-9]+") == "1" && "a1b22".findAll("[0-9]+") == ["1", "22"] && "a1b22".findAll("[0-9]+", 1) == ["1"]'
   ],
@@ -45,7 +45,7 @@ const holding: Readonly<Record<string, readonly string[]>> = {
     'self.texts == ["a", "b"] && self.texts + ["c", "a"] == ["b", "a", "c"] && self.ints != [1, 2, 3]',
     'self.objects == [self.objects[1], self.objects[0]] && (self.objects + [self.objects[0]]).size() == 2'
   ],
-  'times, which are read in UTC': [
+  'timestamps and durations': [
     'self.time == timestamp("2025-01-31T11:00:00.5Z") && self.time.getHours() == 11 && self.time.getHours("+01:00") == 12',
     'self.time.getDate() == 31 && self.time.getDayOfMonth() == 30 && self.time.getMonth() == 0 && self.time.getDayOfWeek() == 5',
     'self.time.getHours("Local") == 11 && self.time.getHours("-00:120") == 9',
@@ -53,16 +53,16 @@ const holding: Readonly<Record<string, readonly string[]>> = {
     'self.duration == duration("62m") && self.duration.getMinutes() == 62 && string(duration("1h2m3.5s")) == "3723.5s"',
     'self.time + duration("24h") - self.time == duration("1440m") && string(self.time) == "2025-01-31T12:00:00.5+01:00"'
   ],
-  'what may be absent': [
+  'optional values': [
     'has(self.int) && !has(self.absent) && !has(self.map.x) && self.?absent.?x == optional.none() && self.?int == optional.of(7)',
     'self.?absent.?x.orValue(5) == 5 && self.map[?"a"].or(optional.of(9)).value() == 1 && self.ints[?9].hasValue() == false',
     'self.?int.optMap(x, x + 1).orValue(0) == 8 && [?self.?int, ?self.?absent.?x] == [7] && optional.ofNonZeroValue("") == optional.none()',
     'self.objects[1].?size.optFlatMap(x, optional.of(x)) == optional.none() && [1, 2].first().value() == 1 && [].last() == optional.none()'
   ],
-  'one of two types': [
+  'int-or-string values': [
     'self.either == "25%" && self.either != 25 && type(self.either) == string && (type(self.either) == int ? self.either > 1 : true)'
   ],
-  'errors that do not matter': [
+  'errors that short-circuiting ignores': [
     'true || 1 / 0 == 1',
     '1 / 0 == 1 || true',
     '!(false && self.ints[9] == 1)',
@@ -86,7 +86,7 @@ const holding: Readonly<Record<string, readonly string[]>> = {
   ]
 }
 
-t.test('what holds', async t => {
+t.test('CEL operators and library functions return the expected values', async t => {
   for (const [topic, rules] of Object.entries(holding)) for (const rule of rules) t.equal(ask(rule), 'holds', `${topic}: ${rule}`)
 })
 
@@ -121,12 +121,12 @@ const wrong: readonly (readonly [rule: string, fault: string])[] = [
   ['self.int == 8', 'Invalid value: "object": failed rule: self.int == 8']
 ]
 
-t.test('what is wrong', async t => {
+t.test('invalid expressions report the same errors as upstream', async t => {
   for (const [rule, fault] of wrong) t.ok(ask(rule).includes(fault), `${rule.slice(0, 60)}: ${ask(rule).slice(0, 300)}`)
   t.equal(ask(`${'true && '.repeat(5000)}true`), 'holds')
 })
 
-t.test('names of fields that expressions can not say are escaped', async t => {
+t.test('field names that are not CEL identifiers are escaped', async t => {
   const names = {
     namespace: '__namespace__',
     'a.b': 'a__dot__b',
@@ -167,7 +167,7 @@ const costs: readonly (readonly [rule: string, schema: RuleSchema, cost: number]
   ['isQuantity(self)', { 'x-kubernetes-int-or-string': true }, 314574]
 ]
 
-t.test('what a rule can cost, by the limits of its schema', async t => {
+t.test('the estimated cost of a rule depends on the limits in its schema', async t => {
   for (const [rule, given, cost] of costs) {
     const result = compileRule({ schema: given, rule: { rule } })
     t.equal(result.ok && result.rule.costMax, cost, rule)
@@ -184,7 +184,7 @@ const spent: readonly (readonly [rule: string, cost: number])[] = [
   ["timestamp('1997-07-16T00:00:00.000Z') != timestamp('1997-07-16T00:00:00.001Z')", 1]
 ]
 
-t.test('what a rule costs when it is asked', async t => {
+t.test('the runtime cost of a rule matches that of upstream', async t => {
   const given = { type: 'object', properties: { array: list(whole), val: { type: 'object', additionalProperties: whole } } }
   const data = { array: [1, 1, 2, 2, 3, 3, 4, 5], val: { b: 1, d: 2 } }
   for (const [rule, cost] of spent) {
@@ -193,17 +193,17 @@ t.test('what a rule costs when it is asked', async t => {
   }
 })
 
-t.test('an evaluation ends when its cost is spent, whatever the rule hides', async t => {
+t.test('evaluation stops at the cost limit, even for operations that look cheap', async t => {
   const wide = { type: 'object', properties: { ints: list(whole), text: text() } }
   const data = { ints: Array.from({ length: 20_000 }, (_, index) => index), text: 'a'.repeat(400_000) }
   const greedy = [
     'self.ints.all(x, self.ints.all(y, true))',
-    'self.ints.all(x, (self.ints + self.ints).size() > 0)', // Upstream joins lists for nothing.
+    'self.ints.all(x, (self.ints + self.ints).size() > 0)', // Upstream does not charge for concatenating lists.
     '[self.ints].map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).size() > 0',
     'self.text.matches("(x{100}){10}$")',
     'self.text.replace("", self.text) == ""',
     'self.ints.all(x, self.text.size() > 0)',
-    'self.text.lastIndexOf(self.text + "b") == 0' // Compares each character with each.
+    'self.text.lastIndexOf(self.text + "b") == 0' // This search compares every pair of characters.
   ]
   for (const rule of greedy) {
     const result = compileRule({ schema: wide, rule: { rule } })
@@ -213,13 +213,13 @@ t.test('an evaluation ends when its cost is spent, whatever the rule hides', asy
   }
 })
 
-t.test('compiled expressions are let go of before they take too much', async t => {
+t.test('the cache of compiled regular expressions evicts entries to stay within its memory limit', async t => {
   const programs = new Programs(1 << 20)
   let most = 0
   for (let n = 0; n < 40; n++) {
-    programs.get(`(x{100}){10}${n}`) // Some 200 kB.
+    programs.get(`(x{100}){10}${n}`) // Each compiled pattern takes about 200 kB.
     most = Math.max(most, programs.size)
   }
-  t.ok(most > 1 && most < 10, `${most} at once`)
-  t.equal(programs.get('a('), programs.get('a('), 'why it is none is known, too')
+  t.ok(most > 1 && most < 10, `the cache holds between 2 and 9 patterns at its peak (actual: ${most})`)
+  t.equal(programs.get('a('), programs.get('a('), 'compile errors are cached too')
 })

@@ -1,4 +1,4 @@
-// Expressions: a generator of rules, right and wrong ones, over a schema with a field of every sort.
+// Generates random CEL expressions, both valid and invalid, for a schema that has a field of every type.
 
 import { integerBelow, type Random } from '../../../lib/runtime/std/index.js'
 
@@ -76,7 +76,7 @@ const macros = [
 
 export function expression(random: Random, depth: number): string {
   const pick = <T>(from: readonly T[]): T => from[integerBelow(random, from.length)] as T
-  // What is dynamic is not refused by the checker, so all sorts of values meet.
+  // The type checker accepts anything that is wrapped in dyn(), so operands of all types get combined at run time.
   const part = (): string => (random() < 0.5 ? `dyn(${expression(random, depth - 1)})` : expression(random, depth - 1))
   const some = (most: number): string => Array.from({ length: integerBelow(random, most + 1) }, part).join(', ')
   if (depth === 0) return pick([() => pick(leaves), () => `self.${pick(fields)}`])()

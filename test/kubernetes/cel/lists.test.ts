@@ -1,4 +1,4 @@
-// The list functions of 1.35: their results, errors and costs, and that none of them can fill the memory.
+// Tests the results, errors and costs of the CEL list functions of Kubernetes 1.35, and that none of them can exhaust memory.
 
 import t from 'tap'
 import { compileRule } from '../../../lib/kubernetes/cel/index.js'
@@ -15,7 +15,7 @@ function ask(rule: string) {
   return { said: answer.fault?.message ?? 'holds', costs: [result.rule.costMax, budget - answer.budget] }
 }
 
-t.test('results and errors', async t => {
+t.test('the list functions return the expected results and errors', async t => {
   for (const [rule, said = 'holds'] of [
     ['self.sort() == [1, 3, 3] && self.distinct() == [3, 1] && self.slice(1, 3).reverse() == [3, 1] && self[0] == 3'],
     ['["bb", "c", "a"].sortBy(x, size(x)) == ["c", "a", "bb"] && [[2, 9], [3]].sortBy(l, l.sortBy(x, -x)[0])[0] == [3]'],
@@ -33,7 +33,7 @@ t.test('results and errors', async t => {
     t.match(ask(rule).said, said, rule)
 })
 
-t.test('estimated and actual costs', async t => {
+t.test('the list functions have the expected estimated and actual costs', async t => {
   const table = { 'sort()': [214, 32], 'distinct()': [214, 32], 'reverse()': [24, 17], 'slice(1, 3)': [16, 16], 'flatten(2)': [34, 20] }
   for (const [call, costs] of Object.entries(table)) t.strictSame(ask(`size(self.${call}) > 0`).costs, costs, call)
 })

@@ -1,4 +1,4 @@
-// Rules where they stand: in the schema of a definition, and over its objects before and after a change.
+// Tests CEL validation rules in a CRD: how the rules in a schema are checked, and how they are evaluated on creates and updates.
 
 import t from 'tap'
 import { compileRule, definitionFaults, type RuleSchema, type RuleText, rulesOf } from '../../../lib/kubernetes/cel/index.js'
@@ -12,7 +12,7 @@ const text: RuleSchema = { type: 'string' }
 const ruled = (given: RuleSchema, ...rules: readonly RuleText[]): RuleSchema => ({ ...given, 'x-kubernetes-validations': rules })
 const object = (properties: Readonly<Record<string, RuleSchema>>): RuleSchema => ({ type: 'object', properties })
 
-t.test('a definition is refused with the place of its rule', async t => {
+t.test('a CRD with an invalid rule is rejected with the path of that rule', async t => {
   const advice = '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)'
   const nested = (rule: string, limits = {}): RuleSchema =>
     object({ a: { type: 'array', ...limits, items: ruled({ type: 'array', ...limits, items: text }, { rule }) } })
@@ -58,7 +58,7 @@ t.test('a definition is refused with the place of its rule', async t => {
   for (const [given, ...faults] of table) t.strictSame(definitionFaults(given, 's').map(field.fieldErrorText), faults)
 })
 
-t.test('what is said of a value that breaks a rule', async t => {
+t.test('a failed rule is reported according to its message, messageExpression, reason and fieldPath', async t => {
   const given = object({ a: whole, 'b.c': { type: 'object', additionalProperties: text } })
   const table: readonly (readonly [Omit<RuleText, 'rule'>, string])[] = [
     [{}, 'root: Invalid value: "object": failed rule: self.a > 1'],
@@ -79,7 +79,7 @@ t.test('what is said of a value that breaks a rule', async t => {
   t.equal(result.ok && result.rule.evaluate({ self: 1, budget }).fault?.message, 'Invalid value: "integer": failed rule: self > 1')
 })
 
-t.test('rules about a change', async t => {
+t.test('transition rules and ratcheting compare an object with its old state', async t => {
   const keyed = { type: 'array', 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] }
   const frozen = ruled(object({ name: text, size: whole }), { rule: 'self.size >= oldSelf.size', message: 'may not shrink' })
   const rules = rulesOf(
@@ -117,14 +117,14 @@ t.test('rules about a change', async t => {
   t.equal(rulesOf(object({ a: whole })), undefined)
 })
 
-t.test('what is spent on one object has a limit', async t => {
+t.test('all rule evaluations for one object share a cost budget', async t => {
   const rules = rulesOf(object({ a: { type: 'array', items: ruled(whole, { rule: 'self > 0' }) } }))
   const answer = rules?.evaluate({ object: { a: [1, 1, 1] }, budget: 5 })
   t.equal(answer?.budget, -1)
   t.match(answer?.faults, [{ field: 'a[2]', message: /running out of cost budget, no further validation rules will be run/ }])
 })
 
-t.test('no expression makes it throw', async t => {
+t.test('compiling and evaluating random expressions never throws', async t => {
   const random = seededRandom(1)
   let valid = 0
   for (let round = 0; round < 1500; round++) {
@@ -134,5 +134,5 @@ t.test('no expression makes it throw', async t => {
     valid++
     result.rule.evaluate({ self, oldSelf: self, budget })
   }
-  t.ok(valid > 150, `${valid} could be evaluated`)
+  t.ok(valid > 150, `more than 150 random expressions compile (actual: ${valid})`)
 })

@@ -22,7 +22,7 @@ function cluster(seed: number, count = 2): { world: World; history: History; api
   return { world, history, apiservers }
 }
 
-t.test('verbs', async t => {
+t.test('the client creates, reads, updates, patches, lists and deletes objects', async t => {
   const { world, history, apiservers } = cluster(1)
   const pending = world.client.run(function* (ctx) {
     const client = new ApiClient(ctx, { apiservers, fieldManager: 'test' })
@@ -57,7 +57,7 @@ t.test('verbs', async t => {
   t.ok(history.requests.includes('POST /api/v1/namespaces/default/configmaps?fieldManager=test'))
 })
 
-t.test('the next apiserver is tried at once, and a dead one is not asked again', async t => {
+t.test('the client fails over from a dead API server immediately and stays with the next one', async t => {
   const { world, history, apiservers } = cluster(2)
   world.killThread('control-0/apiserver')
   const startMs = world.nowMs
@@ -70,17 +70,17 @@ t.test('the next apiserver is tried at once, and a dead one is not asked again',
   t.ok(world.runUntil(() => pending.done, 5000))
   t.equal(pending.value?.first.ok, true)
   t.equal(pending.value?.apiserver, 'control-1/apiserver')
-  t.ok(world.nowMs - startMs < 100, 'refused for certain, so even a write goes on')
+  t.ok(world.nowMs - startMs < 100, 'even a write is retried immediately, because the failure is definite')
   t.equal(history.all(resources.configMaps).length, 1)
 })
 
-t.test('a write that may have happened is not sent again, a read is', async t => {
+t.test('after an indefinite failure, a read is retried but a write is not', async t => {
   const { world, history, apiservers } = cluster(3)
   let lost = 0
   history.intercept = request => {
     if (!request.path.includes('configmaps') || lost >= 2) return undefined
     lost++
-    world.at(world.nowMs, () => world.killThread('control-0/apiserver')) // It dies before its answer leaves.
+    world.at(world.nowMs, () => world.killThread('control-0/apiserver')) // The server dies before it sends its response.
     throw new Error('never answered')
   }
   const pending = world.client.run(function* (ctx) {
@@ -101,7 +101,7 @@ t.test('a write that may have happened is not sent again, a read is', async t =>
   t.hasStrict(read.value, { ok: true })
 })
 
-t.test('Retry-After is obeyed, ten times at most, and the deadline is kept', async t => {
+t.test('the client obeys Retry-After and stops retrying at its deadline', async t => {
   const { world, history, apiservers } = cluster(4, 1)
   let refusals = 3
   const body = { kind: 'Status', status: 'Failure', code: 429, reason: 'TooManyRequests', details: { retryAfterSeconds: 1 } }
@@ -125,7 +125,7 @@ t.test('Retry-After is obeyed, ten times at most, and the deadline is kept', asy
   const dead = call(2000)
   t.ok(world.runUntil(() => dead.done, fromMs + 60_000))
   t.hasStrict(dead.value, { ok: false, error: { code: 0, reason: 'unreachable', definite: true } })
-  t.ok(world.nowMs - fromMs <= 2100, 'no longer than it was told')
+  t.ok(world.nowMs - fromMs <= 2100, 'the call ends within its timeout')
 })
 
 interface Seen {
@@ -159,7 +159,7 @@ const asSeen = ({ type, revision, object }: HistoryEvent): Seen => ({
   known: true
 })
 
-/** Random creates, updates and deletions until then, straight into the history. */
+/** Schedules random creates, updates and deletions until `untilMs`. They are written directly to the fake store. */
 function churn(world: World, history: History, untilMs: number): void {
   const names = ['a', 'b', 'c', 'd', 'e']
   for (let ms = world.nowMs; ms < untilMs; ms += 5 + integerBelow(world.random, 30)) {
@@ -191,15 +191,15 @@ t.test('an informer sees every event once and in order while apiservers die and 
     world.at(9500, () => world.restart(() => true))
     world.run(25_000)
     const { informer } = held
-    t.equal(informer?.counters.lists, 1, `seed ${seed}: one list, then only watches`)
-    t.ok((informer?.counters.watches ?? 0) > 5, `seed ${seed}: streams did fail`)
+    t.equal(informer?.counters.lists, 1, `seed ${seed}: the informer lists once and then only watches`)
+    t.ok((informer?.counters.watches ?? 0) > 5, `seed ${seed}: the watch was restarted more than five times`)
     const first = seen.findIndex(({ type }) => type !== 'add' || history.events.length === 0)
     const from = seen[Math.max(0, first)]?.revision ?? 0
     const expected = history.events.filter(({ revision }) => revision >= from).map(asSeen)
     t.strictSame(
       seen.filter(({ revision }) => revision >= from),
       expected,
-      `seed ${seed}: exactly the history`
+      `seed ${seed}: the observed events equal the written events`
     )
     t.strictSame(
       [...(informer?.store.values() ?? [])].map(({ metadata }) => metadata.resourceVersion).sort(),
@@ -211,7 +211,7 @@ t.test('an informer sees every event once and in order while apiservers die and 
   }
 })
 
-t.test('after 410 Expired it lists again: no state twice, none older, the last one never missing', async t => {
+t.test('after 410 Expired an informer relists and reaches the latest state without duplicate or stale events', async t => {
   for (let seed = 30; seed < 40; seed++) {
     const { world, history, apiservers } = cluster(seed)
     const seen: Seen[] = []
@@ -222,7 +222,7 @@ t.test('after 410 Expired it lists again: no state twice, none older, the last o
         for (const address of apiservers) world.killThread(address)
       })
       world.at(ms + 200, () => {
-        history.compact() // What happened meanwhile cannot be watched any more.
+        history.compact() // After the compaction, a watch can no longer deliver the events that the informer missed.
         world.restart(() => true)
       })
     }
@@ -233,14 +233,17 @@ t.test('after 410 Expired it lists again: no state twice, none older, the last o
       world.restart(() => true)
     })
     world.run(30_000)
-    t.ok((held.informer?.counters.lists ?? 0) > 3, `seed ${seed}: it listed ${held.informer?.counters.lists} times`)
+    t.ok(
+      (held.informer?.counters.lists ?? 0) > 3,
+      `seed ${seed}: the informer lists more than three times (actual: ${held.informer?.counters.lists})`
+    )
     const last = new Map<string, Seen>()
     for (const event of seen) {
       const before = last.get(event.name)
       const ordered = before === undefined || event.revision > before.revision || (event.type === 'delete' && !event.known)
-      if (!ordered) t.fail(`seed ${seed}: ${JSON.stringify(before)} then ${JSON.stringify(event)}`)
+      if (!ordered) t.fail(`seed ${seed}: ${JSON.stringify(before)} must not be followed by ${JSON.stringify(event)}`)
       const isNew = before === undefined || before.type === 'delete'
-      if ((event.type === 'add') !== isNew) t.fail(`seed ${seed}: ${event.type} of ${event.name} after ${before?.type}`)
+      if ((event.type === 'add') !== isNew) t.fail(`seed ${seed}: ${event.type} of ${event.name} must not follow ${before?.type}`)
       last.set(event.name, event)
     }
     const alive = [...last.values()].filter(({ type }) => type !== 'delete').map(({ revision }) => String(revision))
@@ -250,19 +253,19 @@ t.test('after 410 Expired it lists again: no state twice, none older, the last o
         .all(resources.configMaps)
         .map(({ metadata }) => metadata.resourceVersion)
         .sort(),
-      `seed ${seed}: what it knows is what there is`
+      `seed ${seed}: the final state of the informer matches the store`
     )
   }
 })
 
-t.test('an informer merges deltas, passes over one that comes again, and lists anew after a gap', async t => {
+t.test('an informer merges deltas, ignores a duplicate delta, and relists after a gap', async t => {
   const { world, history, apiservers } = cluster(4, 1)
   const key = '/configmaps/default/a'
   history.write(key, { apiVersion: 'v1', kind: 'ConfigMap', ...configMap('a') } as never, undefined)
   const seen: Seen[] = []
   const [one, other] = [follow(world, apiservers, seen), follow(world, apiservers, [])]
   world.run(world.nowMs + 100)
-  /** Adds a key, and has its delta sent so many times. */
+  /** Adds a key to the ConfigMap, and makes the server send the delta the given number of times. */
   const add = (name: string, times: number): void => {
     const old = history.objects.get(key) as ConfigMap
     const { metadata } = history.write(key, { ...old, data: { ...old.data, [name]: '' } } as never, old as never)
@@ -284,7 +287,7 @@ t.test('an informer merges deltas, passes over one that comes again, and lists a
   )
 })
 
-t.test('lists in pages; keeps frozen metadata only; a paused apiserver is left', async t => {
+t.test('an informer lists in pages, caches only frozen metadata, and fails over from a paused API server', async t => {
   const { world, history, apiservers } = cluster(50)
   for (let i = 0; i < 1203; i++) {
     const object = { apiVersion: 'v1', kind: 'ConfigMap', ...configMap(`c${i}`) }
@@ -313,11 +316,11 @@ t.test('lists in pages; keeps frozen metadata only; a paused apiserver is left',
   world.client.tell('control-1/apiserver' as Ref<{ changed(): void }>, 'changed')
   t.ok(
     world.runUntil(() => informer?.store.get('default/late') !== undefined, world.nowMs + 25_000),
-    'after an idle time it asks, and goes to the other'
+    'after an idle period, the informer probes the server and switches to the other one'
   )
 })
 
-t.test('isExpired knows every way to say it', async t => {
+t.test('isExpired recognizes the reasons Expired, Gone and compacted', async t => {
   for (const reason of ['Expired', 'Gone', 'compacted']) {
     t.ok(isExpired({ reason, code: 0, message: '', retryable: true, definite: true, status: {} as never }))
   }
@@ -325,7 +328,7 @@ t.test('isExpired knows every way to say it', async t => {
 
 const nameOf = ({ metadata }: Event): string => metadata.name ?? ''
 
-t.test('a recorder counts what repeats, combines what is alike, and is bounded', async t => {
+t.test('the event recorder counts repeated events, combines similar ones, and limits their rate', async t => {
   const { world, history, apiservers } = cluster(60)
   let recorder: Recorder | undefined
   const about = { apiVersion: 'v1', kind: 'Pod', namespace: 'default', name: 'web', uid: 'u1' }
@@ -346,17 +349,17 @@ t.test('a recorder counts what repeats, combines what is alike, and is bounded',
   const failed = events.filter(({ reason }) => reason === 'Failed').map(({ message }) => message)
   t.equal(failed.filter(message => message?.startsWith('attempt')).length, 10)
   t.ok(failed.some(message => message?.startsWith('(combined from similar events): attempt')))
-  t.equal(events.find(({ reason }) => reason === 'Tick')?.count, 25, 'a burst, and no more')
+  t.equal(events.find(({ reason }) => reason === 'Tick')?.count, 25, 'events beyond the burst limit are dropped')
   t.equal(recorder?.dropped, 5)
   const late = events.filter(({ involvedObject }) => involvedObject.name === 'late').sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
   t.strictSame(
     late.map(({ reason }) => reason),
     ['Scheduled', 'Started'],
-    'names are in the order in which things began'
+    'event names sort by the time at which the events started'
   )
 })
 
-t.test('a burst of events about many objects is told whole, and of each object in order', async t => {
+t.test('a burst of events about many objects is recorded completely, and in order for each object', async t => {
   const { world, history, apiservers } = cluster(61)
   const scheduled = Array.from({ length: 1100 }, (_, index) => `p${index}`)
   const pulled = scheduled.slice(0, 100)
@@ -377,14 +380,14 @@ t.test('a burst of events about many objects is told whole, and of each object i
   t.ok(pulled.every(name => Number(revisionOf.get(`${name} Scheduled`)) < Number(revisionOf.get(`${name} Pulled`))))
 })
 
-t.test('the resources named here are those of the kinds', async t => {
+t.test('the resource table of the client matches the kind definitions', async t => {
   for (const { kind, ...resource } of Object.values(resources)) {
     if (kind === 'Binding') continue
     t.hasStrict(kindOfResource(resource.group, resource.version, resource.plural), { kind, namespaced: resource.namespaced }, kind)
   }
 })
 
-t.test('a piece of a watch is read once, line by line, and nobody can change what others are shown', async t => {
+t.test('a watch chunk is parsed only once, into frozen events that can be shared', async t => {
   const lines = [
     { type: 'ADDED', object: { metadata: { name: 'a', labels: { x: 'y' } } } },
     { type: 'BOOKMARK', object: { metadata: {} } }
@@ -395,6 +398,6 @@ t.test('a piece of a watch is read once, line by line, and nobody can change wha
   t.strictSame(events, lines)
   t.equal(watchEvents(piece), events)
   t.ok(Object.isFrozen(events[0]?.object.metadata.labels))
-  t.not(watchEvents(piece.slice()), events, 'equal bytes elsewhere are other bytes')
+  t.not(watchEvents(piece.slice()), events, 'a copy of the chunk is parsed separately')
   t.throws(() => watchEvents(text.encode('{"type":"ADDED"')))
 })

@@ -16,7 +16,10 @@ interface Candidate {
 
 type Nothing = Record<never, never>
 
-/** `living` holds the elector of each candidate's present life; a dead one leads nothing. */
+/**
+ * Returns an actor that runs for election. Each incarnation registers its elector in `living`. The elector of a dead
+ * actor does not count as a leader.
+ */
 function candidate(living: Map<string, Candidate>): Actor<Nothing, void, Elector> {
   return {
     name: 'candidate',
@@ -53,11 +56,11 @@ function election(seed: number, count: number) {
   return { world, history, living, addresses, leaders }
 }
 
-t.test('one leads, renews, and says so in the Lease', async t => {
+t.test('one candidate becomes the leader, and holds and renews the Lease', async t => {
   const { world, history, leaders } = election(1, 3)
   t.ok(
     world.runUntil(() => leaders().length === 1, 500),
-    'at once, when nobody held it'
+    'a free Lease is acquired immediately'
   )
   const [leader] = leaders()
   world.run(60_000)
@@ -66,10 +69,10 @@ t.test('one leads, renews, and says so in the Lease', async t => {
   t.hasStrict(lease?.spec, { leaseDurationSeconds: 15, leaseTransitions: 0 })
   t.ok(lease?.spec?.holderIdentity?.startsWith(leader as string))
   const renewals = history.events.length
-  t.ok(renewals >= 28 && renewals <= 32, `every retry period: ${renewals} in a minute`)
+  t.ok(renewals >= 28 && renewals <= 32, `the leader renews once per retry period (${renewals} times in a minute)`)
 })
 
-t.test('a lease that cannot be written yet is tried again soon, and then less often', async t => {
+t.test('creating the Lease is retried quickly at first, and then with backoff', async t => {
   const world = new World({ seed: 7 })
   const history = new History()
   const living = new Map<string, Candidate>()
@@ -83,7 +86,7 @@ t.test('a lease that cannot be written yet is tried again soon, and then less of
   const leads = (): boolean => living.get('machine-0/candidate')?.elector.leading === true
   world.run(300)
   history.intercept = undefined
-  t.ok(world.runUntil(leads, 1000), `leads ${world.nowMs - 300} ms after it can`)
+  t.ok(world.runUntil(leads, 1000), `the candidate leads soon after the Lease becomes writable (${world.nowMs - 300} ms)`)
   world.killThread('machine-0/candidate')
   history.objects.clear()
   history.requests = []
@@ -91,10 +94,10 @@ t.test('a lease that cannot be written yet is tried again soon, and then less of
   world.restart(() => true)
   world.run(world.nowMs + 20_000)
   const tries = history.requests.filter(line => line.startsWith('POST')).length
-  t.ok(tries > 5 && tries < 20, `${tries} tries in 20 s`)
+  t.ok(tries > 5 && tries < 20, `the retries back off (${tries} attempts in 20 s)`)
 })
 
-t.test('given back it changes hands at once; a dead leader is waited for', async t => {
+t.test('a released Lease is taken over immediately, but that of a dead leader only after it expires', async t => {
   const { world, history, addresses, leaders } = election(2, 2)
   world.runUntil(() => leaders().length === 1, 500)
   world.run(5000)
@@ -103,8 +106,12 @@ t.test('given back it changes hands at once; a dead leader is waited for', async
   world.stop(first, 'test')
   const stoppedMs = world.nowMs
   t.ok(world.runUntil(() => leaders().includes(other), stoppedMs + 5000))
-  t.ok(world.nowMs - stoppedMs < 50, `clean handover took ${world.nowMs - stoppedMs} ms`)
-  t.equal(history.all<Lease>(resources.leases)[0]?.spec?.leaseTransitions, 1, 'taken once; giving up is none')
+  t.ok(world.nowMs - stoppedMs < 50, `a clean handover takes less than 50 ms (actual: ${world.nowMs - stoppedMs} ms)`)
+  t.equal(
+    history.all<Lease>(resources.leases)[0]?.spec?.leaseTransitions,
+    1,
+    'the takeover counts as a transition, but the release does not'
+  )
 
   world.restart(() => true)
   world.run(world.nowMs + 5000)
@@ -112,7 +119,7 @@ t.test('given back it changes hands at once; a dead leader is waited for', async
   const killedMs = world.nowMs
   t.ok(world.runUntil(() => leaders().length > 0, killedMs + 60_000))
   const tookMs = world.nowMs - killedMs
-  t.ok(tookMs >= 12_900 && tookMs <= 18_500, `its lease ran out: ${tookMs} ms`)
+  t.ok(tookMs >= 12_900 && tookMs <= 18_500, `the takeover waits for the Lease to expire (${tookMs} ms)`)
 })
 
 t.test('a leader that cannot renew stops leading before anyone else may start', async t => {
@@ -124,13 +131,13 @@ t.test('a leader that cannot renew stops leading before anyone else may start', 
   const cutMs = world.nowMs
   t.ok(world.runUntil(() => leaders().length === 0, cutMs + 60_000))
   const lostMs = world.nowMs - cutMs
-  t.ok(lostMs >= 7_900 && lostMs <= 10_100, `renewDeadline after its last renewal: ${lostMs} ms`)
+  t.ok(lostMs >= 7_900 && lostMs <= 10_100, `the leader steps down at renewDeadline after its last renewal (${lostMs} ms)`)
   world.restart(() => true)
   t.ok(world.runUntil(() => leaders().length === 1, world.nowMs + 60_000))
   t.ok(first)
 })
 
-t.test('a leader keeps its lease while each answer takes less than half of the deadline', async t => {
+t.test('a leader keeps its Lease while each response takes less than half of the renew deadline', async t => {
   const { world, history, leaders } = election(4, 1)
   world.runUntil(() => leaders().length === 1, 500)
   history.requests = []
@@ -140,14 +147,14 @@ t.test('a leader keeps its lease while each answer takes less than half of the d
     world.at(ms + 4_499.9, () => inject(world, { fault: 'resumeThread', thread: first as string }))
   }
   t.notOk(world.runUntil(() => leaders().length === 0, 60_000))
-  t.strictSame(new Set(history.requests.map(line => line.split(' ')[0])), new Set(['PUT']), 'it reads nothing')
+  t.strictSame(new Set(history.requests.map(line => line.split(' ')[0])), new Set(['PUT']), 'the leader renews without reading the Lease')
 })
 
-t.test('never two leaders, whatever dies, restarts or holds still', async t => {
+t.test('there are never two leaders while candidates and servers are killed, restarted or paused', async t => {
   for (let seed = 100; seed < 115; seed++) {
     const { world, addresses, leaders } = election(seed, 3)
     const { random } = world
-    // Clocks that run a little apart; ones that run half as fast again would break what a Lease can promise.
+    // The clocks drift by up to 5%. A Lease cannot guarantee a single leader if one clock runs 50% faster than another.
     for (const address of addresses) inject(world, { fault: 'drift', machine: address.split('/')[0] as string, rate: 0.95 + random() / 10 })
     for (let ms = 1000; ms < 300_000; ms += 2000 + integerBelow(random, 8000)) {
       const victim = (random() < 0.3 ? apiservers : addresses)[integerBelow(random, 2)] as string
@@ -171,9 +178,12 @@ t.test('never two leaders, whatever dies, restarts or holds still', async t => {
       if (now.length > 1) two = now
       return two !== undefined
     }, 300_000)
-    t.equal(two, undefined, `seed ${seed}`)
+    t.equal(two, undefined, `seed ${seed}: there is at most one leader at any time`)
     for (const machine of world.machines.values()) for (const thread of machine.threads.values()) thread.resume()
     world.restart(() => true)
-    t.ok(ledInstants > 0 && world.runUntil(() => leaders().length === 1, world.nowMs + 60_000), `seed ${seed}: healed, one leads`)
+    t.ok(
+      ledInstants > 0 && world.runUntil(() => leaders().length === 1, world.nowMs + 60_000),
+      `seed ${seed}: there is exactly one leader after the faults are healed`
+    )
   }
 })

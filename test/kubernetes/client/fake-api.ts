@@ -1,7 +1,8 @@
-// Fake API: an apiserver small enough to be wrong in no interesting way, over a history in memory that outlives its actors.
+// A minimal fake API server for tests. Its objects and events are kept in an in-memory store that outlives the server
+// actors, and several servers can share one store.
 //
-// Several apiservers may share one history. It knows names, revisions, conflicts, generations, finalizers, graceful deletion of pods
-// that are on a node, propagation policies, watches with a compaction horizon; it validates nothing.
+// It implements names, revisions, conflicts, generations, finalizers, graceful deletion of scheduled pods, propagation
+// policies, and watches with compaction. It does no validation.
 
 import type { ApiProtocol, ApiRequest, ApiResponse, Resource } from '../../../lib/kubernetes/client/index.js'
 import { resources } from '../../../lib/kubernetes/client/index.js'
@@ -16,8 +17,8 @@ export interface FakeProtocol extends ApiProtocol {
 export interface HistoryEvent {
   readonly revision: number
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
-  readonly collection: string // `apps/deployments`
-  /** Told to who follows ties (`Heads`). */
+  readonly collection: string // The group and resource, such as `apps/deployments`.
+  /** Whether the event is sent to watches that only follow owner references, finalizers and deletion (see `Heads`). */
   readonly isOfTies: boolean
   readonly text: string
   readonly object: ApiObject
@@ -42,13 +43,13 @@ export class History {
   readonly apiservers: Ref<FakeProtocol>[] = []
   readonly served: Resource[]
   readonly events: HistoryEvent[] = []
-  readonly objects = new Map<string, Stored>() // `apps/deployments/ns/name`
+  readonly objects = new Map<string, Stored>() // The keys have the form `apps/deployments/ns/name`.
   revision = 100
-  compacted = 0 // Watches from before this revision are Expired.
+  compacted = 0 // A watch from before this revision fails with 410 Expired.
   requests: string[] = []
-  /** Watches of that collection tell of writes that much later than the others. */
+  /** Delays the watch events of one collection by `ms` milliseconds. */
   lag: { readonly collection: string; readonly ms: number } | undefined
-  /** Answers instead of the server, when it returns something. */
+  /** A hook that is called for each request. If it returns a response, the server sends that instead of handling the request. */
   intercept: ((request: ApiRequest) => ApiResponse | undefined) | undefined
   #uidLast = 0
 
@@ -61,7 +62,7 @@ export class History {
     return [...this.objects].filter(([key]) => key.startsWith(prefix)).map(([, object]) => object as unknown as T)
   }
 
-  /** Forgets the history: watches that are behind have to list again. */
+  /** Compacts up to the current revision, so that clients that watch from an older one have to list again. */
   compact(): void {
     this.compacted = this.revision
   }
@@ -110,7 +111,7 @@ interface Watcher {
   readonly sink: Sink<Uint8Array>
   readonly isOfTies: boolean
   readonly route: Route
-  next: number // Index into the history's events.
+  next: number // The index of the next event to send.
 }
 
 interface ServerState {
@@ -251,7 +252,7 @@ function list(history: History, route: Route, isListed: (object: ApiObject) => b
   const page = limit > 0 ? items.slice(start, start + limit) : items
   const more = limit > 0 && start + limit < items.length
   const metadata = { resourceVersion: String(history.revision), ...(more ? { continue: String(start + limit) } : {}) }
-  // As upstream, items of a list do not say what they are.
+  // Upstream also omits `apiVersion` and `kind` from the items of a list.
   const bare = page.map(([, { apiVersion: _, kind: __, ...rest }]) => rest)
   return answer({ kind: `${route.resource.kind}List`, apiVersion: 'v1', metadata, items: bare })
 }

@@ -1,4 +1,4 @@
-// OwnWrites: a write counts as seen when the informer shows it, and no sooner.
+// Tests that `OwnWrites` counts a write as seen only once it has reached the informer's cache.
 
 import t from 'tap'
 import { ApiClient, type ApiRef, Informer, OwnWrites, resources } from '../../../lib/kubernetes/client/index.js'
@@ -11,7 +11,7 @@ const { configMaps } = resources
 const address = 'control-0/apiserver'
 const lagMs = 1000
 
-/** An informer that shows the config map `a`, and hears of each write a second late. */
+/** Starts an informer that has cached the ConfigMap "a" and receives each later write with a delay of one second. */
 function start(metadata: object = {}, labelSelector?: string) {
   const world = new World({ seed: 1 })
   const history = new History()
@@ -43,14 +43,14 @@ const creation: Work = client => client.create(configMaps, { metadata: { namespa
 const deletion: Work = (client, { metadata }) => client.delete(configMaps, metadata)
 const held = { finalizers: ['example.com/held'] }
 
-t.test('a write is seen when the informer shows it', async t => {
+t.test('a write counts as seen once the informer has received it', async t => {
   const table: [what: string, metadata: object, Work][] = [
     ['a creation', {}, creation],
     ['an update', {}, (client, known) => client.update(configMaps, { ...known, data: { a: 'b' } })],
     ['a deletion', {}, deletion],
-    ['a deletion that a finalizer holds', held, deletion],
+    ['a deletion that is blocked by a finalizer', held, deletion],
     [
-      'the end of the last finalizer',
+      'the removal of the last finalizer',
       { ...held, deletionTimestamp: '2026-01-01T00:00:00Z' },
       (client, { metadata }) => client.patch(configMaps, metadata, { metadata: { finalizers: null } })
     ]
@@ -64,12 +64,12 @@ t.test('a write is seen when the informer shows it', async t => {
   }
 })
 
-t.test('nothing is waited for that will not come', async t => {
+t.test('a write that the informer may never receive counts as seen immediately', async t => {
   const table: [what: string, Work, labelSelector?: string][] = [
     ['a write that changes nothing', (client, known) => client.update(configMaps, known)],
-    ['a write that is refused', (client, known) => client.create(configMaps, known)],
+    ['a rejected write', (client, known) => client.create(configMaps, known)],
     ['a dry run', (client, known) => client.update(configMaps, { ...known, data: { a: 'b' } }, { dryRun: true })],
-    ['another kind', client => client.create(resources.secrets, { metadata: { namespace: 'default', name: 'b' } })],
+    ['a write to another kind', client => client.create(resources.secrets, { metadata: { namespace: 'default', name: 'b' } })],
     ['an informer with a selector', creation, 'app=web']
   ]
   for (const [what, work, labelSelector] of table) {
@@ -79,9 +79,9 @@ t.test('nothing is waited for that will not come', async t => {
   }
 })
 
-t.test('an object that a write finds missing is waited for to go, for five minutes at most', async t => {
+t.test('after a write gets 404, the informer is given up to five minutes to see the deletion', async t => {
   const { history, wait, write, isSeen } = start()
-  history.objects.clear() // No watch tells of it.
+  history.objects.clear() // This removes the object without a watch event.
   write((client, { metadata }) => client.patch(configMaps, metadata, {}))
   wait(290_000)
   const before = isSeen()

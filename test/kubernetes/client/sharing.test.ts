@@ -5,7 +5,7 @@ import { Sharing } from '../../../lib/kubernetes/client/sharing.js'
 const isFrozen = (value: unknown): boolean =>
   typeof value !== 'object' || value === null || (Object.isFrozen(value) && Object.values(value).every(isFrozen))
 
-t.test('what is shared stays what it was, and is frozen', async t => {
+t.test('structural sharing preserves the value of each object and freezes it', async t => {
   const name = fc.constantFrom('a', 'b', '0', 'length', '__proto__', 'constructor')
   const { value } = fc.letrec<{ value: unknown }>(tie => ({
     value: fc.oneof(
@@ -24,7 +24,7 @@ t.test('what is shared stays what it was, and is frozen', async t => {
   t.doesNotThrow(() => fc.assert(fc.property(fc.array(value), holds), { seed: 1, numRuns: 1000 }))
 })
 
-t.test('equal parts of two objects are one', async t => {
+t.test('equal subtrees of two objects become the same instance', async t => {
   const sharing = new Sharing()
   const pod = (name: string) => sharing.of({ kind: 'Pod', volumes: [{ name, projected: { sources: [{}] } }], labels: { app: 'a' } })
   const [a, b] = [pod('a'), pod('b')]

@@ -4,17 +4,21 @@ import { WorkQueue } from '../../../lib/kubernetes/client/index.js'
 
 const clocksAt = (nowMs = 0, clusterMs = 1_000_000) => ({ nowMs, clusterMs })
 
-t.test('fair and stingy', async t => {
+t.test('the queue deduplicates keys and returns them in FIFO order', async t => {
   const queue = new WorkQueue(clocksAt())
   for (const key of ['a', 'b', 'a', 'c', 'b']) queue.add(key)
-  t.strictSame([queue.take(), queue.take(), queue.take(), queue.take()], ['a', 'b', 'c', undefined], 'each once, in the order they came')
+  t.strictSame(
+    [queue.take(), queue.take(), queue.take(), queue.take()],
+    ['a', 'b', 'c', undefined],
+    'each key is returned once, in the order of insertion'
+  )
   queue.add('b')
   queue.add('b')
-  t.equal(queue.take(), undefined, 'not while it is being worked on')
+  t.equal(queue.take(), undefined, 'a key is not returned while it is being processed')
   queue.done('a')
   t.equal(queue.take(), undefined)
   queue.done('b')
-  t.equal(queue.take(), 'b', 'once more after that')
+  t.equal(queue.take(), 'b', 'a key that was added during processing is returned again afterwards')
   queue.done('b')
   t.equal(queue.take(), undefined)
 })
@@ -29,7 +33,7 @@ t.test('a delay keeps its length when the clock is set back', async t => {
   t.equal(queue.take(), 'a')
 })
 
-t.test('delays name their clock, and the shorter counts', async t => {
+t.test('a delay runs on the specified clock, and the shortest delay for a key wins', async t => {
   const clocks = clocksAt()
   const queue = new WorkQueue(clocks)
   queue.addAfter('real', 100, 'real')
@@ -43,14 +47,14 @@ t.test('delays name their clock, and the shorter counts', async t => {
   t.equal(queue.take(), undefined)
   clocks.nowMs = 50
   t.equal(queue.take(), 'real')
-  t.equal(queue.take(), undefined, 'the longer delays are gone with it')
+  t.equal(queue.take(), undefined, 'the longer delays for the same key are discarded')
   t.equal(queue.dueMs('real'), Number.POSITIVE_INFINITY)
   clocks.clusterMs = 1_060_000
   t.equal(queue.take(), 'cluster')
 })
 
-t.test('back-off doubles to its limit, and forget resets it', async t => {
-  // One queue, whose clock is moved to what is due next.
+t.test('the backoff doubles up to its limit, and forget() resets it', async t => {
+  // Each iteration advances the clock to the time at which the key is due.
   const clocks = clocksAt()
   const queue = new WorkQueue(clocks)
   const seen: number[] = []
@@ -62,7 +66,7 @@ t.test('back-off doubles to its limit, and forget resets it', async t => {
     t.equal(queue.take(), 'k')
     queue.done('k')
   }
-  t.strictSame(seen.slice(0, 6), [5, 10, 20, 40, 80, 160], 'as client-go')
+  t.strictSame(seen.slice(0, 6), [5, 10, 20, 40, 80, 160], 'the delays match those of client-go')
   t.equal(seen.at(-1), 1_000_000)
   t.equal(queue.requeues('k'), 20)
   queue.forget('k')
@@ -73,7 +77,7 @@ t.test('back-off doubles to its limit, and forget resets it', async t => {
 
 type Op = { op: 'add' | 'after' | 'take' | 'done' | 'pass'; key: number; ms: number }
 
-t.test('nothing added is lost, and nobody works on the same key twice at once', async () => {
+t.test('no added key is lost, and no key is processed twice at the same time', async () => {
   const op = fc.record({
     op: fc.constantFrom<Op['op']>('add', 'after', 'take', 'done', 'pass'),
     key: fc.integer({ min: 0, max: 3 }),
@@ -84,7 +88,7 @@ t.test('nothing added is lost, and nobody works on the same key twice at once', 
       const clocks = clocksAt()
       const queue = new WorkQueue(clocks)
       const working = new Set<string>()
-      const owed = new Set<string>() // Added and not taken since.
+      const owed = new Set<string>() // The keys that were added and have not been taken since.
       const take = (): boolean => {
         const key = queue.take()
         if (key === undefined) return false

@@ -1,4 +1,4 @@
-// Autoscalers in a cluster whose controllers die.
+// Tests HorizontalPodAutoscalers in a cluster whose controllers are killed at random.
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
@@ -8,9 +8,12 @@ import { Cluster } from './cluster.js'
 import { unrest } from './thread-killer.js'
 
 const name = 'web'
-const target = 100 // MiB that a pod should use.
+const target = 100 // The target memory usage of each pod.
 
-/** The parts of the API that autoscalers ask: the deployment's scale, and what its pods use of `load` together. */
+/**
+ * Fakes the endpoints that an autoscaler calls, which are the Deployment's scale subresource and the metrics APIs.
+ * `load` returns the total usage, which is divided evenly among the pods.
+ */
 function serveScale(cluster: Cluster, load: () => number): void {
   const { history } = cluster
   const pods = (): Pod[] => cluster.all<Pod>(resources.pods).filter(({ metadata }) => metadata.deletionTimestamp === undefined)
@@ -40,7 +43,7 @@ function serveScale(cluster: Cluster, load: () => number): void {
   }
 }
 
-t.test('an autoscaler gives as many pods as the load asks for, within its bounds, whatever dies', async t => {
+t.test('an autoscaler matches the replicas to the load within its bounds while control plane threads are killed', async t => {
   for (let seed = 400; seed < 404; seed++) {
     const cluster = new Cluster({ seed, managers: 2 })
     const { world, history } = cluster
@@ -58,21 +61,21 @@ t.test('an autoscaler gives as many pods as the load asks for, within its bounds
     const replicas = (): number => cluster.all<Deployment>(resources.deployments)[0]?.spec.replicas ?? 0
     unrest(cluster, 20, () => {
       if (world.random() < 0.4) load = 50 + Math.round(world.random() * 1000)
-      t.ok(replicas() >= 2 && replicas() <= 9, `seed ${seed}: ${replicas()} replicas`)
+      t.ok(replicas() >= 2 && replicas() <= 9, `seed ${seed}: ${replicas()} replicas are within the bounds`)
     })
     const wanted = Math.min(9, Math.max(2, Math.ceil(load / target)))
     const isNear = (): boolean => Math.abs(load / replicas() / target - 1) <= 0.1
-    // Fewer come only after five minutes in which nobody wanted more.
+    // Scaling down waits for the five-minute stabilization window.
     world.run(world.nowMs + 400_000)
-    t.ok(replicas() === wanted || isNear(), `seed ${seed}: ${replicas()} replicas for a load of ${load}`)
+    t.ok(replicas() === wanted || isNear(), `seed ${seed}: ${replicas()} replicas match a load of ${load}`)
     const changes = (): number => history.events.filter(({ collection }) => /deployments|autoscalers/.test(collection)).length
     const before = changes()
     world.run(world.nowMs + 120_000)
-    t.equal(changes(), before, `seed ${seed}: it goes quiet`)
+    t.equal(changes(), before, `seed ${seed}: nothing is written once the replicas are stable`)
   }
 })
 
-t.test('in 1.37 an autoscaler wakes only what it has scaled to zero itself', async t => {
+t.test('in 1.37 an autoscaler scales up from zero only if it scaled the target to zero itself', async t => {
   const cluster = new Cluster({ seed: 1, manager: { options: { gates: { kubernetesVersion: '1.37' } } } })
   let load = 0
   serveScale(cluster, () => load)

@@ -1,10 +1,10 @@
-// Claims that controllers make for pods.
+// Tests the ResourceClaims that the controller creates for pods.
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import { Cluster } from './cluster.js'
 
-t.test('a pod gets one ResourceClaim of its template, however late that is seen', async t => {
+t.test('a pod gets exactly one ResourceClaim from its template, even if the watch of claims lags', async t => {
   const cluster = new Cluster({ seed: 4 })
   const { history, world } = cluster
   const at = { namespace: 'default', name: 'gpu' }

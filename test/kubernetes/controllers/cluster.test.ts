@@ -15,16 +15,16 @@ t.test('a silent node becomes Unknown within one check after its grace period', 
   world.run(world.nowMs + 30_000)
   const lease = () => cluster.all(resources.leases).find(({ metadata }) => metadata.name === 'n1')?.metadata.resourceVersion
   const before = lease()
-  cluster.until('a heartbeat', () => lease() !== before)
+  cluster.until('the node renews its Lease', () => lease() !== before)
   world.client.tell('worker/node' as Ref<FakeNodeProtocol>, 'silence', ['n1'])
   const isUnknown = ({ status }: Node): boolean => status?.conditions?.[0]?.status === 'Unknown'
   const lostMs = cluster.until('Unknown', () => cluster.all<Node>(resources.nodes).some(isUnknown), 120_000)
-  t.ok(lostMs >= 49_900 && lostMs <= 55_100, `${lostMs} ms of virtual time`)
+  t.ok(lostMs >= 49_900 && lostMs <= 55_100, `the node becomes Unknown after 50 to 55 s (${lostMs} ms of virtual time)`)
 })
 
-// Its pods are marked not ready once, as upstream does: marked at each change, they set a living kubelet and the controller against each
-// other, 7,900 writes a minute.
-t.test('a silent node: Unknown, tainted, its pods unready, then evicted; all of it undone when it is back', async t => {
+// The controller marks the pods of a silent node as not ready only once, as upstream does. If it did so on every
+// change, it would fight with a kubelet that is still running, at 7,900 writes a minute.
+t.test('a silent node is marked Unknown and tainted, its pods are evicted, and it recovers when heartbeats resume', async t => {
   const cluster = new Cluster({ seed: 8 })
   const { world } = cluster
   const toleration = (key: string) => ({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 30 })
@@ -43,14 +43,14 @@ t.test('a silent node: Unknown, tainted, its pods unready, then evicted; all of 
   world.run(world.nowMs + 30_000)
   silence(['n1'])
   const lostMs = cluster.until('Unknown', () => ready() === 'Unknown', 120_000)
-  t.ok(lostMs >= 40_000 && lostMs <= 60_100, `grace period after its last heartbeat: ${lostMs} ms`)
+  t.ok(lostMs >= 40_000 && lostMs <= 60_100, `the node becomes Unknown one grace period after its last heartbeat (${lostMs} ms)`)
   cluster.until(
     'tainted',
     () => (node()?.spec?.taints ?? []).some(({ effect, key }) => effect === 'NoExecute' && key === 'node.kubernetes.io/unreachable'),
     1000
   )
   cluster.until(
-    'its pod is not ready',
+    'the pod on the silent node is not ready',
     () => on('n1').every(({ status }) => status?.conditions?.every(({ status: is }) => is !== 'True') === true),
     1000
   )
@@ -66,9 +66,9 @@ t.test('a silent node: Unknown, tainted, its pods unready, then evicted; all of 
     )
   )
   world.run(world.nowMs + 10_000)
-  t.equal(told(), before + 1, 'a kubelet that says otherwise is not contradicted again and again')
+  t.equal(told(), before + 1, 'the controller does not keep overwriting the readiness that a kubelet reports')
   const evictedMs = cluster.until('evicted', () => on('n1').every(({ metadata }) => metadata.deletionTimestamp !== undefined), 60_000)
-  t.ok(evictedMs >= 18_000 && evictedMs <= 21_000, `after tolerationSeconds of the cluster's clock: ${evictedMs} ms`)
+  t.ok(evictedMs >= 18_000 && evictedMs <= 21_000, `the pod is evicted after tolerationSeconds on the cluster clock (${evictedMs} ms)`)
   t.hasStrict(
     on('n1')[0]?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget'),
     { status: 'True', reason: 'DeletionByTaintManager' }
@@ -79,10 +79,10 @@ t.test('a silent node: Unknown, tainted, its pods unready, then evicted; all of 
     evictions.map(({ count, message }) => `${count} ${message}`),
     [`1 Marking for deletion Pod default/${lost?.metadata.name}`]
   )
-  cluster.until('replaced elsewhere', () => on('n2').length + on('n3').length === 3 && cluster.complete('web'))
+  cluster.until('the pod is replaced on another node', () => on('n2').length + on('n3').length === 3 && cluster.complete('web'))
   silence([])
-  cluster.until('Ready again, without taints', () => ready() === 'True' && (node()?.spec?.taints ?? []).length === 0)
-  cluster.until('its old pod ends', () => on('n1').length === 0)
+  cluster.until('the node is Ready again and has no taints', () => ready() === 'True' && (node()?.spec?.taints ?? []).length === 0)
+  cluster.until('the evicted pod is removed', () => on('n1').length === 0)
   const events = cluster.all<Event>(resources.events).map(({ reason, message }) => `${reason}: ${message}`)
   t.ok(events.includes('RegisteredNode: Node n1 event: Registered Node n1 in Controller'))
 
@@ -94,7 +94,7 @@ t.test('a silent node: Unknown, tainted, its pods unready, then evicted; all of 
   )
 })
 
-t.test('no eviction while every node is silent; eviction is by the cluster clock', async t => {
+t.test('no pod is evicted while all nodes are silent, and eviction follows the cluster clock', async t => {
   const cluster = new Cluster({ seed: 9 })
   const { world } = cluster
   cluster.create(cluster.deployment('web'))
@@ -113,10 +113,10 @@ t.test('no eviction while every node is silent; eviction is by the cluster clock
   const fromMs = world.nowMs
   world.scaleCluster(60)
   cluster.until('evicted', () => evicted() === 1, 20_000)
-  t.ok(world.nowMs - fromMs < 5000, `${world.nowMs - fromMs} ms of real time`)
+  t.ok(world.nowMs - fromMs < 5000, `the faster cluster clock speeds up the eviction (${world.nowMs - fromMs} ms of real time)`)
 })
 
-t.test('a cloud says where a node is, that it is off, and that it is gone', async t => {
+t.test('the cloud controller sets the zone of a node, taints it when it is shut down, and deletes it when its machine is gone', async t => {
   const cluster = new Cluster({ seed: 23, manager: { options: { cloud: { zones: { far: 'a' } } } } })
   let states: readonly string[] = ['up']
   const machine: Actor<Instance> = {
@@ -134,35 +134,35 @@ t.test('a cloud says where a node is, that it is off, and that it is gone', asyn
   const own = { key: 'team', effect: 'NoSchedule' }
   const metadata = { name: 'far', annotations: { [providedAddress]: '10.0.0.1' } }
   cluster.call(client => client.create(resources.nodes, { metadata, spec: { taints: [own, uninitializedTaint] } }))
-  cluster.until('its zone is known', () => node()?.metadata.labels?.['topology.kubernetes.io/zone'] === 'a')
+  cluster.until('the node has its zone label', () => node()?.metadata.labels?.['topology.kubernetes.io/zone'] === 'a')
   t.hasStrict(node()?.spec, { providerID: 'kabuki://a/far' })
   t.notOk(taints().includes('uninitialized'))
   says('False')
-  cluster.until('it is looked up', () => taints().includes('not-ready'))
+  cluster.until('the node has the not-ready taint', () => taints().includes('not-ready'))
   cluster.world.run(cluster.world.nowMs + 10_000)
-  t.notOk(taints().includes('shutdown'), 'it runs')
+  t.notOk(taints().includes('shutdown'), 'the node has no shutdown taint while its machine runs')
   states = ['held', 'held']
-  cluster.until('it is off', () => taints().includes('shutdown'))
+  cluster.until('the node has the shutdown taint', () => taints().includes('shutdown'))
   says('True')
-  cluster.until('it is back', () => taints().join() === 'team')
+  cluster.until('only the taint of the user remains', () => taints().join() === 'team')
   states = []
   says('False')
-  cluster.until('it is gone', () => node() === undefined)
+  cluster.until('the node is deleted', () => node() === undefined)
 })
 
-t.test('a namespace has an account and the authority of the API, whoever takes them away', async t => {
+t.test('every namespace gets a service account and a root CA ConfigMap, which is restored after changes', async t => {
   const cluster = new Cluster({ seed: 5, manager: { options: { rootCaPem: 'PEM' } } })
   const key = { namespace: 'default', name: 'kube-root-ca.crt' }
   const isThere = (): boolean => cluster.all(resources.configMaps).filter(({ data }) => data?.['ca.crt'] === 'PEM').length === 3
-  cluster.until('each has it', isThere)
+  cluster.until('every namespace has the root CA ConfigMap', isThere)
   cluster.call(client => client.delete(resources.configMaps, key))
-  cluster.until('it is back', isThere)
+  cluster.until('the deleted ConfigMap is recreated', isThere)
   cluster.call(client => client.patch(resources.configMaps, key, { data: { 'ca.crt': 'mine' } }))
-  cluster.until('it is right again', isThere)
+  cluster.until('the modified ConfigMap is restored', isThere)
   t.equal(cluster.all(resources.serviceAccounts).length, 3)
 })
 
-t.test('a ClusterRole gathers the rules of those it selects, and loses those that go', async t => {
+t.test('an aggregated ClusterRole has the rules of the roles it selects, and loses those of deleted roles', async t => {
   const cluster = new Cluster({ seed: 23 })
   const key = 'example.com/to-gather'
   const rule = (resource: string): PolicyRule => ({ apiGroups: [''], resources: [resource], verbs: ['get'] })
@@ -180,13 +180,13 @@ t.test('a ClusterRole gathers the rules of those it selects, and loses those tha
       .find(({ metadata }) => metadata.name === 'all')
       ?.rules?.flatMap(({ resources: names }) => names)
       .join() ?? ''
-  cluster.until('they are gathered, each once, by name', () => gathered() === 'secrets,nodes,pods')
+  cluster.until('the rules are aggregated without duplicates, in order of role name', () => gathered() === 'secrets,nodes,pods')
   cluster.call(client => client.delete(resources.clusterRoles, { name: 'a' }))
-  cluster.until('one has gone', () => gathered() === 'pods,nodes')
+  cluster.until('the rules of the deleted role are removed', () => gathered() === 'pods,nodes')
   t.pass()
 })
 
-t.test('a manager notices what changed while none ran, also where nothing is left to see', async t => {
+t.test('a restarted controller manager reacts to objects that were deleted while it was down', async t => {
   const fences = []
   const fabric = { name: 'fabric', init: () => ({}), on: { fence: (_ctx, _state, told) => void fences.push(told) } }
   const manager = { options: { fabric: 'net/fabric' } }
@@ -204,7 +204,7 @@ t.test('a manager notices what changed while none ran, also where nothing is lef
     yield* client.create(resources.networkPolicies, { metadata: policy, spec: { podSelector: {} } })
   })
   const gathered = (): number => cluster.all<ClusterRole>(resources.clusterRoles).find(role => role.aggregationRule)?.rules?.length ?? 0
-  cluster.until('rights are gathered and pods fenced', () => gathered() === 1 && fences.length > 0)
+  cluster.until('the rules are aggregated and the network policy is enforced', () => gathered() === 1 && fences.length > 0)
   world.killThread('control-0/controller-manager')
   cluster.call(function* (client) {
     yield* client.delete(resources.clusterRoles, { name: 'more' })
@@ -212,11 +212,11 @@ t.test('a manager notices what changed while none ran, also where nothing is lef
   })
   const told = fences.length
   world.restart(() => true)
-  cluster.until('nobody keeps the rights, and no fence stands', () => gathered() === 0 && fences.length > told)
+  cluster.until('the aggregated rules and the firewall rules are removed', () => gathered() === 0 && fences.length > told)
   t.strictSame(fences.at(-1), planNetworkPolicies({ policies: [], pods: [], namespaces: [], services: [], slices: [] }))
 })
 
-t.test('load balancers that are asked for at once: each has its own address, of each of its families', async t => {
+t.test('LoadBalancer Services that are created together each get a unique address in each IP family', async t => {
   const manager = { options: { balancerPrefixes: ['127.9.255', 'fd00::'] } }
   const cluster = new Cluster({ seed: 25, manager })
   cluster.world.killThread('control-0/controller-manager')
@@ -229,11 +229,11 @@ t.test('load balancers that are asked for at once: each has its own address, of 
   cluster.world.restart(() => true)
   const addresses = (): string[] =>
     cluster.all<Service>(resources.services).flatMap(({ status }) => (status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip ?? ''))
-  cluster.until('all have theirs', () => addresses().length === 5)
+  cluster.until('all Services have their addresses', () => addresses().length === 5)
   t.strictSame(addresses().sort(), ['127.9.255.2', '127.9.255.3', '127.9.255.4', 'fd00::2', 'fd00::3'])
 })
 
-t.test('two managers: one leads; when it dies the other takes over and finishes the work', async t => {
+t.test('a standby controller manager takes over and finishes the work when the leader dies', async t => {
   const cluster = new Cluster({ seed: 10, managers: 2 })
   const { world } = cluster
   const leads = (machine: string): boolean => world.lives(`${machine}/serviceaccount-controller`)
@@ -242,20 +242,20 @@ t.test('two managers: one leads; when it dies the other takes over and finishes 
   cluster.create(cluster.deployment('web'))
   cluster.until('rolled out', () => cluster.complete('web'))
   world.killThread(`${first}/controller-manager`)
-  cluster.until('its controllers end with it', () => !leads(first) && !world.lives(`${first}/replicaset-controller`), 1000)
+  cluster.until('the controllers of the killed manager stop', () => !leads(first) && !world.lives(`${first}/replicaset-controller`), 1000)
   cluster.patch('web', { replicas: 5 })
-  const tookMs = cluster.until('the other takes over', () => cluster.complete('web'), 60_000)
-  t.ok(tookMs > 10_000 && tookMs < 20_000, `after the lease ran out: ${tookMs} ms`)
+  const tookMs = cluster.until('the standby manager takes over', () => cluster.complete('web'), 60_000)
+  t.ok(tookMs > 10_000 && tookMs < 20_000, `the takeover waits for the Lease to expire (${tookMs} ms)`)
   t.ok(leads(second))
   world.restart(() => true)
   world.run(world.nowMs + 5000)
   world.stop(`${second}/controller-manager`, 'test')
   cluster.patch('web', { replicas: 2 })
   const cleanMs = cluster.until('a clean handover', () => cluster.complete('web'), 60_000)
-  t.ok(cleanMs < 500, `${cleanMs} ms`)
+  t.ok(cleanMs < 500, `a clean handover takes less than 500 ms (actual: ${cleanMs} ms)`)
 })
 
-t.test('whatever dies, in the end there is what was asked for, and nothing else', async t => {
+t.test('Deployments converge to exactly the desired pods after control plane threads are killed', async t => {
   for (let seed = 200; seed < 206; seed++) {
     const cluster = new Cluster({ seed, managers: 2, node: { readyMs: 30 } })
     const { world } = cluster
@@ -274,7 +274,7 @@ t.test('whatever dies, in the end there is what was asked for, and nothing else'
     }
     for (const name of ['a', 'b', 'c']) cluster.until(`seed ${seed}: ${name}`, () => cluster.complete(name), 120_000)
     cluster.until(
-      `seed ${seed}: exactly the pods asked for`,
+      `seed ${seed}: exactly the desired pods exist`,
       () => {
         const wanted = cluster
           .all<Deployment>(resources.deployments)
@@ -288,6 +288,6 @@ t.test('whatever dies, in the end there is what was asked for, and nothing else'
       },
       120_000
     )
-    t.pass(`seed ${seed}`)
+    t.pass(`seed ${seed}: the Deployments converge`)
   }
 })

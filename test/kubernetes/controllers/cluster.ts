@@ -1,4 +1,4 @@
-// Cluster: the controller managers of a cluster, with a played API server and nodes, under virtual time.
+// A test cluster that runs real controller managers against fake API servers and fake nodes, in virtual time.
 
 import { type ControllerManagerArgs, controllerManager } from '../../../actors/controller-manager.js'
 import { storePorts } from '../../../lib/io/simulated/index.js'
@@ -15,7 +15,7 @@ interface ClusterOptions {
   readonly managers?: number
   readonly manager?: Partial<ControllerManagerArgs>
   readonly node?: Partial<FakeNodeArgs>
-  /** Told of the fact `problem` whenever an actor shows its facts. */
+  /** Called with the value of the `problem` fact whenever an actor publishes its facts. */
   readonly shows?: (address: string, problem: unknown) => void
 }
 
@@ -55,7 +55,7 @@ export class Cluster {
     return pending.value as R
   }
 
-  /** Runs until then, and says how long it took. */
+  /** Runs the simulation until the predicate is true, and returns the elapsed virtual time in milliseconds. */
   until(what: string, predicate: () => boolean, limitMs = 60_000): number {
     const fromMs = this.world.nowMs
     if (!this.world.runUntil(predicate, fromMs + limitMs)) throw new Error(`not in ${limitMs} ms: ${what}`)

@@ -1,11 +1,11 @@
-// Services: their slices and endpoints follow their pods.
+// Tests that the EndpointSlices and Endpoints of a Service track its pods.
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { EndpointSlice, Endpoints, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { Cluster } from './cluster.js'
 
-t.test('services: slices and endpoints follow pods', async t => {
+t.test('the EndpointSlices and Endpoints of a Service track its pods', async t => {
   const cluster = new Cluster({ seed: 5 })
   cluster.create(cluster.deployment('web'))
   const service = {
@@ -19,7 +19,7 @@ t.test('services: slices and endpoints follow pods', async t => {
     slices()
       .flatMap(slice => slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready === true).length
-  cluster.until('three ready', () => ready() === 3 && endpoints()?.subsets?.[0]?.addresses?.length === 3)
+  cluster.until('three endpoints are ready', () => ready() === 3 && endpoints()?.subsets?.[0]?.addresses?.length === 3)
   t.equal(slices().length, 1)
   t.hasStrict(slices()[0]?.metadata, {
     labels: { 'kubernetes.io/service-name': 'web', 'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io' },
@@ -27,24 +27,24 @@ t.test('services: slices and endpoints follow pods', async t => {
   })
   cluster.patch('web', { replicas: 0 })
   cluster.until(
-    'none',
+    'no endpoints remain',
     () => ready() === 0 && (endpoints()?.subsets ?? []).length === 0 && slices().every(slice => (slice.endpoints ?? []).length === 0)
   )
-  t.equal(slices().length, 1, 'an empty slice stays')
+  t.equal(slices().length, 1, 'an empty slice is kept as a placeholder')
   cluster.call(client => client.delete(resources.services, service.metadata))
-  cluster.until('gone', () => slices().length === 0 && endpoints() === undefined)
+  cluster.until('the slices and Endpoints are deleted', () => slices().length === 0 && endpoints() === undefined)
 })
 
-// Endpoints made while their service was deleted, or compared with the state before the controller’s own last write, stayed wrong for
-// ever.
-t.test('endpoints follow although what was written last is not seen yet', async () => {
+// Two races could leave Endpoints wrong forever. The controller could create them while their Service is being deleted,
+// or compare them with a cached state from before its own last write.
+t.test('Endpoints stay correct when the controller has not yet seen its own last write', async () => {
   const cluster = new Cluster({ seed: 5 })
   cluster.create(cluster.deployment('web'))
   const metadata = { name: 'web', namespace: 'default' }
   const service = { metadata, spec: { selector: { app: 'web' }, ports: [{ port: 80 }], clusterIP: '127.2.0.9' } }
   cluster.call(client => client.create(resources.services, service))
   const addresses = (): number => cluster.all<Endpoints>(resources.endpoints)[0]?.subsets?.[0]?.addresses?.length ?? 0
-  cluster.until('three', () => addresses() === 3)
+  cluster.until('there are three addresses', () => addresses() === 3)
   cluster.world.run(cluster.world.nowMs + 1000)
   cluster.history.lag = { collection: '/endpoints', ms: 300 }
   const [pod] = cluster.all<Pod>(resources.pods)
@@ -53,19 +53,21 @@ t.test('endpoints follow although what was written last is not seen yet', async 
     cluster.call(client => client.patch(resources.pods, pod?.metadata ?? {}, { status: { conditions } }, { subresource: 'status' }))
   }
   say('False')
-  cluster.until('two', () => addresses() === 2)
+  cluster.until('there are two addresses', () => addresses() === 2)
   say('True')
-  cluster.until('three again', () => addresses() === 3, 5_000)
+  cluster.until('there are three addresses again', () => addresses() === 3, 5_000)
   cluster.call(client => client.delete(resources.services, metadata))
-  cluster.until('gone', () => cluster.all(resources.endpoints).length === 0)
+  cluster.until('the Endpoints are deleted', () => cluster.all(resources.endpoints).length === 0)
   cluster.call(client => client.create(resources.services, service))
-  cluster.until('there', () => addresses() === 3)
-  cluster.call(client => client.delete(resources.services, metadata)) // Before its endpoints are seen.
-  cluster.until('gone again', () => cluster.all(resources.endpoints).length === 0, 5_000)
+  cluster.until('the Endpoints are recreated', () => addresses() === 3)
+  // Delete the Service before the controller's watch has delivered the new Endpoints.
+  cluster.call(client => client.delete(resources.services, metadata))
+  cluster.until('the Endpoints are deleted again', () => cluster.all(resources.endpoints).length === 0, 5_000)
 })
 
-// The last service may go while the controller manager fails over: the next one must still want to see its Endpoints.
-t.test('Endpoints whose service went while no controller ran are deleted, and those of others stay', async t => {
+// The last Service can be deleted while the controller manager fails over. The new leader must still start the
+// controller to clean up its Endpoints.
+t.test('managed Endpoints without a Service are deleted, and unmanaged Endpoints are kept', async t => {
   const cluster = new Cluster({ seed: 21 })
   const named = (name: string, labels: Record<string, string>): Endpoints => ({
     apiVersion: 'v1',
@@ -76,23 +78,25 @@ t.test('Endpoints whose service went while no controller ran are deleted, and th
     yield* client.create(resources.endpoints, named('left', { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }))
     yield* client.create(resources.endpoints, named('own', {}))
   })
-  cluster.until('the one left over is gone', () => cluster.all(resources.endpoints).every(({ metadata }) => metadata.name === 'own'))
+  cluster.until('the leftover Endpoints are deleted', () =>
+    cluster.all(resources.endpoints).every(({ metadata }) => metadata.name === 'own')
+  )
   t.equal(cluster.all(resources.endpoints).length, 1)
 })
 
-t.test('Endpoints that somebody wrote for a service without a selector are mirrored in slices', async t => {
+t.test('manually written Endpoints of a Service without a selector are mirrored to EndpointSlices', async t => {
   const cluster = new Cluster({ seed: 22 })
   const metadata = { namespace: 'default', name: 'database' }
   const subset = (...ips: string[]) => [{ addresses: ips.map(ip => ({ ip })), ports: [{ port: 5432 }] }]
   const slices = (): EndpointSlice[] => cluster.all<EndpointSlice>(resources.endpointSlices)
   const addresses = (): (string | undefined)[] => slices().flatMap(({ endpoints }) => endpoints.map(one => one.addresses[0]))
   cluster.world.run(cluster.world.nowMs + 3000)
-  t.notOk(cluster.world.lives('control-0/endpointslicemirroring-controller'), 'nobody asked for it')
+  t.notOk(cluster.world.lives('control-0/endpointslicemirroring-controller'), 'the mirroring controller does not start before it is needed')
   cluster.call(function* (client) {
     yield* client.create(resources.endpoints, { metadata: { ...metadata, labels: { team: 'a' } }, subsets: subset('10.0.0.1', 'fd00::1') })
     yield* client.create(resources.services, { metadata, spec: { ports: [{ port: 5432 }], clusterIP: '127.2.0.9' } })
   })
-  cluster.until('one slice a family', () => slices().length === 2)
+  cluster.until('there is one slice for each IP family', () => slices().length === 2)
   t.match(
     slices().find(({ addressType }) => addressType === 'IPv4'),
     {
@@ -109,13 +113,13 @@ t.test('Endpoints that somebody wrote for a service without a selector are mirro
     }
   )
   cluster.call(client => client.patch(resources.endpoints, metadata, { subsets: subset('10.0.0.2') }))
-  cluster.until('as they are now', () => addresses().join() === '10.0.0.2')
+  cluster.until('the slices have the updated addresses', () => addresses().join() === '10.0.0.2')
   cluster.call(client =>
     client.patch(resources.endpoints, metadata, { metadata: { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } } })
   )
-  cluster.until('none, if that is asked for', () => slices().length === 0)
+  cluster.until('the skip-mirror label removes the slices', () => slices().length === 0)
   cluster.call(client => client.patch(resources.endpoints, metadata, { metadata: { labels: null } }))
-  cluster.until('there again', () => slices().length === 1)
+  cluster.until('the slice is recreated', () => slices().length === 1)
   cluster.call(client => client.delete(resources.services, metadata))
-  cluster.until('no service, no slice', () => slices().length === 0)
+  cluster.until('the slice is deleted with the Service', () => slices().length === 0)
 })

@@ -1,5 +1,6 @@
-// Fake node: scheduler, kubelets and heartbeats in one actor, over the client that real ones use. Pods become ready at once.
-// What an apiserver's death made fail is done again at the next resync.
+// A single actor that fakes the scheduler, the kubelets and their heartbeats, using the same API client as the real
+// ones. By default, pods become ready immediately. A request that fails because an API server died is retried at the
+// next resync.
 
 import { ApiClient, type ApiRef, Informer, indexers, resources } from '../../../lib/kubernetes/client/index.js'
 import { nodeOf } from '../../../lib/kubernetes/controllers/daemon-set/daemon-pod.js'
@@ -8,14 +9,14 @@ import { formatMicroTime, formatTime, objectKey } from '../../../lib/kubernetes/
 import type { Actor, Context, Flow } from '../../../lib/runtime/actor/index.js'
 
 export interface FakeNodeProtocol {
-  /** Nodes that go silent: no heartbeat, and their pods are not touched. */
+  /** Sets which nodes are silent. A silent node sends no heartbeats and does not update its pods. */
   silence(names: readonly string[]): void
 }
 
 export interface FakeNodeArgs {
   readonly apiservers: readonly ApiRef[]
   readonly nodes: readonly string[]
-  /** Whether a pod of that image ever becomes ready. */
+  /** Pods with this image never become ready. */
   readonly broken?: string
   readonly readyMs?: number
 }
@@ -76,7 +77,7 @@ function* tend(ctx: Ctx, state: State, pod: Pod): Flow<void> {
   if (node === undefined) {
     if (pod.metadata.deletionTimestamp !== undefined) return
     const alive = args.nodes.filter(name => !silent.has(name))
-    const place = nodeOf(pod) // Pods of a daemon set are made for one.
+    const place = nodeOf(pod) // A DaemonSet pod is created for a specific node.
     const target = place === undefined ? alive[state.turn++ % alive.length] : alive.find(name => name === place)
     if (target !== undefined) yield* client.bind(pod.metadata, target)
     return

@@ -1,4 +1,4 @@
-// The garbage collector and namespaces: what goes, and what never does.
+// Tests which objects the garbage collector and the namespace controller delete, and which they must keep.
 
 import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
@@ -6,7 +6,7 @@ import type { Event, Namespace, ReplicaSet } from '../../../lib/kubernetes/kinds
 import { type ApiObject, controllerOf } from '../../../lib/kubernetes/object/index.js'
 import { Cluster } from './cluster.js'
 
-t.test('garbage: background, foreground, orphan', async t => {
+t.test('the garbage collector implements Background, Foreground and Orphan deletion', async t => {
   for (const propagationPolicy of ['Background', 'Foreground', 'Orphan']) {
     const cluster = new Cluster({ seed: 6 })
     cluster.create(cluster.deployment('web'))
@@ -19,17 +19,21 @@ t.test('garbage: background, foreground, orphan', async t => {
     if (propagationPolicy === 'Orphan') {
       cluster.world.run(cluster.world.nowMs + 10_000)
       t.equal(count(resources.pods), 3)
-      t.equal(controllerOf(cluster.all(resources.replicaSets)[0] as ReplicaSet), undefined, 'orphaned, and on its own')
+      t.equal(controllerOf(cluster.all(resources.replicaSets)[0] as ReplicaSet), undefined, 'the orphaned ReplicaSet has no controller')
       continue
     }
-    t.equal(deploymentGoneFirst, propagationPolicy === 'Background', `${propagationPolicy}: in that order`)
-    const tookMs = cluster.until('all gone', () => count(resources.replicaSets) === 0 && count(resources.pods) === 0)
-    t.ok(tookMs < 3000, `${propagationPolicy}: ${tookMs} ms`)
+    t.equal(
+      deploymentGoneFirst,
+      propagationPolicy === 'Background',
+      `${propagationPolicy}: the owner and its dependents are deleted in the right order`
+    )
+    const tookMs = cluster.until('all dependents are deleted', () => count(resources.replicaSets) === 0 && count(resources.pods) === 0)
+    t.ok(tookMs < 3000, `${propagationPolicy}: the dependents are deleted within 3 s (${tookMs} ms)`)
   }
 })
 
-t.test('the first garbage of a cluster does not wait for a collector that is patient', async t => {
-  const wait = 'a test gives up after a second'
+t.test('the garbage collector starts promptly when a cluster first has something to collect', async t => {
+  const wait = 'the deletion finishes within a second'
   const metadata = { namespace: 'default', name: 'owner' }
   for (const pauseMs of [0, 100, 1000]) {
     const cluster = new Cluster({ seed: 15 })
@@ -40,7 +44,7 @@ t.test('the first garbage of a cluster does not wait for a collector that is pat
     cluster.call(client => client.create(resources.configMaps, { metadata: { namespace: 'default', name: 'child', ownerReferences } }))
     cluster.world.run(cluster.world.nowMs + pauseMs)
     cluster.call(client => client.delete(resources.configMaps, metadata))
-    t.ok(cluster.until('gone', () => left() === 0) < 1000, wait)
+    t.ok(cluster.until('the owner and its dependent are deleted', () => left() === 0) < 1000, wait)
   }
   for (const resource of [resources.configMaps, resources.leases, resources.namespaces] as Resource[]) {
     for (const propagationPolicy of ['Foreground', 'Orphan']) {
@@ -49,7 +53,10 @@ t.test('the first garbage of a cluster does not wait for a collector that is pat
       const left = (): boolean => cluster.all(resource).some(({ metadata: { name } }) => name === 'alone')
       cluster.call(client => client.create(resource, { metadata: at }))
       cluster.call(client => client.delete(resource, at, { propagationPolicy }))
-      t.ok(cluster.until(`${resource.plural}: gone`, () => !left()) < 1000, `${propagationPolicy}, ${resource.plural}: ${wait}`)
+      t.ok(
+        cluster.until(`${resource.plural}: the object is deleted`, () => !left()) < 1000,
+        `${propagationPolicy}, ${resource.plural}: ${wait}`
+      )
     }
   }
   const cluster = new Cluster({ seed: 17 })
@@ -57,10 +64,10 @@ t.test('the first garbage of a cluster does not wait for a collector that is pat
   cluster.world.run(cluster.world.nowMs + 2000)
   cluster.call(client => client.delete(resources.configMaps, metadata))
   cluster.world.run(cluster.world.nowMs + 10_000)
-  t.notOk(cluster.world.lives('control-0/garbage-collector'), 'what owned nothing leaves no garbage')
+  t.notOk(cluster.world.lives('control-0/garbage-collector'), 'deleting an object without dependents does not start the collector')
 })
 
-t.test('an owner that is not known yet is looked for before its dependent is deleted', async t => {
+t.test('the collector reads an uncached owner from the server before it deletes a dependent', async t => {
   const cluster = new Cluster({ seed: 12 })
   cluster.create(cluster.deployment('web'))
   cluster.until('the collector runs', () => cluster.world.lives('control-0/garbage-collector'))
@@ -86,18 +93,18 @@ t.test('an owner that is not known yet is looked for before its dependent is del
       .all(resources.secrets)
       .map(({ metadata }) => metadata.name)
       .sort()
-  cluster.until('the stray one goes', () => !left().includes('stray'), 2000)
-  cluster.until('a reference to nobody goes', () =>
+  cluster.until('the dependent with a stale owner uid is deleted', () => !left().includes('stray'), 2000)
+  cluster.until('the dangling owner reference is removed', () =>
     cluster.all(resources.secrets).every(({ metadata }) => metadata.ownerReferences?.length === 1)
   )
   cluster.world.run(cluster.world.nowMs + 10_000)
   t.strictSame(left(), ['child', 'shared'])
   cluster.history.lag = undefined
   cluster.call(client => client.delete(resources.configMaps, { namespace: 'default', name: 'owner' }))
-  cluster.until('its dependents go with it', () => left().length === 0, 3000)
+  cluster.until('the dependents are deleted with their owner', () => left().length === 0, 3000)
 })
 
-t.test('nothing is deleted whose owner lives, whatever others say of that owner', async t => {
+t.test('an object with a live owner is kept, even if other objects have invalid references to that owner', async t => {
   const cluster = new Cluster({ seed: 13 })
   const make = (name: string, ownerReferences: object[] = [], namespace = 'default') => {
     const metadata = { namespace, name, ownerReferences }
@@ -108,7 +115,7 @@ t.test('nothing is deleted whose owner lives, whatever others say of that owner'
   const owner = make('owner')
   const foreign = make('foreign', [], 'kube-system')
   const right = to('owner', owner)
-  // What upstream makes of each, while the owner lives.
+  // Each row gives what upstream does with the dependent while the owner exists.
   const table: [string, object[], 'kept' | 'gone'][] = [
     ['right', [right], 'kept'],
     ['wrong-kind', [to('owner', owner, { kind: 'Secret' })], 'gone'],
@@ -123,17 +130,17 @@ t.test('nothing is deleted whose owner lives, whatever others say of that owner'
     ['none-lives', [to('other', owner), to('owner', 'nobody')], 'gone'],
     ['one-is-unknown', [to('other', owner), to('owner', owner, { kind: 'Nothing' })], 'kept']
   ]
-  // Those that are wrong first: what is found out of their owners must not be held against the owners of the others.
+  // Create the objects with invalid references first. Failed lookups of their owners must not affect the objects with valid references.
   for (const [name, owners] of [...table].reverse()) make(name, owners)
   const left = (): string[] => cluster.all(resources.configMaps).map(({ metadata }) => metadata.name ?? '')
   const doomed = table.filter(([, , fate]) => fate === 'gone').map(([name]) => name)
-  cluster.until('who has no owner goes', () => doomed.every(name => !left().includes(name)), 10_000)
+  cluster.until('the objects without a live owner are deleted', () => doomed.every(name => !left().includes(name)), 10_000)
   make('late', [right])
   cluster.call(client => client.create(resources.namespaces, { metadata: { name: 'team', ownerReferences: [right] } } as never))
   cluster.world.run(cluster.world.nowMs + 10_000)
   t.strictSame(left().sort(), ['foreign', 'late', 'owner', ...table.flatMap(([name, , fate]) => (fate === 'kept' ? [name] : []))].sort())
   const owners = cluster.all(resources.configMaps).find(({ metadata }) => metadata.name === 'one-lives')?.metadata.ownerReferences
-  t.strictSame(owners, [right], 'and loses the references to nobody')
+  t.strictSame(owners, [right], 'an object with one live owner loses its dangling references')
   const told = cluster.all<Event>(resources.events).filter(({ reason }) => reason === 'OwnerRefInvalidNamespace')
   t.hasStrict(
     told.find(({ involvedObject }) => involvedObject.name === 'wrong-namespace'),
@@ -145,15 +152,19 @@ t.test('nothing is deleted whose owner lives, whatever others say of that owner'
   )
 
   cluster.call(client => client.delete(resources.configMaps, { namespace: 'default', name: 'owner' }))
-  cluster.until('its dependents go with it', () => !['right', 'late', 'one-lives'].some(name => left().includes(name)), 3000)
+  cluster.until(
+    'the dependents are deleted with their owner',
+    () => !['right', 'late', 'one-lives'].some(name => left().includes(name)),
+    3000
+  )
   cluster.world.run(cluster.world.nowMs + 10_000)
   t.ok(
     cluster.all(resources.namespaces).some(({ metadata }) => metadata.name === 'team'),
-    'an object of no namespace is not collected for an owner in one'
+    'a cluster-scoped object is not collected because of a namespaced owner'
   )
 })
 
-t.test('owners that are tied to nothing are asked for once, and their end is noticed whenever it comes', async t => {
+t.test('an owner without owner references or finalizers is fetched once, and its deletion is always noticed', async t => {
   const start = (seed: number) => {
     const cluster = new Cluster({ seed })
     const at = (name: string) => ({ namespace: 'default', name })
@@ -163,7 +174,7 @@ t.test('owners that are tied to nothing are asked for once, and their end is not
     }
     const ownedBy = (name: string, uid: string): object[] => [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }]
     make(resources.secrets, 'first', ownedBy('nobody', 'nobody'))
-    cluster.until('the collector works', () => cluster.all(resources.secrets).length === 0)
+    cluster.until('the collector is running', () => cluster.all(resources.secrets).length === 0)
     cluster.world.run(cluster.world.nowMs + 1000)
     return { cluster, make, ownedBy, at, left: () => cluster.all(resources.secrets).length }
   }
@@ -178,17 +189,17 @@ t.test('owners that are tied to nothing are asked for once, and their end is not
   for (let n = 0; n < 5; n++) make(resources.secrets, `child-${n}`, ownedBy('owner', uid))
   cluster.world.run(cluster.world.nowMs + 1000)
   const reads = cluster.history.requests.filter(request => request.startsWith('GET /api/v1/namespaces/default/'))
-  t.strictSame(reads, [`GET ${path}`], 'one question for all of them')
+  t.strictSame(reads, [`GET ${path}`], 'the owner is fetched once for all of its dependents')
   const finalizers = ['example.com/held']
   for (const metadata of [{ finalizers }, { finalizers: null }, { labels: { a: 'b' } }]) {
     cluster.call(client => client.patch(resources.configMaps, at('owner'), { metadata }))
     cluster.world.run(cluster.world.nowMs + 1000)
   }
-  t.equal(calm.left(), 5, 'an owner that is tied to nothing any more is still there')
+  t.equal(calm.left(), 5, 'the dependents are kept when their owner loses its finalizer')
   remove(calm)
-  cluster.until('they go with it', () => calm.left() === 0, 1000)
+  cluster.until('the dependents are deleted with their owner', () => calm.left() === 0, 1000)
 
-  // The answer that says it is there comes a second late: its end has been told by then.
+  // The response that contains the owner arrives a second late, after the watch has already reported its deletion.
   const hasty = start(22)
   const owner = hasty.make(resources.configMaps, 'owner')
   const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value))
@@ -206,9 +217,9 @@ t.test('owners that are tied to nothing are asked for once, and their end is not
     return { status: 429, body: encode({ kind: 'Status', code: 429, reason: 'TooManyRequests', details: { retryAfterSeconds: 1 } }) }
   }
   hasty.make(resources.secrets, 'child', hasty.ownedBy('owner', owner))
-  hasty.cluster.until('its dependent goes', () => hasty.left() === 0, 3000)
+  hasty.cluster.until('the dependent is deleted despite the stale response', () => hasty.left() === 0, 3000)
 
-  // Nobody tells of its end: what happened meanwhile cannot be watched any more.
+  // No watch event reports the deletion of the owner, because the history is compacted while the API servers are down.
   const blind = start(23)
   const { world, history } = blind.cluster
   blind.make(resources.secrets, 'child', blind.ownedBy('owner', blind.make(resources.configMaps, 'owner')))
@@ -219,12 +230,12 @@ t.test('owners that are tied to nothing are asked for once, and their end is not
   history.write(key, undefined, history.objects.get(key))
   history.compact()
   world.restart(() => true)
-  blind.cluster.until('its dependent goes', () => blind.left() === 1, 10_000)
+  blind.cluster.until('the dependent of the deleted owner is deleted', () => blind.left() === 1, 10_000)
   world.run(world.nowMs + 10_000)
-  t.equal(blind.left(), 1, 'another stays')
+  t.equal(blind.left(), 1, 'the dependent of the other owner is kept')
 })
 
-t.test('who is given an owner that lives while its deletion is under way stays', async t => {
+t.test('an object is kept if it is adopted while the delete request of the collector is in flight', async t => {
   const cluster = new Cluster({ seed: 14 })
   const metadata = {
     namespace: 'default',
@@ -244,12 +255,12 @@ t.test('who is given an owner that lives while its deletion is under way stays',
     return undefined
   }
   cluster.call(client => client.create(resources.configMaps, { metadata } as never))
-  cluster.until('it is to be deleted', () => adopted)
+  cluster.until('the collector sends the delete request', () => adopted)
   cluster.world.run(cluster.world.nowMs + 5000)
   t.equal(cluster.all(resources.configMaps).length, 2)
 })
 
-t.test('a namespace goes with all that is in it, pods first', async t => {
+t.test('deleting a namespace deletes all of its objects and waits for their finalizers', async t => {
   const cluster = new Cluster({ seed: 7 })
   cluster.create(cluster.deployment('web'))
   cluster.until('rolled out', () => cluster.complete('web'))
@@ -260,13 +271,15 @@ t.test('a namespace goes with all that is in it, pods first', async t => {
   const namespace = (): Namespace | undefined =>
     cluster.all<Namespace>(resources.namespaces).find(({ metadata }) => metadata.name === 'default')
   const inside = (): string[] => [...cluster.history.objects.keys()].filter(key => key.includes('/default/'))
-  cluster.until('only what is held is left', () => inside().every(key => key.startsWith('/configmaps/') || key.startsWith('/events/')))
+  cluster.until('only the ConfigMap with a finalizer remains', () =>
+    inside().every(key => key.startsWith('/configmaps/') || key.startsWith('/events/'))
+  )
   cluster.until(
-    'says so',
+    'the namespace reports the remaining finalizers',
     () => namespace()?.status?.conditions?.some(({ type, status }) => type === 'NamespaceFinalizersRemaining' && status === 'True') === true
   )
   t.equal(namespace()?.status?.phase, 'Terminating')
   cluster.call(client => client.patch(resources.configMaps, { namespace: 'default', name: 'c' }, { metadata: { finalizers: null } }))
-  cluster.until('gone', () => namespace() === undefined)
+  cluster.until('the namespace is deleted', () => namespace() === undefined)
   t.strictSame(inside(), [])
 })

@@ -1,4 +1,4 @@
-// Jobs as their users see them.
+// Tests the user-visible behavior of Jobs and CronJobs.
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
@@ -7,7 +7,7 @@ import type { Event, Job, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { Cluster } from './cluster.js'
 import { unrest } from './thread-killer.js'
 
-t.test('a Job that goes on says so once, however late its changes are seen', async t => {
+t.test('a resumed Job records one Resumed event, even if the watch of Jobs lags', async t => {
   const cluster = new Cluster({ seed: 3 })
   const at = { namespace: 'default', name: 'once' }
   const labels = { job: 'once' }
@@ -22,10 +22,10 @@ t.test('a Job that goes on says so once, however late its changes are seen', asy
   cluster.call(client => client.create(resources.jobs, { metadata: at, spec }))
   const suspension = (): string | undefined =>
     cluster.all<Job>(resources.jobs)[0]?.status?.conditions?.find(({ type }) => type === 'Suspended')?.status
-  cluster.until('suspended', () => suspension() === 'True')
+  cluster.until('the Job is suspended', () => suspension() === 'True')
   cluster.history.lag = { collection: 'batch/jobs', ms: 300 }
   cluster.call(client => client.patch(resources.jobs, at, { spec: { suspend: false } }))
-  cluster.until('it goes on', () => suspension() === 'False')
+  cluster.until('the Job is resumed', () => suspension() === 'False')
   cluster.world.run(cluster.world.nowMs + 5000)
   const told = cluster.all<Event>(resources.events).filter(({ message }) => /^Job (suspended|resumed)$/.test(message ?? ''))
   t.strictSame(
@@ -34,7 +34,7 @@ t.test('a Job that goes on says so once, however late its changes are seen', asy
   )
 })
 
-t.test('a CronJob makes one Job for each time, and none beside another, whatever dies', async t => {
+t.test('a CronJob with the Forbid policy creates no duplicate or overlapping Jobs while control plane threads are killed', async t => {
   for (let seed = 300; seed < 304; seed++) {
     const cluster = new Cluster({ seed, managers: 2 })
     const { world, history } = cluster
@@ -54,23 +54,23 @@ t.test('a CronJob makes one Job for each time, and none beside another, whatever
     unrest(cluster, 25, () => {
       for (const pod of running()) if (world.random() < 0.6) end(pod)
     })
-    // Each that was made, while which others were not over.
+    // Replay the history to check that each Job was created once, and only when all earlier Jobs had finished.
     const open = new Set<string>()
     const made: string[] = []
     for (const { collection, type, object } of history.events) {
       if (collection !== 'batch/jobs') continue
       const { name = '' } = object.metadata
       if (type === 'ADDED') {
-        t.strictSame([...open], [], `seed ${seed}: ${name} is alone`)
-        t.notOk(made.includes(name), `seed ${seed}: ${name} is made once`)
+        t.strictSame([...open], [], `seed ${seed}: no other Job is active when ${name} is created`)
+        t.notOk(made.includes(name), `seed ${seed}: ${name} is created only once`)
         made.push(name)
         open.add(name)
       }
       if (type === 'DELETED' || isJobFinished(object as unknown as Job)) open.delete(name)
     }
-    t.ok(made.length > 3, `seed ${seed}: ${made.length} were made`)
+    t.ok(made.length > 3, `seed ${seed}: more than three Jobs were created (actual: ${made.length})`)
     cluster.until(
-      `seed ${seed}: it goes on, and keeps two`,
+      `seed ${seed}: the CronJob creates another Job and retains two finished ones`,
       () => {
         for (const pod of running()) end(pod)
         const jobs = cluster.all<Job>(resources.jobs)

@@ -1,4 +1,4 @@
-// Trouble: what controllers do while one of their watches tells of everything late, or while writes are refused.
+// Tests that controllers reach the same result when one of their watches lags or when their writes are rejected.
 
 import t from 'tap'
 import { type ApiClient, type Resource, resources } from '../../../lib/kubernetes/client/index.js'
@@ -16,7 +16,7 @@ const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage
 const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu.example.com' } }] }
 const ports = [{ name: 'http', port: 80, protocol: 'TCP' }]
 
-/** Something for every controller that makes objects. */
+/** These objects give work to every controller that creates objects. */
 const wanted: readonly (readonly [resource: Resource<never>, name: string, spec: object])[] = [
   [
     resources.statefulSets,
@@ -78,7 +78,10 @@ const wanted: readonly (readonly [resource: Resource<never>, name: string, spec:
 
 const at = ({ namespaced }: Resource<never>, name: string) => (namespaced ? { namespace: 'default', name } : { name })
 
-/** How many objects of each collection were made, whether somebody still writes in the end, and what is left when all is deleted. */
+/**
+ * Creates, updates and deletes the objects. Returns how many objects were created in each collection, how many writes
+ * happened after the cluster should have settled, and which objects remain at the end.
+ */
 function outcome(trouble: (cluster: Cluster) => void = () => undefined): readonly string[] {
   const cluster = new Cluster({ seed: 5 })
   const { history, world } = cluster
@@ -126,7 +129,7 @@ function outcome(trouble: (cluster: Cluster) => void = () => undefined): readonl
     }
   })
   world.run(world.nowMs + 60_000)
-  // Claims of stateful sets stay.
+  // The claims of StatefulSets are expected to remain.
   const left = [...history.objects.keys()].filter(key => !/leases|events|nodes|namespaces|serviceaccounts/.test(key))
   return [...[...made].map(([collection, count]) => `${collection} ${count}`).sort(), `${atRest} writes at rest`, ...left.sort()]
 }
@@ -134,7 +137,7 @@ function outcome(trouble: (cluster: Cluster) => void = () => undefined): readonl
 const usual = outcome()
 const quiet = '0 writes at rest'
 
-t.test('whatever is seen late, nothing is made twice, and it goes quiet', async t => {
+t.test('with any one watch lagging, controllers create no duplicates and eventually stop writing', async t => {
   t.ok(usual.includes(quiet), usual.join())
   const collections = usual.slice(0, usual.indexOf(quiet)).map(line => line.slice(0, line.lastIndexOf(' ')))
   t.ok(collections.length > 15, collections.join())
@@ -146,7 +149,7 @@ t.test('whatever is seen late, nothing is made twice, and it goes quiet', async 
   }
 })
 
-t.test('whatever is refused is tried again, and comes out the same', async t => {
+t.test('controllers retry rejected writes and reach the same result', async t => {
   const refusals = [
     [409, 'Conflict', 'the object has been modified'],
     [500, 'InternalError', 'no'],
@@ -155,7 +158,7 @@ t.test('whatever is refused is tried again, and comes out the same', async t => 
   for (const [code, reason, message] of refusals) {
     const refuse = ({ history, world }: Cluster): void => {
       const body = encode({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message })
-      // A node that fails to renew its Lease several times in a row rightly loses its pods.
+      // Node Leases are exempt, because a node that fails to renew its Lease several times in a row would correctly lose its pods.
       history.intercept = ({ method, path }) =>
         method !== 'GET' && !path.includes('/kube-node-lease/') && world.random() < 0.3 ? { status: code, body } : undefined
     }

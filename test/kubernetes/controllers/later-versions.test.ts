@@ -1,4 +1,4 @@
-// What controllers do differently in later versions of Kubernetes. Each test also runs on 1.34, to show the difference.
+// Tests controller behavior that changed in later versions of Kubernetes. Each test also runs on 1.34, to show the difference.
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
@@ -85,7 +85,7 @@ function unused(cluster: Cluster): unknown {
     after(client => client.patch(resources.pods, metadata, { status: { phase: 'Succeeded' } }, { subresource: 'status' }))
   ].join(' ')
 }
-onBoth('a bound claim says whether it is unused', unused, '- - - -', '- True False True')
+onBoth('a bound claim reports the Unused condition', unused, '- - - -', '- True False True')
 
 function lost(cluster: Cluster): unknown {
   const { history, world } = cluster

@@ -39,50 +39,67 @@ const slices = [
 const toWeb = { podSelector: { matchLabels: { app: 'web' } } }
 const team = (name: string) => ({ namespaceSelector: { matchLabels: { team: name } } })
 
-// Who reaches whom under these policies of the namespace `shop`: `from>to:port`, and `!` before what is kept out.
+// Each case has the policies of the namespace "shop" and the connections to check, written as `from>to:port`. A leading
+// `!` means that the connection is blocked.
 const cases: [name: string, specs: object[], ways: string][] = [
-  ['no policy', [], 'spy>web:80 db>web:80 spy>vip:8080 outside>web:80'],
+  ['all traffic is allowed without a policy', [], 'spy>web:80 db>web:80 spy>vip:8080 outside>web:80'],
   [
-    'closed',
+    'a default-deny policy blocks ingress from other pods',
     [{ podSelector: {} }],
     '!spy>web:80 !db>web:80 web>spy:80 node>web:80 outside>web:80 !spy>vip:8080 !spy>six:8080 !spy>external:8080 web>web:80'
   ],
-  ['an empty rule lets all in', [{ ...toWeb, ingress: [{}] }], 'spy>web:80 db>web:80'],
+  ['an empty ingress rule allows all sources', [{ ...toWeb, ingress: [{}] }], 'spy>web:80 db>web:80'],
   [
-    'pods of the namespace',
+    'an empty pod selector allows the pods of the same namespace',
     [{ ...toWeb, ingress: [{ from: [{ podSelector: {} }] }] }],
     'db>web:80 !spy>web:80 spy>db:5432 db>vip:8080 db>external:8080'
   ],
-  ['another namespace', [{ ...toWeb, ingress: [{ from: [team('other')] }] }], 'spy>web:80 !db>web:80 spy>vip:8080 !db>vip:8080'],
   [
-    'both selectors',
+    'a namespace selector allows the pods of that namespace',
+    [{ ...toWeb, ingress: [{ from: [team('other')] }] }],
+    'spy>web:80 !db>web:80 spy>vip:8080 !db>vip:8080'
+  ],
+  [
+    'a peer must match both the namespace selector and the pod selector',
     [{ ...toWeb, ingress: [{ from: [{ ...team('other'), podSelector: { matchLabels: { app: 'x' } } }] }] }],
     '!spy>web:80'
   ],
-  ['a port', [{ ...toWeb, ingress: [{ ports: [{ port: 81 }] }] }], '!spy>web:80 spy>web:81'],
-  ['ports up to another', [{ ...toWeb, ingress: [{ ports: [{ port: 79, endPort: 80 }] }] }], 'spy>web:80 spy>web:79 !spy>web:81'],
-  ['a port by name', [{ podSelector: {}, ingress: [{ ports: [{ port: 'http' }] }] }], 'spy>web:80 spy>db:5432 !spy>db:80'],
-  ['another protocol', [{ ...toWeb, ingress: [{ ports: [{ port: 80, protocol: 'UDP' }] }] }], '!spy>web:80'],
-  ['two policies add up', [{ podSelector: {} }, { ...toWeb, ingress: [{ from: [team('other')] }] }], 'spy>web:80 !db>web:80 !spy>db:5432'],
-  ['egress', [{ ...toWeb, policyTypes: ['Egress'] }], '!web>db:5432 !web>spy:80 db>web:80'],
+  ['a port rule allows only that port', [{ ...toWeb, ingress: [{ ports: [{ port: 81 }] }] }], '!spy>web:80 spy>web:81'],
+  [
+    'endPort allows a range of ports',
+    [{ ...toWeb, ingress: [{ ports: [{ port: 79, endPort: 80 }] }] }],
+    'spy>web:80 spy>web:79 !spy>web:81'
+  ],
+  [
+    'a named port is resolved for each pod',
+    [{ podSelector: {}, ingress: [{ ports: [{ port: 'http' }] }] }],
+    'spy>web:80 spy>db:5432 !spy>db:80'
+  ],
+  ['a UDP rule does not allow TCP', [{ ...toWeb, ingress: [{ ports: [{ port: 80, protocol: 'UDP' }] }] }], '!spy>web:80'],
+  [
+    'policies are additive',
+    [{ podSelector: {} }, { ...toWeb, ingress: [{ from: [team('other')] }] }],
+    'spy>web:80 !db>web:80 !spy>db:5432'
+  ],
+  ['an egress policy without rules blocks outgoing traffic', [{ ...toWeb, policyTypes: ['Egress'] }], '!web>db:5432 !web>spy:80 db>web:80'],
   [
     'egress to a pod by its named port',
     [{ ...toWeb, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }], ports: [{ port: 'http' }] }] }],
     'web>db:5432 !web>db:80 !web>spy:80'
   ],
   [
-    'blocks of addresses',
+    'an IPv4 ipBlock allows its range minus the exceptions',
     [{ ...toWeb, ingress: [{ from: [{ ipBlock: { cidr: '127.9.0.0/16', except: ['127.9.2.0/24'] } }] }] }],
     'db>web:80 !spy>web:80'
   ],
   [
-    'blocks of IPv6',
+    'an IPv6 ipBlock allows its range minus the exceptions',
     [{ ...toWeb, ingress: [{ from: [{ ipBlock: { cidr: 'fd00:9:1::/64', except: ['fd00:9:1::8/125'] } }] }] }],
     'cat>web:80 !fox>web:80 !db>web:80'
   ]
 ]
 
-t.test('what network policies come to', t => {
+t.test('network policies allow and block the expected connections', t => {
   for (const [name, specs, ways] of cases) {
     const policies = specs.map(spec => ({ metadata: { namespace: 'shop', name: 'p' }, spec }))
     const fences = planNetworkPolicies({ policies, pods, namespaces, services, slices })
@@ -117,7 +134,7 @@ t.test('a policy that names the pods of CoreDNS opens only port 53 of the built-
   }
 })
 
-t.test('which Ingress takes a request', t => {
+t.test('a request is routed to the Ingress backend that best matches its host and path', t => {
   const path = (where: string, name: string, pathType = 'Prefix') => ({
     path: where,
     pathType,
@@ -175,7 +192,7 @@ t.test('which Ingress takes a request', t => {
   t.equal(rewriting('/$2', '/api(/|$)(.*)'), '/x?y=1')
   t.equal(rewriting('/$2', '/api(/|$)(.*)', '/API'), '/')
   t.equal(rewriting('/$2', '/api(/|$)(.*)', '/apis'), undefined)
-  t.equal(rewriting('/$1', '/(', '/x'), undefined, 'what is no pattern matches nothing')
+  t.equal(rewriting('/$1', '/(', '/x'), undefined, 'an invalid regular expression matches no path')
 
   const balancer = (ip: string) => ({ status: { loadBalancer: { ingress: [{ ip }] } } })
   t.equal(freeAddress('127.9.255', { spec: {} }, [balancer('127.9.255.2'), {}]), '127.9.255.3')

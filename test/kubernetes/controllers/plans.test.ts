@@ -1,4 +1,4 @@
-// What controllers decide, as tables: one file a controller, all read by this process.
+// Runs the table tests for the decisions of controllers. Each controller has its own file, and they all run in this one process.
 
 import './plans/deployment.js'
 import './plans/replica-set.js'

@@ -1,4 +1,4 @@
-// Controller managers of several processes that are one cluster.
+// Tests controller managers that run in different processes of the same cluster.
 
 import t from 'tap'
 import { controllerManager } from '../../../actors/controller-manager.js'
@@ -10,7 +10,7 @@ import { Cluster } from './cluster.js'
 const holderOf = (cluster: Cluster): string | undefined =>
   cluster.all<Lease>(resources.leases).find(({ metadata }) => metadata.name === 'kube-controller-manager')?.spec?.holderIdentity
 
-t.test('a new process waits for the Lease of the one before it, which may still run', async t => {
+t.test('a new process waits for the Lease of its predecessor to expire, because the predecessor may still be running', async t => {
   const cluster = new Cluster({ seed: 1, manager: { startId: 'first' } })
   const { world, apiservers } = cluster
   const address = 'control-0/controller-manager'
@@ -20,10 +20,10 @@ t.test('a new process waits for the Lease of the one before it, which may still 
   world.start(address, controllerManager, { apiservers, startId: 'second' })
   world.run(world.nowMs + 9_000)
   t.equal(holderOf(cluster), `${address}_first`)
-  cluster.until('it leads', () => holderOf(cluster) === `${address}_second`)
+  cluster.until('the new process is the leader', () => holderOf(cluster) === `${address}_second`)
 })
 
-t.test('each tells its own network of policies, whether it leads or not, and after it has led', async t => {
+t.test('each controller manager sends network policies to its own fabric, whether or not it is the leader', async t => {
   const told = new Set<string>()
   const optionsOf = (machine: string) => ({ isShared: true, fabric: `${machine}/fabric` as never })
   const cluster = new Cluster({ seed: 1, manager: { options: optionsOf('a') } })
@@ -42,12 +42,12 @@ t.test('each tells its own network of policies, whether it leads or not, and aft
     return ['a/fabric', 'b/fabric'].map(fabric => told.has(fabric))
   }
   t.strictSame(hearsOfPolicy('one'), [true, true])
-  t.notOk(world.lives('b/serviceaccount-controller'), 'the others run only where it leads')
+  t.notOk(world.lives('b/serviceaccount-controller'), 'the other controllers run only on the leader')
 
   inject(world, { fault: 'pauseActor', actor: 'control-0/controller-manager' })
-  cluster.until('the other leads', () => holderOf(cluster) === 'b/controller-manager')
+  cluster.until('the second manager is the leader', () => holderOf(cluster) === 'b/controller-manager')
   inject(world, { fault: 'resumeActor', actor: 'control-0/controller-manager' })
   t.strictSame(hearsOfPolicy('two'), [true, true])
   inject(world, { fault: 'crashActor', actor: 'b/controller-manager' })
-  cluster.until('the first leads again', () => holderOf(cluster) === 'control-0/controller-manager')
+  cluster.until('the first manager is the leader again', () => holderOf(cluster) === 'control-0/controller-manager')
 })

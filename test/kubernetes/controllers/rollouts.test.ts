@@ -1,20 +1,20 @@
-// Deployments as their users see them: rollouts, from cold to stuck.
+// Tests the user-visible behavior of Deployment rollouts, including the first rollout of a cluster and rollouts that get stuck.
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { Event, Pod, ReplicaSet } from '../../../lib/kubernetes/kinds/index.js'
 import { Cluster, setImage } from './cluster.js'
 
-t.test('a deployment is rolled out cold in well under a second, by two controllers that were not there', async t => {
+t.test('the first Deployment starts its two controllers on demand and rolls out in well under a second', async t => {
   const cluster = new Cluster({ seed: 1 })
   const { world } = cluster
   t.notOk(world.lives('control-0/deployment-controller'))
   t.notOk(world.lives('control-0/replicaset-controller'))
   cluster.create(cluster.deployment('web'))
   const tookMs = cluster.until('rolled out', () => cluster.complete('web'))
-  t.ok(tookMs < 200, `rolled out in ${tookMs.toFixed(1)} ms of virtual time, starts of threads included`)
+  t.ok(tookMs < 200, `the rollout takes less than 200 ms of virtual time, including thread startup (actual: ${tookMs.toFixed(1)} ms)`)
   t.ok(world.lives('control-0/replicaset-controller'))
-  t.notOk(world.lives('control-0/endpointslice-controller'), 'nobody asked for it')
+  t.notOk(world.lives('control-0/endpointslice-controller'), 'the EndpointSlice controller does not start before it is needed')
   const [replicaSet] = cluster.all<ReplicaSet>(resources.replicaSets)
   t.hasStrict(replicaSet?.metadata.annotations, {
     'deployment.kubernetes.io/revision': '1',
@@ -29,16 +29,16 @@ t.test('a deployment is rolled out cold in well under a second, by two controlle
   t.equal(
     cluster.history.events.filter(({ collection, type }) => collection === '/pods' && type === 'ADDED').length,
     3,
-    'not one pod too many'
+    'exactly three pods are created'
   )
-  world.run(world.nowMs + 10_000) // The nodes are registered by then.
+  world.run(world.nowMs + 10_000) // Wait until the nodes are registered.
   const before = cluster.history.events.filter(({ collection }) => collection !== 'coordination.k8s.io/leases').length
   world.run(world.nowMs + 120_000)
   const after = cluster.history.events.filter(({ collection }) => collection !== 'coordination.k8s.io/leases').length
-  t.equal(after, before, 'at rest nothing is written')
+  t.equal(after, before, 'an idle cluster writes nothing but Leases')
 })
 
-t.test('what was done and is not seen yet is not done again', async t => {
+t.test('no extra pods are created or deleted while the watch of pods lags', async t => {
   const cluster = new Cluster({ seed: 11 })
   cluster.history.lag = { collection: '/pods', ms: 300 }
   cluster.create(cluster.deployment('web', { replicas: 6 }))
@@ -47,13 +47,13 @@ t.test('what was done and is not seen yet is not done again', async t => {
   cluster.until('scaled', () => cluster.complete('web'))
   const pods = cluster.history.events.filter(({ collection }) => collection === '/pods')
   t.equal(pods.filter(({ type }) => type === 'ADDED').length, 6)
-  cluster.until('four are gone', () => cluster.all(resources.pods).length === 2)
+  cluster.until('four pods are deleted', () => cluster.all(resources.pods).length === 2)
   cluster.world.run(cluster.world.nowMs + 5000)
   t.equal(cluster.history.events.filter(({ collection, type }) => collection === '/pods' && type === 'DELETED').length, 4)
   t.equal(cluster.all(resources.replicaSets).length, 1)
 })
 
-t.test('rolling update, undo, history, pause, scale', async t => {
+t.test('a Deployment supports rolling updates, undo, a history limit, pausing and scaling', async t => {
   const cluster = new Cluster({ seed: 2, node: { readyMs: 50 } })
   cluster.create(cluster.deployment('web', { replicas: 4 }, 'v1'))
   cluster.until('v1', () => cluster.complete('web'))
@@ -75,31 +75,31 @@ t.test('rolling update, undo, history, pause, scale', async t => {
     })
     t.strictSame(cluster.images(), [image, image, image, image])
   }
-  t.equal(mostPods, 5, 'desired + maxSurge')
-  t.equal(fewestReady, 3, 'desired - maxUnavailable')
-  cluster.until('history', () => cluster.all(resources.replicaSets).length === 3)
+  t.equal(mostPods, 5, 'the number of pods peaks at replicas + maxSurge')
+  t.equal(fewestReady, 3, 'the number of ready pods falls only to replicas - maxUnavailable')
+  cluster.until('old ReplicaSets are pruned', () => cluster.all(resources.replicaSets).length === 3)
   const revisions = (): string[] =>
     cluster
       .all<ReplicaSet>(resources.replicaSets)
       .map(({ metadata }) => metadata.annotations?.['deployment.kubernetes.io/revision'] ?? '')
       .sort()
-  t.strictSame(revisions(), ['3', '4', '5'], 'two old ones are kept')
+  t.strictSame(revisions(), ['3', '4', '5'], 'two old ReplicaSets are kept')
 
-  cluster.patch('web', setImage('web', 'v4')) // What kubectl rollout undo does.
-  cluster.until('undo', () => cluster.complete('web') && cluster.images().every(image => image === 'v4'))
-  t.strictSame(revisions(), ['3', '5', '6'], 'the old replica set is the newest again')
+  cluster.patch('web', setImage('web', 'v4')) // This is what `kubectl rollout undo` does.
+  cluster.until('the rollback completes', () => cluster.complete('web') && cluster.images().every(image => image === 'v4'))
+  t.strictSame(revisions(), ['3', '5', '6'], 'the reused ReplicaSet gets the newest revision')
 
   cluster.patch('web', { paused: true })
   cluster.until('paused', () => cluster.reason('web') === 'DeploymentPaused')
   cluster.patch('web', { replicas: 6, ...setImage('web', 'v7') })
   cluster.until('scaled while paused', () => cluster.images().length === 6)
   cluster.world.run(cluster.world.nowMs + 2000)
-  t.strictSame(new Set(cluster.images()), new Set(['v4']), 'a paused one scales and does not roll')
+  t.strictSame(new Set(cluster.images()), new Set(['v4']), 'a paused Deployment scales but does not roll out a new template')
   cluster.patch('web', { paused: false })
   cluster.until('resumed', () => cluster.complete('web') && cluster.images().every(image => image === 'v7'))
 })
 
-t.test('Recreate: never both at once', async t => {
+t.test('the Recreate strategy never runs old and new pods at the same time', async t => {
   const cluster = new Cluster({ seed: 3, node: { readyMs: 20 } })
   cluster.create(cluster.deployment('web', { strategy: { type: 'Recreate' } }, 'v1'))
   cluster.until('v1', () => cluster.complete('web'))
@@ -109,22 +109,22 @@ t.test('Recreate: never both at once', async t => {
     mixed ||= new Set(cluster.all<Pod>(resources.pods).map(({ spec }) => spec.containers[0]?.image)).size > 1
     return cluster.complete('web') && cluster.images().every(image => image === 'v2')
   })
-  t.notOk(mixed, 'deleted ones that are not gone count')
+  t.notOk(mixed, 'no new pod exists alongside an old one, even a terminating one')
 })
 
-t.test('a rollout that cannot succeed keeps what works, and says so in time', async t => {
+t.test('a failing rollout keeps the working pods and reports ProgressDeadlineExceeded', async t => {
   const cluster = new Cluster({ seed: 4, node: { broken: 'bad' } })
   cluster.create(cluster.deployment('web', { progressDeadlineSeconds: 60 }, 'good'))
-  cluster.until('good', () => cluster.complete('web'))
+  cluster.until('the working image is rolled out', () => cluster.complete('web'))
   cluster.patch('web', setImage('web', 'bad'))
   const tookMs = cluster.until('deadline', () => cluster.reason('web') === 'ProgressDeadlineExceeded', 200_000)
-  t.ok(tookMs >= 59_000 && tookMs < 64_000, `after ${tookMs} ms`)
+  t.ok(tookMs >= 59_000 && tookMs < 64_000, `the deadline is reported after about 60 s (${tookMs} ms)`)
   t.strictSame(cluster.images().sort(), ['bad', 'good', 'good', 'good'])
   cluster.patch('web', setImage('web', 'good'))
-  cluster.until('undone', () => cluster.complete('web') && cluster.images().length === 3)
+  cluster.until('the rollback completes', () => cluster.complete('web') && cluster.images().length === 3)
 })
 
-t.test('a million replicas that are refused after some are told of, tried ever more seldom, and can be scaled down', async t => {
+t.test('a Deployment with a million replicas reports rejected pods, backs off, and can be scaled down', async t => {
   const cluster = new Cluster({ seed: 33 })
   const { world, history } = cluster
   const message = 'pods "web-" is forbidden: there is no room'
@@ -136,13 +136,17 @@ t.test('a million replicas that are refused after some are told of, tried ever m
     return { status: 403, body }
   }
   cluster.create(cluster.deployment('web', { replicas: 1_000_000 }))
-  cluster.until('it has failed', () => cluster.reason('web', 'ReplicaFailure') === 'FailedCreate')
+  cluster.until('the Deployment reports FailedCreate', () => cluster.reason('web', 'ReplicaFailure') === 'FailedCreate')
   world.run(world.nowMs + 60_000)
   const warning = cluster.all<Event>(resources.events).find(({ reason }) => reason === 'FailedCreate')
-  t.equal(warning?.message, `Error creating: ${message}`, 'though more pods were created than their events may tell of')
+  t.equal(
+    warning?.message,
+    `Error creating: ${message}`,
+    'the warning is recorded even though the creation events have used up the rate limit'
+  )
   refusals = 0
   world.run(world.nowMs + 120_000)
-  t.ok(refusals <= 2, `${refusals} tries in two minutes`)
+  t.ok(refusals <= 2, `the retries back off (${refusals} attempts in two minutes)`)
   cluster.patch('web', { replicas: 3 })
   cluster.until('scaled down', () => cluster.complete('web') && cluster.reason('web', 'ReplicaFailure') === undefined)
 })

@@ -1,4 +1,5 @@
-// What controllers make from templates, what they adopt, and what they do after a step that failed. Expectations are upstream's.
+// Tests the objects that controllers create from templates or adopt, and how controllers handle failed writes. The
+// expected values come from upstream.
 
 import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
@@ -42,7 +43,7 @@ function start() {
   }
 }
 
-t.test('a workload that is orphaned and made again adopts what it had, whatever it sees late', async t => {
+t.test('a recreated workload adopts its orphaned pods and revisions, even if a watch lags', async t => {
   const table: [Resource, spec: object, history: Resource][] = [
     [resources.statefulSets, stateful, resources.controllerRevisions],
     [resources.daemonSets, daemons, resources.controllerRevisions],
@@ -56,10 +57,10 @@ t.test('a workload that is orphaned and made again adopts what it had, whatever 
       const before = uids()
       cluster.history.lag = { collection: `apps/${late.plural}`, ms: 300 }
       cluster.call(client => client.delete(resource, at, { propagationPolicy: 'Orphan' }))
-      cluster.until('orphaned', () => cluster.all(resource).length === 0)
+      cluster.until('the workload is deleted', () => cluster.all(resource).length === 0)
       const made = make(resource, spec)
       wait()
-      t.strictSame(uids(), before, `${resource.kind}, with late ${late.plural}`)
+      t.strictSame(uids(), before, `the ${resource.kind} keeps its objects while the watch of ${late.plural} lags`)
       t.strictSame(
         cluster.all(history).map(one => controllerOf(one)?.uid),
         [made.ok && made.value.metadata.uid]
@@ -68,7 +69,7 @@ t.test('a workload that is orphaned and made again adopts what it had, whatever 
   }
 })
 
-t.test('pods and claims of a StatefulSet', async t => {
+t.test('the pods and claims of a StatefulSet get the expected names and metadata', async t => {
   const { cluster, make } = start()
   const metadata = { name: 'data', labels: { a: 'b' }, annotations: { c: 'd' }, finalizers: ['example.com/held'] }
   const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' }
@@ -88,7 +89,7 @@ t.test('pods and claims of a StatefulSet', async t => {
   })
 })
 
-t.test('a StatefulSet that cannot make or mend a pod takes no other away, and says what it has', async t => {
+t.test('a StatefulSet that fails to create or update a pod deletes no other pod, and still reports its status', async t => {
   const lacking = start()
   lacking.make(resources.statefulSets, stateful)
   lacking.refuse('POST', 'pods')
@@ -110,7 +111,7 @@ t.test('a StatefulSet that cannot make or mend a pod takes no other away, and sa
   )
 })
 
-t.test('a revision in use counts towards a DaemonSet’s limit, and one of any data harms nobody', async t => {
+t.test('a revision in use counts towards the history limit of a DaemonSet, and a revision with arbitrary data is tolerated', async t => {
   const { cluster, make, patch } = start()
   cluster.call(client => client.create(resources.controllerRevisions, { metadata: { ...at, name: 'odd', labels }, revision: 0, data: {} }))
   make(resources.daemonSets, { ...daemons, revisionHistoryLimit: 1 })
@@ -122,7 +123,7 @@ t.test('a revision in use counts towards a DaemonSet’s limit, and one of any d
   )
 })
 
-t.test('the server names pods, and a ReplicaSet says why it cannot delete one', async t => {
+t.test('a ReplicaSet lets the server name its pods, and reports a failed pod deletion', async t => {
   const { cluster, make, patch, refuse } = start()
   const names: unknown[] = []
   cluster.history.intercept = ({ method, path, body }) => {
@@ -137,7 +138,7 @@ t.test('the server names pods, and a ReplicaSet says why it cannot delete one', 
   t.hasStrict(cluster.all(resources.replicaSets)[0]?.status, { observedGeneration: 2, conditions })
 })
 
-t.test('a Deployment with the longest name has a ReplicaSet', async t => {
+t.test('a Deployment with a 253-character name gets a ReplicaSet with a valid name', async t => {
   const { make, names } = start()
   make(resources.deployments, { ...work, replicas: 0 }, 'x'.repeat(253))
   t.strictSame(
@@ -146,25 +147,25 @@ t.test('a Deployment with the longest name has a ReplicaSet', async t => {
   )
 })
 
-t.test('a CronJob that cannot make its Job forgets the one that it has replaced', async t => {
+t.test('a CronJob removes a replaced Job from its active list even if creating the new Job fails', async t => {
   const { cluster, make, wait, refuse } = start()
   const jobTemplate = { spec: { ...work, suspend: true } }
   const active = () => cluster.all(resources.cronJobs)[0]?.status?.active ?? []
   make(resources.cronJobs, { schedule: '* * * * *', concurrencyPolicy: 'Replace', jobTemplate })
-  cluster.until('the first Job', () => active().length === 1)
+  cluster.until('the first Job is active', () => active().length === 1)
   refuse('POST', 'jobs')
   wait(61_000)
   t.strictSame([active(), cluster.all(resources.jobs)], [[], []])
 })
 
-t.test('a pod that comes with its node gets the claim of its ephemeral volume', async t => {
+t.test('a pod that is created with a nodeName gets the claim for its ephemeral volume', async t => {
   const { make, names, wait } = start()
   make(resources.pods, { containers, nodeName: 'n1', volumes: [{ name: 'v', ephemeral: { volumeClaimTemplate: { spec: {} } } }] })
   wait()
   t.strictSame(names(resources.persistentVolumeClaims), ['web-v'])
 })
 
-t.test('endpoints say when their change began, and why they cannot be written', async t => {
+t.test('the endpoint controllers set last-change-trigger-time, and record events for failed updates', async t => {
   const { cluster, make, patch, wait, told, refuse } = start()
   const times = () =>
     [...cluster.all(resources.endpoints), ...cluster.all(resources.endpointSlices)].map(
@@ -177,7 +178,7 @@ t.test('endpoints say when their change began, and why they cannot be written', 
   const ready = cluster.all(resources.pods)[0]?.status?.conditions?.[0]?.lastTransitionTime ?? 'no time'
   t.strictSame(times(), [ready, ready])
   patch(resources.services, { ports: [{ port: 81 }] })
-  t.strictSame(times(), [undefined, undefined], 'a change of the service has no time')
+  t.strictSame(times(), [undefined, undefined], 'a change to the Service has no trigger time')
   refuse('PUT', '(endpoints|endpointslices)')
   patch(resources.replicaSets, { replicas: 2 })
   wait()
@@ -188,7 +189,7 @@ t.test('endpoints say when their change began, and why they cannot be written', 
   )
 })
 
-t.test('Endpoints written by hand may come before their service, and go with it', async t => {
+t.test('manually written Endpoints can be created before their Service, and are deleted with it', async t => {
   const { cluster, make, names, wait } = start()
   make(resources.services, {}, 'other')
   make(resources.endpoints, {})
@@ -234,13 +235,13 @@ t.test('an empty struct in a template starts a rollout', async t => {
   }
 })
 
-t.test('a template that an earlier release changed without a rollout stays current until it changes again', async t => {
+t.test('a template change that an earlier kabuki release did not roll out starts no rollout until the next change', async t => {
   for (const [resource, spec, history] of workloads) {
     const { cluster, make, patch, names, wait } = start()
     make(resource, spec)
     const state = () => [names(history), cluster.all(resources.pods).map(({ metadata }) => metadata.uid)]
     const before = state()
-    // Such a release stored the change, and raised no generation.
+    // Imitate an earlier release, which stored the change without incrementing the generation.
     const [key, stored] = [...cluster.history.objects].find(([, { kind }]) => kind === resource.kind)
     const changed = structuredClone(stored)
     changed.spec.template.spec.affinity = {}
@@ -249,6 +250,6 @@ t.test('a template that an earlier release changed without a rollout stays curre
     patch(resource, { revisionHistoryLimit: 5 })
     t.strictSame(state(), before, resource.kind)
     patch(resource, { template: { spec: { dnsConfig: {} } } })
-    t.equal(names(history).length, 2, 'the next change rolls')
+    t.equal(names(history).length, 2, 'the next template change starts a rollout')
   }
 })

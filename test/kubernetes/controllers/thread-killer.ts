@@ -1,9 +1,9 @@
-// Unrest: threads of a cluster's control plane die at random, and are started again.
+// Kills random threads of a test cluster's control plane and restarts them.
 
 import { integerBelow } from '../../../lib/runtime/std/index.js'
 import type { Cluster } from './cluster.js'
 
-/** Each round is up to a minute of virtual time; what is left then is up again. */
+/** Each round may kill one thread, runs for up to a minute of virtual time, and then restarts everything that is still down. */
 export function unrest({ world }: Cluster, rounds: number, eachRound: () => void): void {
   for (let round = 0; round < rounds; round++) {
     const victims = [...world.addresses()].filter(address => address.startsWith('control-') && !address.includes(':'))

@@ -1,4 +1,4 @@
-// Kinds that come, go or cannot be read: controllers do their other work, and say what holds them up.
+// Tests that when kinds appear, disappear or cannot be read, controllers continue their other work and report what blocks them.
 
 import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
@@ -11,10 +11,10 @@ const at = (name: string) => ({ namespace: 'default', name })
 const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'nobody', uid: 'nobody' }]
 
 const troubles = [
-  { what: 'gone since discovery', path: '/v1/(namespaces/default/)?widgets', code: 404 },
+  { what: 'a kind that was removed after discovery', path: '/v1/(namespaces/default/)?widgets', code: 404 },
   { what: 'a broken conversion webhook', path: '/v1/(namespaces/default/)?widgets', code: 500 },
   { what: 'forbidden', path: '/v1/(namespaces/default/)?widgets', code: 403 },
-  { what: 'a dead APIService', path: '/v1', code: 503 }
+  { what: 'an unavailable APIService', path: '/v1', code: 503 }
 ]
 
 function start(trouble?: (typeof troubles)[number]) {
@@ -27,7 +27,7 @@ function start(trouble?: (typeof troubles)[number]) {
   return { cluster, wait, problemOf: (name: string) => problems.get(`control-0/${name}`) }
 }
 
-t.test('the garbage collector collects, orphans and deletes in the foreground', async t => {
+t.test('all three propagation policies work while another kind is unreadable', async t => {
   for (const trouble of troubles) {
     const { cluster, wait, problemOf } = start(trouble)
     for (const [propagationPolicy, left] of [
@@ -42,7 +42,7 @@ t.test('the garbage collector collects, orphans and deletes in the foreground', 
       const counts = [cluster.all(resources.deployments).length, cluster.all(resources.replicaSets).length]
       t.strictSame(counts, [0, left], `${trouble.what}: ${propagationPolicy}`)
     }
-    t.equal(problemOf('garbage-collector'), undefined, 'it is patient')
+    t.equal(problemOf('garbage-collector'), undefined, 'the collector does not report a problem immediately')
     wait(10_000)
     t.equal(
       problemOf('garbage-collector'),
@@ -50,11 +50,11 @@ t.test('the garbage collector collects, orphans and deletes in the foreground', 
     )
     cluster.history.served.splice(cluster.history.served.indexOf(widgets), 1)
     wait(31_000)
-    t.equal(problemOf('garbage-collector'), undefined, 'a kind that is gone is no problem')
+    t.equal(problemOf('garbage-collector'), undefined, 'the problem clears once the kind is no longer served')
   }
 })
 
-t.test('an owner orphans its dependents of a kind that is slow to be listed', async t => {
+t.test('orphan deletion waits for dependents of a kind that is slow to list', async t => {
   const { cluster, wait } = start()
   const owner = cluster.call(client => client.create(resources.configMaps, { metadata: at('nobody') }))
   const references = ownerReferences.map(one => ({ ...one, uid: owner.ok ? (owner.value.metadata.uid ?? '') : '' }))
@@ -71,24 +71,24 @@ t.test('an owner orphans its dependents of a kind that is slow to be listed', as
   )
 })
 
-t.test('kinds outside their group’s preferred version, or in another by now, are collected and go with their namespace', async t => {
+t.test('objects in a non-preferred or changed API version are garbage collected and deleted with their namespace', async t => {
   const { cluster, wait } = start()
   cluster.call(client => client.create(gadgets, { metadata: { ...at('stray'), ownerReferences } }))
-  cluster.until('collected', () => cluster.all(gadgets).length === 0)
+  cluster.until('the object is garbage collected', () => cluster.all(gadgets).length === 0)
   const next = { ...gadgets, version: 'v1beta1' }
   cluster.history.served.splice(-1, 1, next)
   for (const address of cluster.history.apiservers) cluster.world.killThread(address)
   cluster.world.restart(() => true)
   wait(1000)
   cluster.call(client => client.create(next, { metadata: { ...at('stray'), ownerReferences } }))
-  cluster.until('collected in its new version', () => cluster.all(gadgets).length === 0)
+  cluster.until('the object is garbage collected in the new version', () => cluster.all(gadgets).length === 0)
   cluster.call(client => client.create(next, { metadata: at('kept') }))
   cluster.call(client => client.delete(resources.namespaces, { name: 'default' }))
-  cluster.until('the namespace goes', () => cluster.all(resources.namespaces).length === 2)
+  cluster.until('the namespace is deleted', () => cluster.all(resources.namespaces).length === 2)
   t.strictSame(cluster.all(gadgets), [])
 })
 
-t.test('a quota counts all other kinds', async t => {
+t.test('a quota still counts the other kinds while one kind is unreadable', async t => {
   for (const trouble of troubles) {
     const { cluster, wait, problemOf } = start(trouble)
     const hard = { pods: '3', 'count/widgets.example.com': '1' }
@@ -103,7 +103,7 @@ t.test('a quota counts all other kinds', async t => {
   }
 })
 
-t.test('a namespace that is stuck is emptied of the rest, and looked at seldom', async t => {
+t.test('a stuck namespace has its other objects deleted, and is retried with backoff', async t => {
   for (const trouble of [undefined, ...troubles.slice(1)]) {
     const { cluster, wait, problemOf } = start(trouble)
     const held = trouble === undefined ? ['example.com/held'] : []
@@ -114,11 +114,11 @@ t.test('a namespace that is stuck is emptied of the rest, and looked at seldom',
     cluster.history.requests = []
     wait(60_000)
     const asked = cluster.history.requests.filter(request => request.includes('/namespaces/default')).length
-    t.ok(asked <= 50, `${trouble?.what ?? 'a finalizer'}: ${asked} requests a minute`)
+    t.ok(asked <= 50, `${trouble?.what ?? 'a finalizer'}: there are at most 50 requests a minute (actual: ${asked})`)
     t.strictSame([cluster.all(resources.secrets), cluster.all(resources.namespaces).length], [[], 3])
     if (trouble !== undefined) t.match(problemOf('namespace-controller'), /^cannot empty namespace default: .*no$/)
     cluster.history.intercept = undefined
     cluster.call(client => client.patch(resources.configMaps, at('held'), { metadata: { finalizers: null } }))
-    cluster.until('it goes', () => cluster.all(resources.namespaces).length === 2, 61_000)
+    cluster.until('the namespace is deleted', () => cluster.all(resources.namespaces).length === 2, 61_000)
   }
 })

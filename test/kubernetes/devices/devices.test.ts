@@ -19,7 +19,7 @@ const gpu = {
   capacity: { memory: { value: '80Gi' } }
 }
 
-t.test('which devices an expression selects', async t => {
+t.test('a CEL device selector matches devices by driver, attributes and capacity', async t => {
   const own = `device.attributes['${driver}']`
   const rows: [string, boolean | string][] = [
     [`device.driver == '${driver}'`, true],
@@ -80,7 +80,7 @@ const classes = new Map<string, DeviceClass>([
   ]
 ])
 
-t.test('which devices claims get', async t => {
+t.test("the allocator assigns devices that satisfy each claim's requests and constraints", async t => {
   const mixed = [slice('a', ['x', 'y', 'y'])]
   const one = (exactly: ExactRequest) => claim({ requests: [{ name: 'r', exactly }] })
   const alternatives = (...models: string[]) =>
@@ -91,47 +91,52 @@ t.test('which devices claims get', async t => {
       constraints: [{ matchAttribute: `${driver}/model`, requests }]
     })
   const rows: [string, readonly ResourceSlice[], readonly ResourceClaim[], string, string?][] = [
-    ['the first that fits', mixed, [one(gpus())], 'r=a0'],
-    ['of a model', mixed, [one(model('y'))], 'r=a1'],
-    ['three', mixed, [one(gpus({ count: 3 }))], 'r=a0 r=a1 r=a2'],
-    ['four are too many', mixed, [one(gpus({ count: 4 }))], 'none'],
-    ['what others have', mixed, [one(gpus())], 'r=a1', `${driver}/n/a0`],
+    ['a request gets the first matching device', mixed, [one(gpus())], 'r=a0'],
+    ['a selector picks a device of the requested model', mixed, [one(model('y'))], 'r=a1'],
+    ['a request for three devices gets all three', mixed, [one(gpus({ count: 3 }))], 'r=a0 r=a1 r=a2'],
+    ['a request for more devices than exist gets none', mixed, [one(gpus({ count: 4 }))], 'none'],
+    ['an allocated device is skipped', mixed, [one(gpus())], 'r=a1', `${driver}/n/a0`],
     ['all', mixed, [one(gpus({ allocationMode: 'All' }))], 'r=a0 r=a1 r=a2'],
-    ['all, and one is taken', mixed, [one(gpus({ allocationMode: 'All' }))], 'none', `${driver}/n/a0`],
-    ['to look at, whoever has it', mixed, [one(gpus({ adminAccess: true }))], 'r=a0', `${driver}/n/a0`],
-    ['two claims', mixed, [one(gpus({ count: 2 })), one(model('y'))], 'r=a0 r=a1 | r=a2'],
-    ['the greedy choice would not do', mixed, [one(gpus()), one(model('x'))], 'r=a1 | r=a0'],
-    ['the second alternative', mixed, [alternatives('z', 'y')], 'r/y=a1'],
-    ['no alternative', mixed, [alternatives('z')], 'none'],
-    ['of one model', mixed, [alike()], 'r=a1 s=a2'],
-    ['of which nothing is said', mixed, [alike('r')], 'r=a0 s=a1'],
-    ['of an attribute that is not there', [slice('a', ['x', 'y'], { devices: [{ name: 'a' }, { name: 'b' }] })], [alike()], 'none'],
-    ['on another node', [slice('a', ['x'], { nodeName: 'm' })], [one(gpus())], 'none'],
+    ['a request for all devices fails if one is allocated', mixed, [one(gpus({ allocationMode: 'All' }))], 'none', `${driver}/n/a0`],
+    ['admin access can use an allocated device', mixed, [one(gpus({ adminAccess: true }))], 'r=a0', `${driver}/n/a0`],
+    ['two claims get distinct devices', mixed, [one(gpus({ count: 2 })), one(model('y'))], 'r=a0 r=a1 | r=a2'],
+    ['the allocator backtracks when the greedy choice fails', mixed, [one(gpus()), one(model('x'))], 'r=a1 | r=a0'],
+    ['the second alternative is used if the first does not match', mixed, [alternatives('z', 'y')], 'r/y=a1'],
+    ['a request fails if no alternative matches', mixed, [alternatives('z')], 'none'],
+    ['matchAttribute picks devices of the same model', mixed, [alike()], 'r=a1 s=a2'],
+    ['a constraint applies only to the requests that it lists', mixed, [alike('r')], 'r=a0 s=a1'],
     [
-      'the newest generation',
+      'matchAttribute fails if devices lack the attribute',
+      [slice('a', ['x', 'y'], { devices: [{ name: 'a' }, { name: 'b' }] })],
+      [alike()],
+      'none'
+    ],
+    ['devices on another node are not allocated', [slice('a', ['x'], { nodeName: 'm' })], [one(gpus())], 'none'],
+    [
+      'only the newest generation of a pool is used',
       [slice('a', ['x']), slice('b', ['x'], { pool: { name: 'n', generation: 2, resourceSliceCount: 1 } })],
       [one(gpus())],
       'r=b0'
     ],
     [
-      'all of a pool that is not there whole',
+      'a request for all devices of an incomplete pool is an error',
       [slice('a', ['x'], { pool: { name: 'n', generation: 1, resourceSliceCount: 2 } })],
       [one(gpus({ allocationMode: 'All' }))],
       `claim default/c, request r: asks for all devices, but resource pool ${driver}/n is currently being updated`
     ],
     [
-      'a name twice',
+      'a duplicate device name makes the pool invalid',
       [slice('a', ['x'], { devices: [{ name: 'a' }, { name: 'a' }] })],
       [one(gpus())],
       `pool ${driver}/n is invalid: duplicate device name a`
     ],
     [
-      'what cannot be asked',
+      'a CEL runtime error is reported',
       mixed,
       [one(gpus({ selectors: [{ cel: { expression: `device.attributes['${driver}'].none == 1` } }] }))],
       'claim default/c: selector #0: CEL runtime error: no such key: none'
     ],
-    ['of no class', mixed, [one(gpus({ deviceClassName: 'none' }))], 'request r: device class none does not exist']
+    ['a missing device class is reported', mixed, [one(gpus({ deviceClassName: 'none' }))], 'request r: device class none does not exist']
   ]
   for (const [what, slices, claims, want, taken = ''] of rows) {
     const pools = new DevicePools()
@@ -144,7 +149,7 @@ t.test('which devices claims get', async t => {
   }
 })
 
-t.test('what an allocation says besides its devices', async t => {
+t.test('an allocation includes the node selector and the configuration of its class and claim', async t => {
   const pools = new DevicePools()
   const term = { matchExpressions: [{ key: 'zone', operator: 'In', values: ['a'] }] }
   pools.set(slice('a', ['x', 'x'], { nodeName: undefined, nodeSelector: { nodeSelectorTerms: [term] } }))
@@ -162,9 +167,9 @@ t.test('what an allocation says besides its devices', async t => {
   t.strictSame([variablesOf(own, undefined), variablesOf(own, 's')], [{ A0_DEVICE: 'a0', A1_DEVICE: 'a1' }, { A1_DEVICE: 'a1' }])
 })
 
-// The controller's plans --------------------------------------------------------------------------------------
+// ResourceClaim controller ------------------------------------------------------------------------------------
 
-t.test('claims of pods, from their beginning to their end', async t => {
+t.test('the claim controller creates, reserves, releases and deletes the claims of pods', async t => {
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: 'uid-p', controller: true }
   const wanted = [{ name: 'gpu', resourceClaimTemplateName: 't' }]
   const made = {
@@ -183,10 +188,14 @@ t.test('claims of pods, from their beginning to their end', async t => {
   const spec = { resourceClaims: wanted }
   const allocated = { ...made, status: { allocation: {} } }
   t.equal(plan(pod('p', { spec }), []), 'make gpu')
-  t.equal(plan(pod('p', { spec }), [made]), 'gpu=made', 'it was made, and the pod not told')
+  t.equal(plan(pod('p', { spec }), [made]), 'gpu=made', "an existing claim is recorded in the pod's status")
   t.equal(plan(pod('p', { spec, status: named }), [made]), '')
-  t.equal(plan(pod('p', { spec, status: named }), []), 'make gpu', 'somebody deleted it')
-  t.equal(plan(pod('p', { spec, status: { resourceClaimStatuses: [{ name: 'gpu' }] } }), []), '', 'it needs none')
+  t.equal(plan(pod('p', { spec, status: named }), []), 'make gpu', 'a deleted claim is created again')
+  t.equal(
+    plan(pod('p', { spec, status: { resourceClaimStatuses: [{ name: 'gpu' }] } }), []),
+    '',
+    'no claim is created if the status says that none is needed'
+  )
   t.equal(plan(pod('p', { spec: { ...spec, nodeName: 'n' }, status: named }), [allocated]), 'reserve made')
 
   const reserved = {
@@ -197,18 +206,23 @@ t.test('claims of pods, from their beginning to their end', async t => {
   const running = pod('p', { spec: { nodeName: 'n' }, status: { phase: 'Running' } })
   const over = pod('p', { status: { phase: 'Succeeded' } })
   const rows: [string, ResourceClaim, Pod | undefined, object][] = [
-    ['its pod runs', reserved, running, { unprotect: false, remove: false }],
-    ['its pod is over', reserved, over, { status: {}, unprotect: true, remove: true }],
-    ['its pod is gone', reserved, undefined, { status: {}, unprotect: true, remove: false }],
-    ['another pod of the name', reserved, pod('p', { metadata: { name: 'p', uid: 'q' } }), { status: {}, unprotect: true, remove: true }],
+    ['the claim of a running pod is kept', reserved, running, { unprotect: false, remove: false }],
+    ['the claim of a finished pod is released and deleted', reserved, over, { status: {}, unprotect: true, remove: true }],
+    ['the claim of a deleted pod is released', reserved, undefined, { status: {}, unprotect: true, remove: false }],
     [
-      'nobody protects it',
+      'a claim is deleted when its pod is replaced by one with the same name',
+      reserved,
+      pod('p', { metadata: { name: 'p', uid: 'q' } }),
+      { status: {}, unprotect: true, remove: true }
+    ],
+    [
+      'a claim without the finalizer keeps its allocation',
       { ...reserved, metadata: made.metadata },
       undefined,
       { status: { allocation: {} }, unprotect: false, remove: false }
     ],
     [
-      'it is to go, and has devices for nobody',
+      'an unreserved claim that is being deleted is deallocated',
       { ...reserved, metadata: { ...reserved.metadata, deletionTimestamp: 'now' }, status: { allocation: {} } },
       undefined,
       { status: {}, unprotect: true, remove: false }
@@ -222,7 +236,7 @@ t.test('claims of pods, from their beginning to their end', async t => {
     )
 })
 
-t.test('which devices a node is annotated with', async t => {
+t.test("a node's device annotation is parsed and validated", async t => {
   const rows: [string, string][] = [
     ['gpu.example.com=4, nic.example.com=1', 'gpu.example.com 4 nic.example.com 1'],
     ['', ''],

@@ -1,4 +1,4 @@
-// The features of DRA that are on by default since 1.35 to 1.37, each in a whole simulated cluster.
+// Tests the DRA features that became enabled by default in 1.35 to 1.37, each in a complete simulated cluster.
 
 import t from 'tap'
 import { clusterPorts } from '../../../lib/io/simulated/index.js'
@@ -39,7 +39,7 @@ function start(kubernetesVersion: KubernetesVersion = '1.37') {
   const slice = (name: string, spec: object, resourceSliceCount = 1, pool = 'p') =>
     create('resourceSlices', name, { driver, pool: { name: pool, resourceSliceCount }, ...spec })
   const results = (name: string): any[] => get('resourceClaims', name).status.allocation?.devices.results ?? []
-  /** Makes a pod and its claim, and returns the devices that they get. */
+  /** Creates a pod and its claim, and returns the names of the allocated devices. */
   const use = (name: string, request: object = { exactly: gpu() }, more: object = {}): string => {
     create('resourceClaims', name, { devices: { requests: [{ name: 'r', ...request }], ...more } })
     create('pods', name, {
@@ -57,7 +57,7 @@ function start(kubernetesVersion: KubernetesVersion = '1.37') {
   return { pass, call, create, get, patch, remove, slice, results, use }
 }
 
-t.test('taints of drivers keep claims away, and evict when the toleration is over', async t => {
+t.test('a device taint blocks claims and evicts a pod when its toleration expires', async t => {
   const { slice, use, pass, get } = start('1.36')
   slice('s', { allNodes: true, devices: [{ name: 'a', taints: [{ key: 'hot', effect: 'NoExecute' }] }] })
   t.equal(use('strict'), '')
@@ -67,7 +67,7 @@ t.test('taints of drivers keep claims away, and evict when the toleration is ove
   t.equal(get('pods', 'patient'), undefined)
 })
 
-t.test('a DeviceTaintRule says what it would do, and does it', async t => {
+t.test('a DeviceTaintRule previews its evictions with effect None and performs them with NoExecute', async t => {
   const { slice, use, pass, get, create, patch, remove, results } = start()
   slice('s', { allNodes: true, devices: [{ name: 'a' }, { name: 'b' }] })
   t.strictSame([use('one'), use('two')], ['a', 'b'])
@@ -162,7 +162,7 @@ t.test('an extended resource gets a claim, which a quota counts once', async t =
   pass()
   slice('s', { nodeName: 'worker-2', devices: [{ name: 'a' }, { name: 'b' }, { name: 'c' }] })
   pass(10_000)
-  t.equal(get('resourceClaims', 'left'), undefined, 'what an earlier try has left is deleted')
+  t.equal(get('resourceClaims', 'left'), undefined, 'a claim that is left over from an earlier attempt is deleted')
   const { phase, extendedResourceClaimStatus: claim } = get('pods', 'p').status
   t.strictSame(
     claim.requestMappings.map((one: any) => `${one.containerName} ${one.requestName}`),
@@ -176,7 +176,7 @@ t.test('an extended resource gets a claim, which a quota counts once', async t =
   t.strictSame([get('resourceClaims', claim.resourceClaimName), used()], [undefined, '1,1'])
 })
 
-t.test('a pod goes where it gets its first alternative', async t => {
+t.test("the scheduler prefers the node that satisfies a request's first alternative", async t => {
   const { slice, use } = start('1.35')
   slice('few', { nodeName: 'worker-1', devices: [{ name: 'x' }] }, 1, 'few')
   slice('many', { nodeName: 'worker-2', devices: [...'abcd'].map(name => ({ name })) })

@@ -1,9 +1,9 @@
-// Which answer a command gets, and which lists of answers are refused.
+// Tests which scripted response an exec command gets, and which lists of responses are rejected.
 
 import t from 'tap'
 import { answerTo, checkedAnswers } from '../../../lib/kubernetes/exec/index.js'
 
-t.test('the first answer that matches counts', async t => {
+t.test('an exec command gets the first scripted response that matches', async t => {
   const answers = [{ command: 'ctl stop', container: 'main' }, { command: 'stop' }, { container: 'side' }]
   for (const [argv, container, index] of [
     [['ctl', 'stop'], 'main', 0],
@@ -15,7 +15,7 @@ t.test('the first answer that matches counts', async t => {
     t.equal(answerTo(answers, argv, container), answers[index], `${argv.join(' ')} in ${container}`)
 })
 
-t.test('what is no list of answers is refused', async t => {
+t.test('a malformed list of scripted responses is rejected', async t => {
   for (const [value, said] of [
     [{ stdout: 'ok' }, /must be a list/],
     [['ok'], /answer 1: it must be an object/],

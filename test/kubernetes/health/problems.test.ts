@@ -1,4 +1,4 @@
-// Problems: what `kabuki status` and the page say is wrong, and what they do not.
+// Tests which problems `kabuki status` and the dashboard report, and which states they consider healthy.
 
 import t from 'tap'
 import { type Part, problemsOf } from '../../../lib/kubernetes/health/index.js'
@@ -18,16 +18,21 @@ const both = (one: string, other: string): string[] => [`${one}>${other}`, `${ot
 const lost = 'the store has lost its quorum'
 
 const ofParts: [what: string, changed: Part[], cuts: string[], says: string[]][] = [
-  ['all is well', [], [], []],
-  ['a member', [part('b/store', 'held')], [], ['b is down']],
+  ['a healthy cluster has no problems', [], [], []],
+  ['a store member that is down is reported', [part('b/store', 'held')], [], ['b is down']],
   ['two', [part('b/store', 'down'), part('c/store', 'paused')], [], [`${lost}: 1 of its 3 members can vote`, 'b is down', 'c is paused']],
-  ['a learner has no vote', [part('b/store', 'down'), part('d/store', 'down', { role: 'learner' })], [], ['b is down', 'd is down']],
-  ['nobody misses who was removed', [part('d/store', 'down', { removed: true })], [], []],
-  ['an election', [part('a/store')], [], ['store has no leader']],
-  ['a link', [], both('a', 'b'), ['a and b are cut off from each other']],
-  ['a machine', [], ['a', 'b', 'w'].flatMap(name => both('c', name)), ['c is cut off from all others']],
   [
-    'all links of the store',
+    'a learner does not count towards the quorum',
+    [part('b/store', 'down'), part('d/store', 'down', { role: 'learner' })],
+    [],
+    ['b is down', 'd is down']
+  ],
+  ['a removed member is not reported', [part('d/store', 'down', { removed: true })], [], []],
+  ['a store without a leader is reported', [part('a/store')], [], ['store has no leader']],
+  ['a cut link is reported', [], both('a', 'b'), ['a and b are cut off from each other']],
+  ['an isolated machine is reported once', [], ['a', 'b', 'w'].flatMap(name => both('c', name)), ['c is cut off from all others']],
+  [
+    'cutting all store links loses the quorum',
     [],
     ['a>b', 'b>c', 'c>a'],
     [
@@ -35,21 +40,31 @@ const ofParts: [what: string, changed: Part[], cuts: string[], says: string[]][]
       ...['a and b', 'b and c', 'a and c'].map(two => `${two} are cut off from each other`)
     ]
   ],
-  ['a component', [part('w/kube-proxy', 'held')], [], ['w/kube-proxy is held down']],
-  ['not ready', [part('a/apiserver', 'running', { ready: false })], [], ['a/apiserver is not ready']],
-  ['an alarm', [part('b/store', 'running', { alarms: 'NOSPACE' })], [], ['b/store has raised the alarm NOSPACE']],
-  ['held up', [part('a/gc', 'running', { problem: 'cannot list gears' }, 'controller')], [], ['a/gc: cannot list gears']],
-  ['a controller that is not needed', [part('a/gc', 'down', {}, 'controller')], [], []],
-  ['one that is', [part('a/gc', 'down', {}, 'controller'), { ...manager, facts: { leader: true, down: 'a/gc' } }], [], ['a/gc is down']],
+  ['a component that is held down is reported', [part('w/kube-proxy', 'held')], [], ['w/kube-proxy is held down']],
+  ['an API server that is not ready is reported', [part('a/apiserver', 'running', { ready: false })], [], ['a/apiserver is not ready']],
+  ['a store alarm is reported', [part('b/store', 'running', { alarms: 'NOSPACE' })], [], ['b/store has raised the alarm NOSPACE']],
   [
-    'a manager, with its controllers',
+    "a controller's own problem is reported",
+    [part('a/gc', 'running', { problem: 'cannot list gears' }, 'controller')],
+    [],
+    ['a/gc: cannot list gears']
+  ],
+  ['a stopped controller that is not needed is not reported', [part('a/gc', 'down', {}, 'controller')], [], []],
+  [
+    'a stopped controller that is needed is reported',
+    [part('a/gc', 'down', {}, 'controller'), { ...manager, facts: { leader: true, down: 'a/gc' } }],
+    [],
+    ['a/gc is down']
+  ],
+  [
+    'a paused controller manager is reported without its controllers',
     [{ ...manager, state: 'paused' }, part('a/gc', 'paused', {}, 'controller')],
     [],
     ['a/controller-manager is paused', 'controller-manager has no leader']
   ]
 ]
 
-t.test('parts', async t => {
+t.test('problems of components and network links are reported', async t => {
   for (const [what, changed, cuts, says] of ofParts) {
     const parts = [...new Map([...well, ...changed].map(one => [one.address, one])).values()]
     t.strictSame(
@@ -75,25 +90,41 @@ const job = (name: string, end: string) => object('Job', name, { owner: cronJob,
 const node = { ...object('Node', 'w', { status: is('Ready') }), metadata: { name: 'w', uid: 'w' } }
 
 const ofObjects: [what: string, objects: TracedObject[], says: string[]][] = [
-  ['all is well', [node, set(1), pod(runs, { owner: set(1) })], []],
-  ['an image', [set(0), pod(waits('ErrImagePull'), { owner: set(0) })], ['ReplicaSet default/web: Pod p: ErrImagePull']],
-  ['a crash', [pod(waits('CrashLoopBackOff'))], ['Pod default/p: CrashLoopBackOff']],
-  ['of a static pod', [node, pod(waits('CrashLoopBackOff'), { owner: node })], ['Pod default/p: CrashLoopBackOff']],
-  ['no node', [pod({ conditions: [{ type: 'PodScheduled', status: 'False' }] })], ['Pod default/p: has no node']],
-  ['a volume', [pod(waits('ContainerCreating')), failedMount], ['Pod default/p: cannot mount a volume']],
-  ['one that came', [pod(runs), failedMount], []],
-  ['too few', [set(0)], ['ReplicaSet default/web: 0 of 1 ready']],
-  ['an evicted pod that is replaced', [set(1), pod({ phase: 'Failed' }, { owner: set(1) })], []],
-  ['a pod that ends', [pod(runs, { metadata: { deletionTimestamp: 'now' } })], []],
-  ['a Job that runs', [object('Job', 'j', { status: { active: 1 } })], []],
-  ['the last night failed', [cronJob, job('1', 'Complete'), job('2', 'Failed')], ['CronJob default/nightly: Job 2: failed']],
-  ['the one before', [cronJob, job('1', 'Failed'), job('2', 'Complete')], []],
-  ['pressure', [{ ...node, status: is('Ready', 'DiskPressure', 'IsVoter') }], ['Node w: DiskPressure']],
-  ['silence', [{ ...node, status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }], ['Node w: stopped reporting']],
-  ['a cordon', [{ ...node, spec: { unschedulable: true } }], []]
+  ['healthy objects have no problems', [node, set(1), pod(runs, { owner: set(1) })], []],
+  [
+    "a failed image pull is reported on the pod's owner",
+    [set(0), pod(waits('ErrImagePull'), { owner: set(0) })],
+    ['ReplicaSet default/web: Pod p: ErrImagePull']
+  ],
+  ['a crash loop is reported', [pod(waits('CrashLoopBackOff'))], ['Pod default/p: CrashLoopBackOff']],
+  [
+    "a static pod's crash loop is reported on the pod",
+    [node, pod(waits('CrashLoopBackOff'), { owner: node })],
+    ['Pod default/p: CrashLoopBackOff']
+  ],
+  ['an unscheduled pod is reported', [pod({ conditions: [{ type: 'PodScheduled', status: 'False' }] })], ['Pod default/p: has no node']],
+  ['a failed mount is reported', [pod(waits('ContainerCreating')), failedMount], ['Pod default/p: cannot mount a volume']],
+  ['a failed mount is not reported once the pod runs', [pod(runs), failedMount], []],
+  ['too few ready replicas are reported', [set(0)], ['ReplicaSet default/web: 0 of 1 ready']],
+  ['an evicted pod that was replaced is not reported', [set(1), pod({ phase: 'Failed' }, { owner: set(1) })], []],
+  ['a terminating pod is not reported', [pod(runs, { metadata: { deletionTimestamp: 'now' } })], []],
+  ['a running Job is not reported', [object('Job', 'j', { status: { active: 1 } })], []],
+  [
+    "the failure of a CronJob's latest Job is reported",
+    [cronJob, job('1', 'Complete'), job('2', 'Failed')],
+    ['CronJob default/nightly: Job 2: failed']
+  ],
+  ['the failure of an earlier Job is not reported', [cronJob, job('1', 'Failed'), job('2', 'Complete')], []],
+  ['node pressure is reported', [{ ...node, status: is('Ready', 'DiskPressure', 'IsVoter') }], ['Node w: DiskPressure']],
+  [
+    'a node that stopped reporting its status is reported',
+    [{ ...node, status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }],
+    ['Node w: stopped reporting']
+  ],
+  ['a cordoned node is not reported', [{ ...node, spec: { unschedulable: true } }], []]
 ]
 
-t.test('objects', async t => {
+t.test('problems of nodes, pods and workloads are reported', async t => {
   for (const [what, all, says] of ofObjects) {
     const objects = all.map(one => ({ key: `${one.kind}/${one.metadata.name}`, object: one, atUs: 0 }))
     t.strictSame(

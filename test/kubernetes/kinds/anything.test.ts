@@ -1,5 +1,6 @@
-// Anything a client may send is answered: right objects are changed at random, and decoding, defaults, validation, warnings and columns
-// find faults in them, but throw nothing. A failure names its seed: `KABUKI_KINDS_SEED=… KABUKI_KINDS_TRIALS=1` runs it alone.
+// Fuzzes all kinds by mutating valid objects at random. Decoding, defaulting, validation, warnings and table columns
+// may report errors, but must never throw. A failure prints its seed, which `KABUKI_KINDS_SEED=… KABUKI_KINDS_TRIALS=1`
+// reruns alone.
 
 import t from 'tap'
 import { checkObject, expectedOf } from '../../../lib/kubernetes/apiserver/request/decoding.js'
@@ -24,7 +25,7 @@ const trials = Number(process.env.KABUKI_KINDS_TRIALS ?? 100 * kinds.length)
 
 const decoders = { ...createValidators({ get: name => models[name] }), isKind: () => true }
 
-// Runs --------------------------------------------------------------------------------------------
+// Trials ------------------------------------------------------------------------------------------
 
 const warned: string[] = []
 const nowMs = Date.parse('2025-01-02T00:00:00Z')
@@ -41,7 +42,7 @@ function decoded(kind: Kind, sent: unknown): ApiObject | undefined {
   }
 }
 
-/** What is said of an object, to see that all of it becomes text. */
+/** Renders an object's table cells, selectable fields and scale, to check that none of them throws. */
 function show(kind: Kind, object: ApiObject): string {
   return JSON.stringify([kind.cells(object, nowMs), selectableFields(kind, object), toScale(kind, object) ?? ''])
 }
@@ -66,11 +67,12 @@ function update(kind: Kind, object: ApiObject, old: ApiObject, ofStatus: boolean
   show(kind, object)
 }
 
-/** Creates what comes of a right object, and if it is still right, updates it to what comes of that. */
+/** Creates a mutation of a valid object. If that succeeds, updates it with further mutations. */
 function run(seed: number, seen: Map<string, number>): void {
   const random = seededRandom(seed)
   const mutator = new Mutator(random)
-  const kind = kinds[seed % kinds.length] as Kind // Each in turn, however many objects the others have.
+  // Kinds take turns, so each gets the same number of trials however many base objects it has.
+  const kind = kinds[seed % kinds.length] as Kind
   const own = bases.filter(({ apiVersion, kind: name }) => kindOf(apiVersion, name) === kind)
   const base = own[integerBelow(random, own.length)] as ApiObject
   let sent: unknown = base
@@ -95,10 +97,10 @@ function run(seed: number, seen: Map<string, number>): void {
   }
 }
 
-t.test('whatever is sent is answered', async t => {
-  t.strictSame(new Set(bases.map(({ apiVersion, kind }) => kindOf(apiVersion, kind))), new Set(kinds), 'every kind takes part')
+t.test('no randomly mutated object makes decoding, defaulting or validation throw', async t => {
+  t.strictSame(new Set(bases.map(({ apiVersion, kind }) => kindOf(apiVersion, kind))), new Set(kinds), 'every kind has a base object')
   const seen = new Map<string, number>()
   for (let trial = 0; trial < trials; trial++) run(firstSeed + trial, seen)
   t.comment(Object.fromEntries([...seen].sort()))
-  if (trials > 1000) t.equal(seen.size, 2 * kinds.length, 'all were created and updated')
+  if (trials > 1000) t.equal(seen.size, 2 * kinds.length, 'every kind was both created and updated')
 })

@@ -1,4 +1,4 @@
-// The rules that read keys and certificates. The others are in rules/certificates.txt.
+// Tests the validation rules that parse keys and certificates. The other rules are tested by rules/certificates.txt.
 
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import t from 'tap'
@@ -18,7 +18,7 @@ const textOf = (faults: readonly FieldError[] = []): string => faults.map(({ mes
 const junk = (type: string): string => formatPem({ type, base64: 'AAAA' })
 const valid = /^$/
 
-t.test('the anchors of a bundle', async t => {
+t.test('a ClusterTrustBundle must contain distinct, valid CA certificates', async t => {
   const { pem } = signer.root
   const table: [string, RegExp][] = [
     [`a note\n${pem.replaceAll('\n', '\r\n')}${new Signer().root.pem}`, valid],
@@ -34,7 +34,7 @@ t.test('the anchors of a bundle', async t => {
     t.match(textOf(clusterTrustBundleKind.validateNew?.({ ...head, spec: { trustBundle } })), wanted)
 })
 
-t.test('the key of a request', async t => {
+t.test('a PodCertificateRequest must use a supported key type', async t => {
   const table: [string, RegExp][] = [
     [onCurve('P-384'), valid],
     [onCurve('P-521'), valid],
@@ -49,7 +49,7 @@ t.test('the key of a request', async t => {
   }
 })
 
-t.test('an issued certificate', async t => {
+t.test("an issued certificate must match its request's key and lifetime", async t => {
   const good = signer.issue(stub, 0)
   const table: [object, RegExp][] = [
     [{}, valid],

@@ -1,4 +1,4 @@
-// What `kubectl get` prints, -o wide included.
+// Tests the columns that `kubectl get` prints, including those of -o wide.
 
 import t from 'tap'
 import {
@@ -28,7 +28,7 @@ function cells<T extends ApiObject>(kind: Kind<T>, body: object): TableCell[] {
   return kind.cells(object, nowMs)
 }
 
-t.test('every kind has a cell a column, and names its rows', async t => {
+t.test("every kind has one cell per column and a column with the object's name", async t => {
   for (const kind of kinds) {
     const row = cells(kind, { involvedObject: {}, addressType: 'IPv4' })
     t.equal(row.length, kind.columns.length, kind.schemaName)
@@ -41,7 +41,7 @@ const spec = { containers: [{ name: 'a' }, { name: 'b' }] }
 const status = (...containerStatuses: object[]): object => ({ phase: 'Running', containerStatuses })
 const init = (...initContainerStatuses: object[]): object => ({ phase: 'Pending', initContainerStatuses })
 
-t.test('pods: READY, STATUS, RESTARTS', async t => {
+t.test("a pod's READY, STATUS and RESTARTS columns reflect its containers", async t => {
   const up = { name: 'a', ready: true, restartCount: 0, state: running }
   const withInit = { ...spec, initContainers: [{ name: 'i' }, { name: 'j' }] }
   const withSidecar = { ...spec, initContainers: [{ name: 'i', restartPolicy: 'Always' }] }
@@ -192,7 +192,7 @@ t.test('pods: READY, STATUS, RESTARTS', async t => {
   )
 })
 
-t.test('services', async t => {
+t.test("a Service's row shows its type, addresses, ports and selector", async t => {
   const table: readonly [object, TableCell[]][] = [
     [
       { clusterIP: '10.0.0.1', ports: [{ port: 80 }, { port: 53, protocol: 'UDP' }], selector: { b: '2', a: '1' } },
@@ -211,7 +211,7 @@ t.test('services', async t => {
   t.equal(balanced[3], '2.2.2.2,h')
 })
 
-t.test('nodes', async t => {
+t.test("a node's row shows its status, roles, addresses and versions", async t => {
   const nodeInfo = { kubeletVersion: 'v1.34.0', osImage: 'Linux', kernelVersion: '6.1', containerRuntimeVersion: 'kabuki://1' }
   const row = cells(nodeKind, {
     metadata: { ...metadata, labels: { 'node-role.kubernetes.io/worker': '', 'node-role.kubernetes.io/control-plane': '' } },
@@ -234,7 +234,7 @@ t.test('nodes', async t => {
   t.equal(cells(nodeKind, {})[1], 'Unknown')
 })
 
-t.test('workloads', async t => {
+t.test('the rows of Deployments and ReplicaSets show replica counts, images and selector', async t => {
   const body = {
     spec: {
       replicas: 3,
@@ -254,7 +254,7 @@ t.test('workloads', async t => {
   t.strictSame(cells(replicaSetKind, body), ['x', 3, 3, 2, '5m', 'a,b', 'i,j', 'app=x'])
 })
 
-t.test('endpoints and namespaces', async t => {
+t.test("endpoint rows abbreviate long address lists, and a namespace's row shows its phase", async t => {
   const subsets = [{ addresses: [{ ip: '10.0.0.1' }, { ip: '10.0.0.2' }], ports: [{ port: 80 }, { port: 81 }] }]
   t.equal(cells(endpointsKind, { subsets })[1], '10.0.0.1:80,10.0.0.2:80,10.0.0.1:81 + 1 more...')
   t.equal(cells(endpointsKind, {})[1], '<none>')
@@ -263,7 +263,7 @@ t.test('endpoints and namespaces', async t => {
   t.strictSame(cells(namespaceKind, {}), ['x', 'Active', '5m'])
 })
 
-t.test('events: LAST SEEN TYPE REASON OBJECT MESSAGE, and wide', async t => {
+t.test("an event's row shows its times, type, reason, object and message", async t => {
   const event = {
     involvedObject: { kind: 'Pod', name: 'p', fieldPath: 'spec.containers{a}' },
     type: 'Normal',
@@ -282,7 +282,7 @@ t.test('events: LAST SEEN TYPE REASON OBJECT MESSAGE, and wide', async t => {
     metadata: _meta,
     ...newer
   } = toEventsEvent({ apiVersion: 'v1', kind: 'Event', metadata, ...event })
-  t.strictSame(cells(eventsEventKind, newer), row, 'both views print alike')
+  t.strictSame(cells(eventsEventKind, newer), row, 'both Event APIs print the same row')
   const series = cells(eventKind, {
     involvedObject: { kind: 'Node', name: 'n' },
     eventTime: '1970-01-01T00:50:00.000000Z',

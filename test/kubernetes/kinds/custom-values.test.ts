@@ -1,6 +1,6 @@
-// Custom values: what becomes of a value by the schema of a custom kind, and what is said of it. Each schema of custom-values.txt has values,
-// `A was B` for one that changes; below each stands what it is stored as if it is changed, and its faults. `KABUKI_RECORD=1` writes what is
-// said now: read the difference.
+// Tests how the schema of a custom kind prunes, defaults and validates values. In custom-values.txt, each schema is
+// followed by values, where `A was B` means an update from B to A. Below each value are its stored form, if that
+// differs, and its errors. `KABUKI_RECORD=1` rewrites the file with the current results, so review the diff afterwards.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setImmediate as turn } from 'node:timers/promises'
@@ -36,7 +36,7 @@ function definitionOf(schema: object, more: readonly object[] = []) {
   }
 }
 
-/** As the server does it: decoded, filled in, checked. */
+/** Decodes, defaults and validates a value as the server does. */
 function said(kind: Kind, text: string): string[] {
   const [given, before] = text.split(' was ').map(one => parse(one) as unknown)
   const objectOf = (v: unknown): ApiObject & { v?: unknown } => ({
@@ -57,7 +57,7 @@ function said(kind: Kind, text: string): string[] {
   ]
 }
 
-t.test('whatever is sent is answered', async t => {
+t.test('no combination of custom schema and value makes validation throw', async t => {
   const text = readFileSync(path, 'utf8')
   const schemas = [...text.matchAll(/^schema (.+)$/gm)].map(([, schema = '']) => kindOf(parse(schema) as object))
   const values = [...text.matchAll(/^ {2}(\S.*)$/gm)].map(([, value = '']) => value)
@@ -66,7 +66,7 @@ t.test('whatever is sent is answered', async t => {
   t.ok(faults > schemas.length)
 })
 
-t.test('values of custom objects', async t => {
+t.test('custom resource values are stored and validated as recorded in custom-values.txt', async t => {
   const text = readFileSync(path, 'utf8')
   let kind: Kind | undefined
   const lines = text.split('\n').flatMap(line => {
@@ -80,13 +80,13 @@ t.test('values of custom objects', async t => {
   for (const [index, found] of result.split(/\n\n+/).entries()) t.equal(found, expected[index])
 })
 
-t.test('kinds do not hold on to their definition, which may have a megabyte', async t => {
+t.test('a custom kind does not retain its CRD, which can be a megabyte in size', async t => {
   const made = () => {
     const definition = definitionOf({ type: 'string' }, [{ name: 'v2', served: true, storage: false }])
     return { kinds: customKinds(definition, () => definitionOf({})), definition: new WeakRef(definition) }
   }
   const { kinds, definition } = made()
-  await turn() // Until then a reference that was just made holds.
+  await turn() // A new WeakRef keeps its target alive until the current event loop turn ends.
   setFlagsFromString('--expose-gc')
   runInNewContext('gc')()
   t.equal(definition.deref(), undefined)

@@ -1,4 +1,4 @@
-// What a user leaves out, and what becomes of an object on its way to storage.
+// Tests defaulting, and how objects are prepared for storage.
 
 import t from 'tap'
 import {
@@ -29,7 +29,7 @@ import { podQuality } from '../../../lib/kubernetes/usage/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { kindOf, kindOfResource } from './kind-of.js'
 
-/** An object of that kind as a user writes it. */
+/** Builds an object of the given kind as a user would submit it. */
 function written<T extends ApiObject>(kind: Kind<T>, body: object, meta: object = {}): T {
   const metadata = { name: 'x', ...(kind.namespaced ? { namespace: 'ns' } : {}), ...meta }
   return { apiVersion: apiVersionOf(kind), kind: kind.kind, metadata, ...cloneJson(body) } as unknown as T
@@ -51,7 +51,7 @@ function created<T extends ApiObject>(kind: Kind<T>, body: object, meta?: object
   return object
 }
 
-t.test('a pod', async t => {
+t.test("a pod gets upstream's defaults", async t => {
   const pod = defaulted(podKind, {
     spec: {
       containers: [
@@ -118,12 +118,12 @@ t.test('a pod', async t => {
   podKind.defaults(again)
   t.strictSame(again, pod, 'defaults are idempotent')
   const zero = defaulted(podKind, { spec: { terminationGracePeriodSeconds: 0, containers: [] } })
-  t.equal(zero.spec.terminationGracePeriodSeconds, 0, 'zero is a choice')
+  t.equal(zero.spec.terminationGracePeriodSeconds, 0, 'an explicit grace period of zero is kept')
   const host = defaulted(podKind, { spec: { hostNetwork: true, containers: [{ name: 'a', ports: [{ containerPort: 80 }] }] } })
   t.equal(host.spec.containers[0]?.ports?.[0]?.hostPort, 80)
 })
 
-t.test('pull policies', async t => {
+t.test("the default pull policy depends on the image's tag and digest", async t => {
   const table: readonly [string, string][] = [
     ['nginx', 'Always'],
     ['nginx:latest', 'Always'],
@@ -132,7 +132,7 @@ t.test('pull policies', async t => {
     ['registry:5000/nginx:1', 'IfNotPresent'],
     ['nginx@sha256:abc', 'IfNotPresent'],
     [`nginx:latest@sha256:${'a'.repeat(64)}`, 'Always'],
-    ['nginx:latest@sha256:abc', 'IfNotPresent'], // No digest, so no name of an image.
+    ['nginx:latest@sha256:abc', 'IfNotPresent'], // The digest is malformed, so this is not a valid image reference.
     ['', 'IfNotPresent']
   ]
   for (const [image, policy] of table) {
@@ -141,7 +141,7 @@ t.test('pull policies', async t => {
   }
 })
 
-t.test('quality of service', async t => {
+t.test("a pod's QoS class follows from its requests and limits", async t => {
   const spec = (...resources: object[]): Pod['spec'] =>
     ({ containers: resources.map(one => ({ name: 'c', resources: one })) }) as Pod['spec']
   const full = { limits: { cpu: '1', memory: '1Gi' } }
@@ -153,7 +153,7 @@ t.test('quality of service', async t => {
   t.equal(podQuality(spec({ requests: { cpu: '1' } })), 'Burstable')
 })
 
-t.test('tolerations every pod gets', async t => {
+t.test('a pod gets the default tolerations unless it already tolerates those taints', async t => {
   t.equal(defaultTolerations(undefined).length, 2)
   t.strictSame(
     defaultTolerations([{ key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 5 }])[1],
@@ -171,7 +171,7 @@ t.test('tolerations every pod gets', async t => {
 const template = { metadata: { labels: { app: 'x' } }, spec: { containers: [{ name: 'c', image: 'nginx:1' }] } }
 const selector = { matchLabels: { app: 'x' } }
 
-t.test('workloads and services', async t => {
+t.test("workloads, Services and EndpointSlices get upstream's defaults", async t => {
   const deployment = defaulted(deploymentKind, { spec: { selector, template } })
   const { template: full, ...rest } = deployment.spec
   t.strictSame(rest as unknown, {
@@ -182,7 +182,7 @@ t.test('workloads and services', async t => {
     progressDeadlineSeconds: 600
   })
   t.equal(full.spec.restartPolicy, 'Always')
-  t.equal(full.spec.enableServiceLinks, undefined, 'pods alone have it')
+  t.equal(full.spec.enableServiceLinks, undefined, 'enableServiceLinks is not defaulted in pod templates')
   t.strictSame(defaulted(deploymentKind, { spec: { selector, template, strategy: { type: 'Recreate' }, replicas: 0 } }).spec.strategy, {
     type: 'Recreate'
   })
@@ -208,14 +208,14 @@ t.test('workloads and services', async t => {
   t.strictSame(defaulted(endpointSliceKind, { addressType: 'IPv4', ports: [{ port: 1 }] }).ports, [{ port: 1, name: '', protocol: 'TCP' }])
 })
 
-t.test('secrets fold stringData in', async t => {
+t.test("a Secret's stringData is merged into its data", async t => {
   const secret = defaulted(secretKind, { data: { a: 'eA==', b: 'eQ==' }, stringData: { b: 'é' } })
   t.strictSame([secret.type, secret.data, secret.stringData], ['Opaque', { a: 'eA==', b: 'w6k=' }, undefined])
   const big = defaulted(secretKind, { stringData: { a: 'x'.repeat(100_000) } })
   t.equal(atob(big.data?.a ?? '').length, 100_000)
 })
 
-t.test('creation', async t => {
+t.test('creating an object sets its server-owned metadata and initial status', async t => {
   const pod = created(
     podKind,
     { spec: { containers: [{ name: 'c', image: 'i' }] }, status: { phase: 'Running' } },
@@ -231,10 +231,10 @@ t.test('creation', async t => {
     [namespace.spec?.finalizers, namespace.status, namespace.metadata.labels, namespace.metadata.generation],
     [['kubernetes'], { phase: 'Active' }, { a: 'b', 'kubernetes.io/metadata.name': 'x' }, undefined]
   )
-  t.equal(created(configMapKind, { data: {} }).metadata.generation, undefined, 'no generation without a spec')
+  t.equal(created(configMapKind, { data: {} }).metadata.generation, undefined, 'a kind without a spec has no generation')
 })
 
-t.test('updates', async t => {
+t.test('an update increments the generation only for relevant changes and keeps spec and status separate', async t => {
   const old = created(deploymentKind, { spec: { selector, template } })
   old.status = { replicas: 3 }
   const change = (edit: (deployment: Deployment) => void, through = beforeUpdate): Deployment => {
@@ -246,8 +246,16 @@ t.test('updates', async t => {
   t.equal(change(() => {}).metadata.generation, 1)
   t.equal(change(next => (next.spec.replicas = 5)).metadata.generation, 2)
   t.equal(change(next => (next.metadata.labels = { a: 'b' })).metadata.generation, 1)
-  t.equal(change(next => (next.metadata.annotations = { a: 'b' })).metadata.generation, 2, 'as upstream counts')
-  t.strictSame(change(next => (next.status = { replicas: 9 })).status, { replicas: 3 }, 'status is not the main resource’s')
+  t.equal(
+    change(next => (next.metadata.annotations = { a: 'b' })).metadata.generation,
+    2,
+    "changing a Deployment's annotations increments its generation, as in upstream"
+  )
+  t.strictSame(
+    change(next => (next.status = { replicas: 9 })).status,
+    { replicas: 3 },
+    'updating the main resource does not change the status'
+  )
   const status = change(next => {
     next.status = { replicas: 9 }
     next.spec.replicas = 77
@@ -259,7 +267,7 @@ t.test('updates', async t => {
   )
 })
 
-t.test('services keep what was allocated', async t => {
+t.test('updating a Service keeps its allocated cluster IP and node ports', async t => {
   const old = created(serviceKind, { spec: { type: 'NodePort', ports: [{ port: 80 }] } })
   Object.assign(old.spec, { clusterIP: '10.0.0.1', clusterIPs: ['10.0.0.1'], ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' })
   if (old.spec.ports?.[0]) old.spec.ports[0].nodePort = 30000
@@ -284,7 +292,7 @@ t.test('services keep what was allocated', async t => {
   t.equal(external.clusterIP, undefined)
 })
 
-t.test('graceful deletion of pods', async t => {
+t.test("a pod's deletion grace period depends on the request, its node and its phase", async t => {
   const table: readonly [object, object, number | undefined, number][] = [
     [{ nodeName: 'n' }, {}, undefined, 30],
     [{ nodeName: 'n' }, {}, 5, 5],
@@ -300,7 +308,7 @@ t.test('graceful deletion of pods', async t => {
   }
 })
 
-t.test('scale, fields, the registry and the two events', async t => {
+t.test('kinds support scaling, selectable fields, lookup by name and conversion between the Event APIs', async t => {
   const deployment = created(deploymentKind, { spec: { selector, template, replicas: 3 } })
   t.hasStrict(toScale(deploymentKind, deployment), { kind: 'Scale', spec: { replicas: 3 }, status: { replicas: 0, selector: 'app=x' } })
   deploymentKind.scale?.setReplicas(deployment, 7)
@@ -321,7 +329,7 @@ t.test('scale, fields, the registry and the two events', async t => {
     const fields = Object.keys(kind.fields(defaulted(kind, { involvedObject: {}, spec: { containers: [] } })))
     t.ok(
       fields.every(name => kind.selectableFields.includes(name)),
-      `${kind.kind} offers the fields it has`
+      `${kind.kind} declares all of its selectable fields`
     )
     t.match(kind.schemaName, new RegExp(`\\.v[12]\\.${kind.kind}$`))
   }

@@ -1,4 +1,4 @@
-// Drawn: objects as nobody would write them: right ones, of the texts in rules/, changed at random by their schemas.
+// Generates unusual objects for fuzzing. It takes the valid base objects in rules/ and mutates them at random, guided by their schemas.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ export const modelsOf = (version: KubernetesVersion): Record<string, Schema> =>
 export const models = modelsOf('1.34')
 
 const directory = 'test/kubernetes/kinds/rules'
-/** Returns at least one right object of every kind of that version. */
+/** Returns at least one valid object of every kind in the given Kubernetes version. */
 export const basesOf = (version: KubernetesVersion): ApiObject[] =>
   readdirSync(directory)
     .flatMap(name => readFileSync(join(directory, name), 'utf8').split(/^(?=version )/m))
@@ -59,7 +59,7 @@ export class Mutator {
     this.#random = random
   }
 
-  /** A value in place of the given one, of the right type nearly always. */
+  /** Returns a random mutation of the value, which nearly always has the right type. */
   change(value: unknown, given: Schema | undefined, depth = 0): unknown {
     const schema = given?.ref === undefined ? given : this.#models[given.ref]
     if (schema === undefined || this.#odds(0.03)) return this.#of(strangers)

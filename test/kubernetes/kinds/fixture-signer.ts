@@ -1,4 +1,4 @@
-// Signer: answers PodCertificateRequests as upstream's test signer does: by a root and an intermediate of Ed25519, with no subject anywhere.
+// Signs PodCertificateRequests like upstream's test signer, with an Ed25519 root and intermediate. No certificate has a subject.
 
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { extension, ids, signed } from '../../../lib/io/crypto/node/x509/certificates.js'

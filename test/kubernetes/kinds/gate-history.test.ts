@@ -1,4 +1,4 @@
-// The history of gates: what each version has on, and what users may change there.
+// Tests which feature gates each Kubernetes version enables, and which of them users may change.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -12,7 +12,7 @@ import {
   upgradeRefusal
 } from '../../../lib/kubernetes/gates/index.js'
 
-t.test('versions as people write them', async t => {
+t.test('a Kubernetes version is parsed from its common spellings', async t => {
   for (const text of ['1.36', 1.36, 'v1.36', 'V1.36.2', ' 1.36.x\r']) t.equal(parseVersion(text), '1.36')
   t.equal(parseVersion('Latest'), kubernetesVersions.at(-1))
   for (const text of ['', '36', '1.3', '1.360', '2.36', '1,36', null]) t.throws(() => parseVersion(text), /choose 1\.34, /)
@@ -25,7 +25,7 @@ t.test('a gate is on from the version that turns it on, and stays on when it is 
   t.strictSame(versionsWith('AuthorizeNodeWithSelectors'), kubernetesVersions)
 })
 
-t.test('what each version says about a switch', async t => {
+t.test('setting a feature gate is accepted or rejected according to the Kubernetes version', async t => {
   const table = [
     ['1.35', 'ImageVolume=false', /^$/],
     ['1.35', 'JobManagedBy=false', /feature is locked to true/],
@@ -42,7 +42,7 @@ t.test('what each version says about a switch', async t => {
   }
 })
 
-t.test('data of a version that this kabuki lacks is refused', async t => {
+t.test('data from a Kubernetes version that this kabuki does not support is rejected', async t => {
   t.match(upgradeRefusal('1.99', '1.99'), /install a newer kabuki/)
 })
 

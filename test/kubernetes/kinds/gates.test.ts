@@ -1,4 +1,4 @@
-// Feature gates: what becomes of a choice, and that what a closed gate hides is left out of whatever kind it is in.
+// Tests how feature gate settings are resolved, and that the fields of a disabled gate are dropped from every kind.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -24,7 +24,7 @@ const alphas = gateNames.filter(name => gates[name]?.switches === 'always' && st
 const mutation = 'MutatingAdmissionPolicy'
 const version = 'admissionregistration.k8s.io/v1beta1'
 
-t.test('what becomes of a choice', async t => {
+t.test('--feature-gates and --runtime-config determine the enabled gates or produce an error', async t => {
   const table: [gates: string, versions: string, opened: readonly GateName[], closed: readonly GateName[], said: string][] = [
     ['', '', [], [], ''],
     ['ImageVolume=true', '', ['ImageVolume'], [], ''],
@@ -49,7 +49,7 @@ t.test('what becomes of a choice', async t => {
     })
     const expected = [...byDefault, ...opened].filter(name => !closed.includes(name)).sort()
     t.strictSame([[...open].sort(), [...refused, ...idle].join()], [expected, said], `${features} ${versions}`)
-    t.strictSame(decideGates(effective), { open, refused, idle: [], effective }, 'it can be passed on')
+    t.strictSame(decideGates(effective), { open, refused, idle: [], effective }, 'the effective settings resolve to the same gates again')
   }
   t.throws(() => switchesOf('ImageVolume'), { message: 'missing bool value for ImageVolume' })
   const invalid = 'invalid value of ImageVolume=maybe, err: strconv.ParseBool: parsing "maybe": invalid syntax'
@@ -58,7 +58,7 @@ t.test('what becomes of a choice', async t => {
 
 const schemas = { get: (name: string) => models[name] }
 
-t.test('the fields of a closed gate are dropped, unless the stored object uses that gate', async t => {
+t.test('the fields of a disabled gate are dropped, unless the stored object uses that gate', async t => {
   const ofVersions = kubernetesVersions.map(version => modelsOf(version))
   for (const path of gatedFields.keys()) {
     const at = path.lastIndexOf('.')
@@ -82,15 +82,15 @@ t.test('the fields of a closed gate are dropped, unless the stored object uses t
       const inUse = dropGatedFields(schemas, new Set(open), kindOf('apps/v1', 'Deployment'), object, deployment(old))
       return [object.spec.template.spec, inUse.has(gate)]
     }
-    t.strictSame(written([gate], undefined), [spec, true], `${gate} is open`)
-    t.strictSame(written([], undefined), [bare, false], `${gate} is closed`)
+    t.strictSame(written([gate], undefined), [spec, true], `fields are kept when ${gate} is enabled`)
+    t.strictSame(written([], undefined), [bare, false], `fields are dropped when ${gate} is disabled`)
     for (const [used, old] of Object.entries(table)) {
-      t.strictSame(written([], old), used === gate ? [spec, true] : [bare, false], `${gate} is closed, and ${used} is in use`)
+      t.strictSame(written([], old), used === gate ? [spec, true] : [bare, false], `${gate} is disabled and the stored object uses ${used}`)
     }
   }
 })
 
-t.test('a volume that is an image goes with its mounts, and restart policies that only rules give', async t => {
+t.test('disabled gates drop image volumes with their mounts, and container restart policies except for sidecars', async t => {
   const defaulted = (open: readonly GateName[]) => {
     const volumes = [
       { name: 'v', image: { reference: 'nginx' } },
@@ -115,7 +115,7 @@ t.test('a volume that is an image goes with its mounts, and restart policies tha
   t.strictSame(defaulted(['ImageVolume', 'ContainerRestartRules']), ['v,e', 'v,e', 'Never,Never,Always'])
 })
 
-t.test('kinds behind a gate', async t => {
+t.test('a gated kind is served only when its gate is enabled', async t => {
   const namesWith = (gates: readonly GateName[]) => kindsWith(new Set(gates)).map(({ kind }) => kind)
   t.notOk(namesWith([]).includes(mutation))
   t.ok(namesWith([mutation]).includes(mutation))

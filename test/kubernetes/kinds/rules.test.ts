@@ -1,15 +1,17 @@
-// Rules: what a kind fills in, refuses and warns of, in which words. Each text of test/kubernetes/kinds/rules has an object that is right
-// and changes of it, with what upstream says of them. `KABUKI_RECORD=1` writes what is said now: read the difference.
+// Golden tests for the defaults, validation errors and warnings of each kind. Each file in test/kubernetes/kinds/rules
+// has a valid base object and variations of it, with upstream's messages for each. `KABUKI_RECORD=1` rewrites the files
+// with the current results, so review the diff afterwards.
 //
-//     base {…}             the object; null takes a field away
-//     spec {…}             a new object, this changed of the base
-//     update spec {…}      an update of the base by it
-//     defaults spec {…}    what is filled in of the change, beyond what is filled in of the base
-//     row status {…}       the cells of `kubectl get -o wide`, a minute after the base was made
-//     gates [A, B]         these are open too, for the rest of the text
-//     version 1.36         the rest of the text is of this version, with its default gates
+// The files use these commands:
+// - `base {…}` sets the base object. In later changes, null removes a field.
+// - `spec {…}` creates the base object with this change.
+// - `update spec {…}` updates the base object with this change.
+// - `defaults spec {…}` lists the defaults that the change gets beyond those of the base object.
+// - `row status {…}` prints the cells of `kubectl get -o wide`, one minute after creation.
+// - `gates [A, B]` also enables these gates for the rest of the file.
+// - `version 1.36` uses this version and its default gates for the rest of the file.
 //
-// `{label}` and others stand for upstream's long rules of names.
+// Placeholders such as `{label}` abbreviate upstream's long messages about names.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -69,7 +71,7 @@ let schemas = { get: (name: string) => models[name] }
 function use(kubernetesVersion: KubernetesVersion, opened: readonly GateName[] = []): void {
   if (kubernetesVersion !== versionOf(gates)) {
     models = modelsOf(kubernetesVersion)
-    schemas = { ...schemas } // What is derived from schemas is cached by their identity.
+    schemas = { ...schemas } // A new object is needed, because data derived from the schemas is cached by object identity.
   }
   gates = new Set([...gatesOf({ kubernetesVersion }), ...opened])
   served = kindsWith(gates)
@@ -100,7 +102,7 @@ function updated(object: ApiObject, old: ApiObject, ofStatus: boolean): string[]
   return faults.length > 0 ? faults : warnings().map(text => `warning: ${text}`)
 }
 
-/** Sets what `change` says at that place: `spec.containers[0] {image: x}`. */
+/** Returns a copy of the object with `change` applied at a path, as in `spec.containers[0] {image: x}`. */
 function changed(base: ApiObject, place: string, change: object): ApiObject {
   const object = cloneJson(base)
   let part = object as unknown as Record<string, unknown>
@@ -115,7 +117,7 @@ function changed(base: ApiObject, place: string, change: object): ApiObject {
   return object
 }
 
-/** Every value of an object with its place: `spec.ports[0].protocol: "TCP"`. */
+/** Lists every leaf value of an object with its path, such as `spec.ports[0].protocol: "TCP"`. */
 function valuesOf(value: unknown, place = ''): string[] {
   if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) return [`${place}: ${JSON.stringify(value)}`]
   if (Array.isArray(value)) return value.flatMap((one, index) => valuesOf(one, `${place}[${index}]`))
@@ -130,7 +132,7 @@ function filledIn(object: ApiObject): string[] {
 
 const rowOf = (object: ApiObject): string => kindOf(object.apiVersion, object.kind)?.cells(object, 60_000).join(' | ') ?? ''
 
-/** What is said of each change, in the form of the text. */
+/** Runs each command of a rules file, and returns the file's text with the actual results. */
 function run(text: string): string {
   let base = {} as ApiObject
   let stored = base

@@ -1,4 +1,5 @@
-// Kinds against the generated schemas: every kind has one, its own defaults pass it, and patches merge as it says.
+// Tests the kinds against the generated schemas: every kind has a schema, its defaults conform to it, and patches merge
+// as it specifies.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -17,7 +18,7 @@ const models: Record<string, Schema> = JSON.parse(readFileSync(file, 'utf8'))
 const schemas = { get: (name: string): Schema | undefined => models[name] }
 const validators = createValidators(schemas)
 
-t.test('what defaults write, the schema knows', async t => {
+t.test('defaulting sets only fields that the schema declares', async t => {
   const container = {
     name: 'c',
     image: 'i',
@@ -49,7 +50,7 @@ t.test('what defaults write, the schema knows', async t => {
   }
 })
 
-t.test('strategic merge by the real schema', async t => {
+t.test('a strategic merge patch follows the generated Deployment schema', async t => {
   const deployment = {
     spec: {
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } },
@@ -107,7 +108,7 @@ t.test('strategic merge by the real schema', async t => {
   })
 })
 
-t.test('managed fields by the real schema', async t => {
+t.test('managed fields follow the generated Pod schema', async t => {
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -127,7 +128,7 @@ t.test('managed fields by the real schema', async t => {
   })
 })
 
-t.test('what Go writes in any case has an owner, too, once there is something in it', async t => {
+t.test('a field that Go always writes gets an owner once it has a value', async t => {
   const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name: 'x' }, rules: [{ verbs: ['get'] }] }
   const manager = { manager: 'kubectl', apiVersion: role.apiVersion, time: '2025-01-01T00:00:00Z' }
   const [entry] = updateManagedFields(role, undefined, manager, { schemas, schemaName: roleKind.schemaName })

@@ -1,4 +1,4 @@
-// Which pods a kubelet takes: reasons and words, what is counted, who gives way.
+// Tests kubelet admission: rejection reasons and messages, resource accounting, and preemption.
 
 import t from 'tap'
 import type { Node, Pod, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
@@ -34,7 +34,7 @@ const node = factsOf({
 
 const tolerant: Partial<PodSpec> = { tolerations: [{ operator: 'Exists' }] }
 
-t.test('reasons and messages', async t => {
+t.test("a pod that does not fit is rejected with upstream's reason and message", async t => {
   const load = new NodeLoad()
   load.add(podOf(asking({ cpu: '500m', memory: '1Gi' })))
   load.add(podOf(onPort(80)))
@@ -67,7 +67,7 @@ t.test('reasons and messages', async t => {
   t.equal(judge(late, seatOf(late), node, load).shortages[0]?.resource, 'pods')
 })
 
-t.test('who gives way to a critical pod', async t => {
+t.test('preemption for a critical pod picks the fewest pods of the lowest QoS class', async t => {
   const critical = podOf({ priority: 2_000_000_000 })
   const others = [
     podOf(asking({ cpu: '1' }), 'Guaranteed', 'guaranteed'),
@@ -94,7 +94,7 @@ t.test('who gives way to a critical pod', async t => {
   }
 })
 
-t.test('a pod that does not fit fails at once, and is deleted at once', async t => {
+t.test('a pod that does not fit fails immediately and can be deleted without a grace period', async t => {
   const cluster = new Cluster()
   cluster.create('huge', asking({ cpu: '5000' }))
   cluster.until('rejected', () => cluster.pod('huge')?.status?.phase === 'Failed')
@@ -107,7 +107,7 @@ t.test('a pod that does not fit fails at once, and is deleted at once', async t 
   cluster.until('gone', () => cluster.pod('huge') === undefined, 2_000)
 })
 
-t.test('what is free again is given again; labels of somebody else count', async t => {
+t.test('admission reuses a released host port and sees node labels that other clients added', async t => {
   const cluster = new Cluster()
   cluster.create('first', onPort(80))
   cluster.until('ready', () => cluster.ready('first'))
@@ -126,7 +126,7 @@ t.test('what is free again is given again; labels of somebody else count', async
   t.equal(cluster.pod('second')?.status?.phase, 'Failed', 'a rejection is final')
 })
 
-t.test('a critical pod takes the place of another', async t => {
+t.test('a critical pod preempts another pod', async t => {
   const cluster = new Cluster()
   cluster.create('meek', asking({ cpu: '6' }))
   cluster.until('ready', () => cluster.ready('meek'))

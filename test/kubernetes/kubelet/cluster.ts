@@ -1,4 +1,4 @@
-// Cluster: one node in the simulator, with a fake API, and what a test does to it.
+// A test fixture that runs one node and a fake API server in the simulator.
 
 import { container } from '../../../actors/container.js'
 import { type ContainersArgs, containers } from '../../../actors/containers.js'
@@ -26,7 +26,7 @@ export interface ClusterOptions {
   readonly args?: Partial<KubeletArgs>
   readonly containers?: ContainersArgs
   readonly ports?: Readonly<Record<string, PortMaker>>
-  /** What plays `worker-1/runc`. */
+  /** The actor to run at `worker-1/runc`. */
   readonly runc?: AnyActor
 }
 
@@ -93,7 +93,7 @@ export class Cluster {
     return events.filter(({ involvedObject }) => involvedObject.name === name).map(({ reason, message }) => `${reason}: ${message}`)
   }
 
-  /** Virtual time passes until then. The limit is generous: nothing here waits in real time. */
+  /** Advances virtual time until the condition holds. The limit can be generous, because nothing waits in real time. */
   until(what: string, holds: () => boolean, limitMs = 120_000): void {
     const untilMs = this.world.nowMs + limitMs
     while (!holds()) {

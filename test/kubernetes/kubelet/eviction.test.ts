@@ -1,4 +1,5 @@
-// Nodes in trouble: which pods go first when one is short of something, or is shut down, and what everybody is told.
+// Tests node-pressure eviction and graceful node shutdown: the order in which pods are terminated, and the statuses and
+// events that report it.
 
 import t from 'tap'
 import type { Node, Pod } from '../../../lib/kubernetes/kinds/index.js'
@@ -30,7 +31,7 @@ const consumption = (pod: Pod, memory: number, pids = 1, disk = 0): PodConsumpti
   containers: new Map([['app', { memory, disk }]])
 })
 
-t.test('who goes first', t => {
+t.test('eviction ranks pods by usage above their requests and by priority', t => {
   const modest = consumption(podOf('modest', { memory: '1Gi' }), 900 * mebi, 9)
   const greedy = consumption(podOf('greedy', { memory: '100Mi' }), 300 * mebi, 1)
   const greedier = consumption(podOf('greedier', { memory: '100Mi' }), 500 * mebi, 2)
@@ -43,11 +44,11 @@ t.test('who goes first', t => {
   }
   t.strictSame(order('memory'), ['greedier', 'greedy', 'dear', 'idle', 'modest'])
   t.strictSame(order('pids'), ['idle', 'modest', 'greedier', 'greedy', 'dear'])
-  t.equal(order('disk')[0], 'idle', 'it alone uses any')
+  t.equal(order('disk')[0], 'idle', 'the only pod that uses disk is evicted first')
   t.end()
 })
 
-t.test('when a node is short, and what a pod is told', t => {
+t.test("crossing a threshold causes node pressure and an eviction message with the pod's usage", t => {
   const capacity = { memory: 16 * gibi, disk: 100 * gibi, pids: 1000 }
   const shortOf = (used: Partial<typeof capacity>): string[] =>
     shortfalls(capacity, { memory: 0, disk: 0, pids: 0, ...used }).map(({ of }) => of.pressure)
@@ -68,7 +69,7 @@ t.test('when a node is short, and what a pod is told', t => {
   t.end()
 })
 
-t.test('whom a node under pressure turns away', t => {
+t.test('a node under pressure rejects new pods depending on their QoS class, tolerations and priority', t => {
   const tolerations = [{ key: 'node.kubernetes.io/memory-pressure', operator: 'Exists' }]
   const rows: [pressures: Pressure[], pod: Pod, message: string | undefined][] = [
     [[], podOf('plain'), undefined],
@@ -87,14 +88,14 @@ t.test('whom a node under pressure turns away', t => {
     const pressure = new NodePressure()
     pressure.saw(pressures, 1_000)
     t.equal(pressure.refusal(pod, 2_000)?.message, message, `${pressures} ${pod.metadata.name}`)
-    t.equal(pressure.refusal(pod, 302_000), undefined, 'it is over after five minutes')
+    t.equal(pressure.refusal(pod, 302_000), undefined, 'the pressure ends after five minutes')
     pressure.isLeaving = true
     t.equal(pressure.refusal(pod, 2_000)?.reason, 'NodeShutdown')
   }
   t.end()
 })
 
-t.test('in which order pods end before a shutdown', t => {
+t.test('node shutdown groups pods by ascending priority', t => {
   const graces: ShutdownGrace[] = [
     { priority: 2_000_000_000, seconds: 10 },
     { priority: 0, seconds: 20 },
@@ -112,7 +113,7 @@ t.test('in which order pods end before a shutdown', t => {
     [5, 'edge'],
     [10, 'system']
   ])
-  t.strictSame(shutdownGroups(graces, []), [], 'nobody waits for nobody')
+  t.strictSame(shutdownGroups(graces, []), [], 'groups without pods are skipped')
   t.end()
 })
 
@@ -122,7 +123,7 @@ const conditionsOf = (cluster: Cluster): Record<string, string> =>
     (cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.conditions ?? []).map(({ type, status, reason }) => [type, `${status} ${reason}`])
   )
 
-t.test('a node without memory evicts as many pods as it must, and recovers', async t => {
+t.test('a node that runs out of memory evicts only as many pods as needed, and then recovers', async t => {
   const cluster = new Cluster({ args: { runtime: 'simulated' } })
   cluster.create('small', web, { annotations: { 'kabuki.dev/memory-usage': '10Mi' } })
   cluster.create('large', web, { annotations: { 'kabuki.dev/memory-usage': '500Mi' } })
@@ -138,20 +139,20 @@ t.test('a node without memory evicts as many pods as it must, and recovers', asy
     cluster.pod('large')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget'),
     { type: 'DisruptionTarget', status: 'True', reason: 'TerminationByKubelet' }
   )
-  cluster.until('its node says so', () => conditionsOf(cluster).MemoryPressure === 'True KubeletHasInsufficientMemory')
+  cluster.until('the node reports memory pressure', () => conditionsOf(cluster).MemoryPressure === 'True KubeletHasInsufficientMemory')
   t.match(cluster.events('worker-1').join('\n'), /EvictionThresholdMet: Attempting to reclaim memory/)
   cluster.create('late', web)
-  cluster.until('late is refused', () => cluster.pod('late')?.status?.reason === 'Evicted')
+  cluster.until('the late pod is rejected', () => cluster.pod('late')?.status?.reason === 'Evicted')
   cluster.pass(60_000)
-  t.ok(cluster.ready('small'), 'what is free now is enough')
+  t.ok(cluster.ready('small'), 'the small pod keeps running because enough memory was freed')
   exhaust([])
   cluster.pass(240_000)
   t.match(conditionsOf(cluster).MemoryPressure, /True/)
   cluster.pass(80_000)
-  cluster.until('five minutes later', () => conditionsOf(cluster).MemoryPressure === 'False KubeletHasSufficientMemory')
+  cluster.until('the memory pressure clears', () => conditionsOf(cluster).MemoryPressure === 'False KubeletHasSufficientMemory')
 })
 
-t.test('a node that is shut down ends its pods by their priority', async t => {
+t.test('a node that shuts down terminates its pods in priority order', async t => {
   const cluster = new Cluster({ args: { runtime: 'simulated' } })
   cluster.create('web', web)
   cluster.create('critical', { ...web, priority: 2_000_000_000 })
@@ -165,12 +166,12 @@ t.test('a node that is shut down ends its pods by their priority', async t => {
   cluster.until('web has ended', () => cluster.pod('web')?.status?.phase === 'Failed')
   const message = 'Pod was terminated in response to imminent node shutdown.'
   t.hasStrict(cluster.pod('web')?.status, { reason: 'Terminated', message })
-  cluster.until('all have', () => (shutDown() as { readonly value?: boolean }).value === true)
+  cluster.until('all pods have terminated', () => (shutDown() as { readonly value?: boolean }).value === true)
   t.equal(cluster.pod('critical')?.status?.reason, 'Terminated')
   t.equal(conditionsOf(cluster).Ready, 'False KubeletNotReady')
   cluster.create('late', web)
-  cluster.until('late is refused', () => cluster.pod('late')?.status?.reason === 'NodeShutdown')
+  cluster.until('the late pod is rejected', () => cluster.pod('late')?.status?.reason === 'NodeShutdown')
   cluster.world.client.call(kubeletAddress, 5_000, 'shutDown', { graces: undefined })
-  cluster.until('it stays on after all', () => conditionsOf(cluster).Ready === 'True KubeletReady')
+  cluster.until('the node is ready after the shutdown is cancelled', () => conditionsOf(cluster).Ready === 'True KubeletReady')
   t.match(cluster.events('worker-1').join('\n'), /Shutdown: Shutdown manager detected shutdown cancellation/)
 })

@@ -1,5 +1,5 @@
-// FakeApi: an apiserver of a few lines: objects by path, patches, watches by field selector, graceful deletion of pods. It
-// validates nothing; every write it takes is remembered.
+// A minimal fake API server. It stores objects by path, and supports patches, watches with field selectors and graceful
+// deletion of pods. It validates nothing, and keeps a history of all writes.
 
 import type { ApiProtocol, ApiRequest, ApiResponse } from '../../../lib/kubernetes/client/index.js'
 import {
@@ -23,7 +23,7 @@ interface Watcher {
   readonly chosen: Chosen
 }
 
-/** What a field selector asks for. */
+/** The values that a field selector requires. */
 interface Chosen {
   readonly node?: string | undefined
   readonly name?: string | undefined
@@ -39,7 +39,7 @@ interface FakeApiState {
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-// What strategic merge needs to know of a pod's and a node's status.
+// The minimal schema that a strategic merge needs for the status of pods and nodes.
 const byKey = (patchMergeKey: string): Schema => ({ type: 'array', items: { type: 'object' }, patchStrategy: ['merge'], patchMergeKey })
 const schema: Schema = {
   type: 'object',
@@ -96,7 +96,7 @@ function handle(state: FakeApiState, request: ApiRequest, nowMs: number): ApiRes
         put(state, at, { ...object, metadata: { ...object.metadata, uid, creationTimestamp: formatTime(nowMs) } }, 'ADDED')
       )
     }
-    case 'PUT': // Kubelets remove no field by it.
+    case 'PUT': // A PUT can be treated as a patch, because kubelets never use it to remove a field.
     case 'PATCH':
       return patch(state, path.replace(/\/status$/, ''), body, request.contentType ?? '')
     case 'DELETE':
@@ -116,7 +116,7 @@ function read(state: FakeApiState, path: string, query: string): ApiResponse {
   return answer(200, { kind: 'List', apiVersion: 'v1', metadata: { resourceVersion: String(state.revision) }, items })
 }
 
-// `/api/v1/pods` has what is in `/api/v1/namespaces/*/pods`.
+// The collection `/api/v1/pods` includes the pods of all namespaces.
 function within(at: string, collection: string): boolean {
   const parent = at.slice(0, at.lastIndexOf('/'))
   return parent === collection || parent.replace(/\/namespaces\/[^/]+/, '') === collection

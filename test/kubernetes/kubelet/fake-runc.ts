@@ -1,4 +1,4 @@
-// FakeRunc: a runtime with sandboxes and slow pulls, for a kubelet in the simulator. It notes what it is asked.
+// A fake container runtime with sandboxes and slow pulls, for a kubelet in the simulator. It records the calls that it receives.
 
 import { similarNames } from '../../../lib/containers/image-store/index.js'
 import type { RuntimeProtocol } from '../../../lib/containers/runtime/index.js'

@@ -1,4 +1,4 @@
-// Faults of pods, on both runtimes: what the kubelet makes of each, and of its end.
+// Tests how the kubelet reacts when pod faults are injected and healed, on the simulated and the stand-in runtime.
 
 import t from 'tap'
 import type { SupervisorProtocol } from '../../../actors/supervisor.js'
@@ -43,7 +43,7 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     t.hasStrict(kill('nobody'), { ok: false, error: { code: 'not found' } })
   })
 
-  t.test(`${runtime}: a crash by label holds for later pods and a new kubelet`, async t => {
+  t.test(`${runtime}: a crash fault that selects by label also affects later pods and survives a kubelet restart`, async t => {
     const cluster = clusterOf()
     cluster.create('a', { containers: [main] }, web)
     cluster.create('other', { containers: [main] })
@@ -87,7 +87,7 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     cluster.until('ready again', () => cluster.ready('a'))
   })
 
-  t.test(`${runtime}: each probe fails with its own consequence`, async t => {
+  t.test(`${runtime}: a readiness fault makes a pod unready, and liveness and startup faults restart it`, async t => {
     const probe = { tcpSocket: { port: 80 }, periodSeconds: 1, failureThreshold: 2 }
     const probed = { ...main, image: 'example.com/unknown:1', readinessProbe: probe, livenessProbe: probe, startupProbe: probe }
     const cluster = clusterOf()
@@ -108,7 +108,7 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     cluster.until('healed', () => cluster.ready('a'))
   })
 
-  t.test(`${runtime}: pulls fail, and what runs goes on`, async t => {
+  t.test(`${runtime}: a pull fault blocks new pods but leaves running pods alone`, async t => {
     const cluster = clusterOf()
     cluster.create('a', { containers: [main] }, web)
     cluster.until('ready', () => cluster.ready('a'))
@@ -130,7 +130,7 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
   })
 }
 
-t.test('a restarted kubelet confirms no pause before it knows its pods', async t => {
+t.test('a restarted kubelet does not report a pod as paused before it has loaded its pods', async t => {
   const cluster = new Cluster({ args: { runtime: 'simulated' } })
   cluster.create('a', { containers: [main] })
   cluster.until('ready', () => cluster.ready('a'))

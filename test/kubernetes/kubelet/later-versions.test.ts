@@ -1,4 +1,4 @@
-// What kubelets do since 1.35, 1.36 and 1.37.
+// Tests kubelet behaviour that was added in Kubernetes 1.35, 1.36 and 1.37.
 
 import t from 'tap'
 import type { Node, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
@@ -10,7 +10,7 @@ const gates = { kubernetesVersion: '1.37' } as const
 const path = '/api/v1/namespaces/default/pods/p'
 const condition = (cluster: Cluster, type: string) => findCondition(cluster.pod('p')?.status?.conditions, type)
 
-t.test('files of variables', async t => {
+t.test('an env file yields the first value of a key, and malformed files are rejected', async t => {
   const rows: [file: string, value: string | undefined][] = [
     ["A='1'", '1'],
     ["# note\r\n\r\n  B='x' # why\r\nA='1'\r\nA='2'", '1'],
@@ -23,7 +23,7 @@ t.test('files of variables', async t => {
   for (const [file, value] of rows) t.equal(envFileValue(file, 'A'), value, JSON.stringify(file))
 })
 
-t.test('a node declares the features that are on', async t => {
+t.test('a node declares its enabled features', async t => {
   const featureGates = { RestartAllContainersOnContainerExits: false }
   const { status } = new Cluster({ args: { gates: { ...gates, featureGates } } }).get<Node>('/api/v1/nodes/worker-1') as Node
   t.strictSame(status?.declaredFeatures, [
@@ -51,8 +51,8 @@ for (const runtime of ['stand-in', 'simulated'] as const) {
     cluster.create('p', restarting, exiting(42))
     cluster.create('other', restarting, exiting(1))
     for (const round of [1, 2]) {
-      cluster.until('they end', () => condition(cluster, 'AllContainersRestarting')?.status === 'True')
-      cluster.until('they are removed', () => cluster.status('p')?.state?.waiting?.reason === 'RestartingAllContainers')
+      cluster.until('the containers are being stopped', () => condition(cluster, 'AllContainersRestarting')?.status === 'True')
+      cluster.until('the containers wait for the restart', () => cluster.status('p')?.state?.waiting?.reason === 'RestartingAllContainers')
       t.strictSame([cluster.pod('p')?.status?.phase, condition(cluster, 'Initialized')?.status], ['Running', 'True'])
       if (round === 2)
         cluster.world.client.call(kubeletAddress, 1000, 'exec', {
@@ -62,19 +62,19 @@ for (const runtime of ['stand-in', 'simulated'] as const) {
           argv: [],
           timeoutMs: 1
         })
-      cluster.until('they run', () => cluster.ready('p'))
+      cluster.until('the pod is ready again', () => cluster.ready('p'))
       const again = { restartCount: round, lastState: { terminated: { exitCode: 137, reason: 'RestartingAllContainers' } } }
       t.hasStrict(cluster.pod('p')?.status, { initContainerStatuses: [again, again], containerStatuses: [again] })
       t.equal(condition(cluster, 'AllContainersRestarting')?.status, 'False')
     }
     t.equal(cluster.pod('other')?.status?.phase, 'Failed')
-    cluster.until('they end', () => condition(cluster, 'AllContainersRestarting')?.status === 'True')
+    cluster.until('the containers are being stopped', () => condition(cluster, 'AllContainersRestarting')?.status === 'True')
     cluster.call('DELETE', path)
-    cluster.until('it is gone', () => cluster.pod('p') === undefined)
+    cluster.until('the pod is gone', () => cluster.pod('p') === undefined)
   })
 }
 
-t.test('a pod is resized as a whole', async t => {
+t.test('pod-level resources are resized in place', async t => {
   const cluster = new Cluster({ args: { runtime: 'simulated', gates } })
   const sized = (cpu: string) => ({ limits: { cpu }, requests: { cpu } })
   const strict = { image: 'nginx', resizePolicy: [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }] }
@@ -84,7 +84,7 @@ t.test('a pod is resized as a whole', async t => {
     { name: 'c', image: 'nginx' }
   ]
   cluster.create('p', { resources: sized('2'), containers })
-  cluster.until('it runs', () => cluster.ready('p'))
+  cluster.until('the pod is ready', () => cluster.ready('p'))
   const resize = (cpu: string) => {
     cluster.call('PATCH', path, { spec: { resources: sized(cpu) } })
     cluster.pass(3_000)
@@ -105,7 +105,7 @@ t.test('a running pod has a limit only if each container has one', async t => {
       { name: 'b', image: 'nginx' }
     ]
   })
-  cluster.until('it waits', () => cluster.pod('p')?.status?.resources?.limits?.cpu === '1')
-  cluster.until('it runs', () => cluster.ready('p'))
+  cluster.until('the pending pod reports its limit', () => cluster.pod('p')?.status?.resources?.limits?.cpu === '1')
+  cluster.until('the pod is ready', () => cluster.ready('p'))
   t.strictSame(cluster.pod('p')?.status?.resources, { requests: { cpu: '1' } })
 })

@@ -1,4 +1,4 @@
-// Mirror pods: what becomes of a file, and of the answer of a URL.
+// Tests how static pod manifests from a file or a URL become mirror pods.
 
 import t from 'tap'
 import { hashOf, mirrorsOf, ownedBy, type PodSource } from '../../../lib/kubernetes/kubelet/static-pods/mirror-pod.js'
@@ -7,7 +7,7 @@ const pod = (name: string, more = ''): string => `kind: Pod\nmetadata: {name: ${
 const list = (...items: string[]): string => `kind: PodList\nitems: [${items.map(item => `{metadata: {name: ${item}}, spec: {}}`)}]`
 const read = (text: string, source: PodSource = 'file') => mirrorsOf({ file: '/m/web.yaml', text }, source, 'worker-1')
 
-t.test('which pods a manifest has', async t => {
+t.test('a manifest yields its mirror pods or an error', async t => {
   const noPod = 'it is no Pod with a name and a spec'
   const rows: [text: string, source: PodSource, names: string, fault?: string][] = [
     [pod('a'), 'file', 'a-worker-1'],
@@ -31,7 +31,7 @@ t.test('which pods a manifest has', async t => {
   }
 })
 
-t.test('what a mirror has', async t => {
+t.test('a mirror pod gets its node, owner, namespace and source annotation', async t => {
   const [ofFile, ofUrl] = [read(pod('a', ', priority: 0400, hostPID: yes')).mirrors[0], read(pod('a'), 'http').mirrors[0]]
   const tolerations = [{ operator: 'Exists', effect: 'NoExecute' }]
   t.strictSame(ofFile?.spec, { containers: [], priority: 256, hostPID: true, nodeName: 'worker-1', tolerations })
@@ -42,9 +42,13 @@ t.test('what a mirror has', async t => {
   t.equal(metadata.namespace, 'default')
 })
 
-t.test('a pod is another when its text is', async t => {
+t.test("a static pod's hash changes when its manifest changes", async t => {
   const hashes = (text: string, source?: PodSource) => read(text, source).mirrors.map(hashOf)
   t.strictSame(hashes(pod('a')), hashes(pod('a')))
   t.strictNotSame(hashes(pod('a')), hashes(pod('a', ', priority: 1')))
-  t.equal(hashes(list('a', 'b'), 'http')[0], hashes(list('a', 'c'), 'http')[0], 'but not when its neighbour in a list is')
+  t.equal(
+    hashes(list('a', 'b'), 'http')[0],
+    hashes(list('a', 'c'), 'http')[0],
+    'the hash does not change when another pod in the list changes'
+  )
 })

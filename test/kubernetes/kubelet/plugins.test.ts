@@ -1,4 +1,4 @@
-// Drivers of devices and volumes: programs that register with the kubelet, prepare what pods claim, fail, go and come back.
+// Tests DRA drivers, CSI drivers and device plugins as they register with the kubelet, prepare resources for pods, fail and restart.
 
 import t from 'tap'
 import type { FoldersProtocol } from '../../../lib/io/folders/index.js'
@@ -20,10 +20,10 @@ const socket = '/root/plugins_registry/fpga.sock'
 const devices = [{ name: 'zero', containerEdits: { env: ['CARD=0'] } }]
 const card: TextFile = { file: 'a', text: JSON.stringify({ kind: 'example.com/fpga', devices }) }
 
-/** A driver, and the files that it writes. */
+/** A fake DRA driver and the CDI files that it writes. */
 class Driver {
   sockets: readonly string[] = [socket]
-  life = 1 // Each makes its socket anew.
+  life = 1 // Each incarnation creates a new socket file.
   type = 'DRAPlugin'
   service = 'v1.DRAPlugin'
   error = ''
@@ -81,13 +81,13 @@ function claim(cluster: Cluster, pod: string): void {
   cluster.create(pod, { resourceClaims: [{ name: 'c', resourceClaimName: 'card' }], containers: [container] }, { uid: `uid-${pod}` })
 }
 
-t.test('the health that a driver reports is in the status until its timeout', async t => {
+t.test("the device health that a driver reports appears in the pod's status until it expires", async t => {
   const own = new Driver()
   own.files.push(card)
   const cluster = clusterWith(own, { gates: { kubernetesVersion: '1.36' } })
-  cluster.until('it is registered', () => own.calls.includes('NotifyRegistrationStatus'))
+  cluster.until('the driver is registered', () => own.calls.includes('NotifyRegistrationStatus'))
   claim(cluster, 'web')
-  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
   const shown = () => cluster.pod('web')?.status?.containerStatuses?.[0]?.allocatedResourcesStatus
   const resourceID = 'example.com/fpga=zero'
   t.strictSame(shown(), [{ name: 'claim:c', resources: [{ resourceID, health: 'Unhealthy', message: 'too hot' }] }])
@@ -95,22 +95,25 @@ t.test('the health that a driver reports is in the status until its timeout', as
   t.strictSame(shown()?.[0]?.resources, [{ resourceID, health: 'Unknown' }])
 })
 
-t.test('a pod starts when its driver has prepared its devices, and goes when it has them back', async t => {
+t.test('a pod starts only after its devices are prepared, and is removed only after they are unprepared', async t => {
   const own = new Driver()
-  own.service = 'v1beta1.DRAPlugin' // As drivers had it before 1.34.
+  own.service = 'v1beta1.DRAPlugin' // Drivers used this service before 1.34.
   own.sockets = []
   own.files.push(card)
   const cluster = clusterWith(own)
   claim(cluster, 'web')
   const told = (text: string) => () =>
     cluster.events('web').includes(`FailedPrepareDynamicResources: Failed to prepare dynamic resources: ${text}`)
-  cluster.until('nobody drives it', told(`prepare dynamic resources: DRA driver ${driver} is not registered`))
+  cluster.until('the missing driver is reported', told(`prepare dynamic resources: DRA driver ${driver} is not registered`))
   own.error = 'no power'
   own.sockets = [socket]
-  cluster.until('it fails', told('prepare dynamic resources: NodePrepareResources failed for ResourceClaim card: no power'))
+  cluster.until(
+    "the driver's error is reported",
+    told('prepare dynamic resources: NodePrepareResources failed for ResourceClaim card: no power')
+  )
   t.strictSame(own.calls.slice(0, 3), ['GetInfo', 'NotifyRegistrationStatus', 'NodePrepareResources card'])
   own.error = ''
-  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
   own.calls.length = 0
   const outcome = cluster.world.client.call(kubeletAddress, 5_000, 'exec', {
     namespace: 'default',
@@ -119,24 +122,24 @@ t.test('a pod starts when its driver has prepared its devices, and goes when it 
     argv: ['sh', '-c', 'env CARD'],
     timeoutMs: 1_000
   })
-  t.equal(outcome.ok && new TextDecoder().decode(outcome.value.stdout), '0\n', 'it finds what its driver says')
+  t.equal(outcome.ok && new TextDecoder().decode(outcome.value.stdout), '0\n', "the container has the variable from the driver's CDI file")
   cluster.world.killThread(kubeletAddress)
-  cluster.until('the next life of the kubelet knows it', () => own.calls.includes('NodePrepareResources card'))
+  cluster.until('the restarted kubelet prepares the claim again', () => own.calls.includes('NodePrepareResources card'))
   own.error = 'busy'
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', {})
-  cluster.until('it is asked', () => own.calls.includes('NodeUnprepareResources card'))
+  cluster.until('the driver is asked to unprepare the claim', () => own.calls.includes('NodeUnprepareResources card'))
   cluster.pass(2_000)
-  t.ok(cluster.pod('web'), 'it stays while it holds devices')
+  t.ok(cluster.pod('web'), 'the pod is not removed while it holds devices')
   own.error = ''
-  cluster.until('it goes', () => cluster.pod('web') === undefined)
+  cluster.until('the pod is gone', () => cluster.pod('web') === undefined)
 })
 
-t.test('a pod that was deleted by force holds its devices until it has given them back', async t => {
+t.test('a force-deleted pod holds its devices until they are unprepared', async t => {
   const own = new Driver()
   own.files.push(card)
   const cluster = clusterWith(own)
   claim(cluster, 'web')
-  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
   own.error = 'busy'
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', { gracePeriodSeconds: 0 })
   cluster.call('DELETE', '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims/card', {})
@@ -145,10 +148,10 @@ t.test('a pod that was deleted by force holds its devices until it has given the
   const waits = /^FailedPrepareDynamicResources: .*: old ResourceClaim with same name card and different UID .* still exists/
   cluster.until('another claim of that name waits', () => cluster.events('next').some(event => waits.test(event)))
   own.error = ''
-  cluster.until('it has them', () => cluster.pod('next')?.status?.phase === 'Running')
+  cluster.until('the next pod runs', () => cluster.pod('next')?.status?.phase === 'Running')
 })
 
-t.test('who drives no devices is told so, once', async t => {
+t.test('a plugin of an unknown type is rejected once', async t => {
   const own = new Driver()
   own.type = 'OtherPlugin'
   const cluster = clusterWith(own)
@@ -157,7 +160,7 @@ t.test('who drives no devices is told so, once', async t => {
   t.strictSame(own.calls, ['GetInfo', `NotifyRegistrationStatus ${why}`])
 })
 
-t.test('a driver that restarts between two looks is registered again, and one that does not answer holds nobody up', async t => {
+t.test('a driver that restarts between two polls is registered again, and an unresponsive driver does not block others', async t => {
   const own = new Driver()
   own.service = 'v0.Wrong'
   own.sockets = ['/root/plugins_registry/stale.sock', socket]
@@ -172,7 +175,7 @@ t.test('a driver that restarts between two looks is registered again, and one th
   }
 })
 
-t.test('variables of devices', async t => {
+t.test('CDI device IDs resolve to environment variables', async t => {
   const files = [
     {
       kind: 'a.com/x',
@@ -191,7 +194,7 @@ t.test('variables of devices', async t => {
   for (const [ids, expected] of cases) t.strictSame(cdiEnvironment(ids, files), expected, ids.join())
 })
 
-/** A driver of volumes, its files, and the directory that it shares with the kubelet. */
+/** A fake CSI driver, including the files in the directory that it shares with the kubelet. */
 class VolumeDriver {
   sockets: readonly string[] = ['/root/plugins_registry/csi.sock']
   life = 1
@@ -256,34 +259,34 @@ class VolumeDriver {
   }
 }
 
-t.test('volumes of a driver: staged once for a node, given back by the next life of the kubelet, too', async t => {
+t.test('a CSI volume is staged once per node and is released even after a kubelet restart', async t => {
   const driver = new VolumeDriver()
   driver.error = 'rpc error: code = Internal desc = no disk'
   const cluster = driver.cluster()
   driver.use(cluster, 'web')
   const told = (name: string, text: string) => () => cluster.events(name).includes(`FailedMount: ${text}`)
-  cluster.until('it fails', told('web', `MountVolume.MountDevice failed for volume "pv" : ${driver.error}`))
+  cluster.until('the mount failure is reported', told('web', `MountVolume.MountDevice failed for volume "pv" : ${driver.error}`))
   driver.error = ''
-  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
   driver.calls.length = 0
   driver.use(cluster, 'second')
-  cluster.until('another pod has it, too', () => cluster.pod('second')?.status?.phase === 'Running')
+  cluster.until('a second pod runs with the same volume', () => cluster.pod('second')?.status?.phase === 'Running')
   t.strictSame(driver.calls, ['NodePublishVolume'])
   const ofClaim = '/api/v1/namespaces/default/persistentvolumeclaims/data'
   cluster.call('PATCH', `${ofClaim}/status`, { status: { capacity: { storage: '1Gi' } } })
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { capacity: { storage: '2Gi' } } })
-  cluster.until('it has grown', () => cluster.get<PersistentVolumeClaim>(ofClaim)?.status?.capacity?.storage === '2Gi')
+  cluster.until('the volume is expanded', () => cluster.get<PersistentVolumeClaim>(ofClaim)?.status?.capacity?.storage === '2Gi')
   t.ok(driver.calls.includes('NodeExpandVolume'))
   driver.use(cluster, 'own', { csi: { driver: 'd.io' } })
   const mode = 'volume mode "Ephemeral" not supported by driver d.io (only supports ["Persistent"])'
   const why = `kubernetes.io/csi: mounter.SetupAt failed to check volume lifecycle mode: ${mode}`
-  cluster.until('one of its own it cannot have', told('own', `MountVolume.SetUp failed for volume "v" : ${why}`))
+  cluster.until('an inline volume is rejected', told('own', `MountVolume.SetUp failed for volume "v" : ${why}`))
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { volumeMode: 'Block' } })
   const raw = { name: 'app', image: 'busybox', volumeMounts: [{ name: 'v', mountPath: '/v' }] }
   cluster.create('raw', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }], containers: [raw] }, { uid: 'uid-raw' })
   const block = 'volume v has volumeMode Block, but is specified in volumeMounts'
   const unprocessed = 'Unable to attach or mount volumes: unmounted volumes=[v], unattached volumes=[], failed to process volumes=[v]'
-  cluster.until('nor a device as a directory', told('raw', `${unprocessed}: ${block}`))
+  cluster.until('a block volume in volumeMounts is rejected', told('raw', `${unprocessed}: ${block}`))
   const drill = { name: 'app', image: 'busybox', volumeDevices: [{ name: 'v', devicePath: '/dev/v' }] }
   cluster.create(
     'drill',
@@ -291,41 +294,41 @@ t.test('volumes of a driver: staged once for a node, given back by the next life
     { uid: 'uid-drill' }
   )
   const target = '/root/plugins/kubernetes.io/csi/volumeDevices/publish/pv/uid-drill'
-  cluster.until('a device is published as one', () => (driver.published as { targetPath?: string }).targetPath === target)
+  cluster.until('the block volume is published as a device', () => (driver.published as { targetPath?: string }).targetPath === target)
   t.hasStrict(driver.published, { volumeCapability: { block: {} } })
   for (const name of ['raw', 'own', 'drill']) cluster.call('DELETE', `/api/v1/namespaces/default/pods/${name}`, { gracePeriodSeconds: 0 })
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { volumeMode: 'Filesystem' } })
   cluster.world.killThread(kubeletAddress)
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/second', { gracePeriodSeconds: 0 })
   driver.calls.length = 0
-  cluster.until('what is gone has no volumes', () => driver.calls.includes('NodeUnpublishVolume'))
-  t.notOk(driver.calls.includes('NodeUnstageVolume'), 'the other pod has it still')
-  cluster.until('the kubelet knows that pod again', () => driver.calls.includes('NodePublishVolume'))
+  cluster.until("the deleted pod's volume is unpublished", () => driver.calls.includes('NodeUnpublishVolume'))
+  t.notOk(driver.calls.includes('NodeUnstageVolume'), 'the volume stays staged while another pod uses it')
+  cluster.until('the restarted kubelet publishes the volume again', () => driver.calls.includes('NodePublishVolume'))
   driver.error = 'rpc error: code = Internal desc = busy'
   driver.calls.length = 0
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', {})
-  cluster.until('it is asked', () => driver.calls.includes('NodeUnpublishVolume'))
+  cluster.until('the driver is asked to unpublish the volume', () => driver.calls.includes('NodeUnpublishVolume'))
   cluster.pass(2_000)
-  t.ok(cluster.pod('web'), 'a pod stays while it has volumes')
+  t.ok(cluster.pod('web'), 'the pod is not removed while it has published volumes')
   driver.error = ''
-  cluster.until('it goes', () => cluster.pod('web') === undefined)
+  cluster.until('the pod is gone', () => cluster.pod('web') === undefined)
   t.equal(driver.calls.at(-1), 'NodeUnstageVolume')
   t.equal(driver.files.get('/root/volumes.json'), '[]')
 })
 
 const gifts = { envs: [], mounts: [], cdiDevices: [] }
 
-t.test('a driver of volumes that restarts at once stays in the CSINode', async t => {
+t.test('a CSI driver that restarts immediately stays in the CSINode', async t => {
   const driver = new VolumeDriver()
   const cluster = driver.cluster()
   const names = () => cluster.get<CSINode>('/apis/storage.k8s.io/v1/csinodes/worker-1')?.spec.drivers?.map(({ name }) => name)
-  cluster.until('it is registered', () => names()?.length === 1)
+  cluster.until('the driver is registered', () => names()?.length === 1)
   driver.life++
   cluster.pass(5_000)
   t.strictSame(names(), ['d.io'])
 })
 
-t.test('since 1.35 a driver may get tokens as secrets, and change how many volumes the node can have', async t => {
+t.test("since 1.35 a CSI driver can receive tokens as secrets and change the node's volume limit", async t => {
   const driver = new VolumeDriver()
   const cluster = driver.cluster({ kubernetesVersion: '1.35' })
   const storage = '/apis/storage.k8s.io/v1'
@@ -333,7 +336,7 @@ t.test('since 1.35 a driver may get tokens as secrets, and change how many volum
   const spec = { tokenRequests: [{ audience: 'a' }], serviceAccountTokenInSecrets: true, nodeAllocatableUpdatePeriodSeconds: 10 }
   cluster.call('PATCH', `${storage}/csidrivers/d.io`, { spec })
   driver.use(cluster, 'web')
-  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
   const { secrets, volumeContext } = driver.published as Record<string, { key: string }[]>
   t.strictSame([secrets?.map(({ key }) => key), volumeContext], [['csi.storage.k8s.io/serviceAccount.tokens'], []])
   driver.volumesMax = 3
@@ -349,7 +352,7 @@ t.test('since 1.35 a driver may get tokens as secrets, and change how many volum
   t.strictSame([cluster.pod('late')?.status?.reason, count()], ['VolumeAttachmentLimitExceeded', 1])
 })
 
-t.test('which devices of a plugin a container gets', async t => {
+t.test('the device pool offers only healthy devices that are free or reusable', async t => {
   const pool = new DevicePool()
   const resource = 'example.com/dongle'
   pool.devices.set(
@@ -367,7 +370,7 @@ t.test('which devices of a plugin a container gets', async t => {
     [1, [], { free: ['c', 'd'], first: [] }],
     [2, ['c'], { free: ['c', 'd'], first: ['c'] }],
     [3, [], `${few}3, Available: 2`],
-    [1, ['b'], { free: ['c', 'd'], first: [] }] // It fell ill.
+    [1, ['b'], { free: ['c', 'd'], first: [] }] // The reusable device has become unhealthy.
   ]
   for (const [count, reusable, expected] of rows) t.strictSame(pool.choice(resource, count, reusable), expected, `${count} ${reusable}`)
   t.strictSame([...pool.counts], [[resource, { capacity: 4, allocatable: 3 }]])
@@ -377,6 +380,6 @@ t.test('which devices of a plugin a container gets', async t => {
   t.strictSame(
     new DevicePool(pool.state).counts.get(resource),
     { capacity: 0, allocatable: 0 },
-    'a resource is known until its plugin is back'
+    'a restored resource has no devices until its plugin reconnects'
   )
 })

@@ -1,4 +1,4 @@
-// What a kubelet thinks: plans, phases, conditions, back-off, probes, environment, volumes, logs. Pure, by tables.
+// Table-driven tests of the kubelet's pure logic: plans, phases, conditions, back-off, probes, environment, volumes and logs.
 
 import t from 'tap'
 import { LogBuffer, logBytesMax } from '../../../lib/containers/runtime/log-buffer.js'
@@ -74,12 +74,12 @@ const viewOf = (states: Record<string, State>, more: Partial<PodView> = {}): Pod
   ...more
 })
 
-/** It runs again after exit code 1, or after every other one. */
+/** Returns a container that restarts on exit code 1 (`In`) or on any other code (`NotIn`). */
 const restarts = (operator: string): Partial<PodSpec> => ({
   containers: [{ name: 'app', restartPolicy: 'Never', restartPolicyRules: [{ action: 'Restart', exitCodes: { operator, values: [1] } }] }]
 })
 
-t.test('plans', async t => {
+t.test("a pod's plan starts and stops the right containers for each state", async t => {
   const init: Partial<PodSpec> = { initContainers: [{ name: 'a' }, { name: 'side', restartPolicy: 'Always' }, { name: 'b' }] }
   const deleted = { ending: { why: 'deleted' as const } }
   const cases: [
@@ -90,53 +90,83 @@ t.test('plans', async t => {
     { start?: string; stop?: string; over?: boolean; wake?: number }
   ][] = [
     ['new', {}, {}, {}, { start: 'app' }],
-    ['running', {}, { app: 'running' }, {}, {}],
-    ['under way', {}, { app: 'starting' }, {}, {}],
+    ['a running container is left alone', {}, { app: 'running' }, {}, {}],
+    ['a starting container is not started again', {}, { app: 'starting' }, {}, {}],
     ['exited, Always', {}, { app: 'done' }, {}, { start: 'app' }],
     ['succeeded, OnFailure', { restartPolicy: 'OnFailure' }, { app: 'done' }, {}, { over: true }],
     ['failed, OnFailure', { restartPolicy: 'OnFailure' }, { app: 'failed' }, {}, { start: 'app' }],
     ['failed, Never', { restartPolicy: 'Never' }, { app: 'failed' }, {}, { over: true }],
     ['back-off', {}, { app: 'backOff' }, {}, { wake: nowMs + 5000 }],
-    ['liveness', {}, { app: 'sick' }, {}, { stop: 'app liveness' }],
+    ['a container that fails its liveness probe is stopped', {}, { app: 'sick' }, {}, { stop: 'app liveness' }],
     [
-      'another image',
+      'a container is stopped when its image changes',
       { containers: [{ name: 'app', image: 'nginx:2' }], restartPolicy: 'Never' },
       { app: 'old' },
       {},
       { stop: 'app image' }
     ],
-    ['the same image', { containers: [{ name: 'app', image: 'nginx:1' }] }, { app: 'old' }, {}, {}],
-    ['an init container is left at work', { initContainers: [{ name: 'a', image: 'nginx:2' }] }, { a: 'old' }, {}, {}],
-    ['first init', init, {}, {}, { start: 'a' }],
-    ['init runs', init, { a: 'running' }, {}, {}],
-    ['init failed', init, { a: 'failed' }, {}, { start: 'a' }],
-    ['init failed for good', { ...init, restartPolicy: 'Never' }, { a: 'failed' }, {}, { over: true }],
-    ['sidecar next', init, { a: 'done' }, {}, { start: 'side' }],
-    ['sidecar is not started yet', init, { a: 'done', side: 'unstarted' }, {}, {}],
-    ['after the sidecar', init, { a: 'done', side: 'running' }, {}, { start: 'b' }],
-    ['all initialized', init, { a: 'done', side: 'running', b: 'done' }, {}, { start: 'app' }],
-    ['a sidecar that died', init, { a: 'done', side: 'failed', b: 'done', app: 'running' }, {}, { start: 'side' }],
+    ['a container with an unchanged image is left alone', { containers: [{ name: 'app', image: 'nginx:1' }] }, { app: 'old' }, {}, {}],
     [
-      'sidecars go last',
+      'a running init container is not stopped when its image changes',
+      { initContainers: [{ name: 'a', image: 'nginx:2' }] },
+      { a: 'old' },
+      {},
+      {}
+    ],
+    ['the first init container starts first', init, {}, {}, { start: 'a' }],
+    ['nothing else starts while an init container runs', init, { a: 'running' }, {}, {}],
+    ['a failed init container is restarted', init, { a: 'failed' }, {}, { start: 'a' }],
+    [
+      'a failed init container ends a pod with restartPolicy Never',
+      { ...init, restartPolicy: 'Never' },
+      { a: 'failed' },
+      {},
+      { over: true }
+    ],
+    ['a sidecar starts after the preceding init container', init, { a: 'done' }, {}, { start: 'side' }],
+    ['nothing else starts until the sidecar has started', init, { a: 'done', side: 'unstarted' }, {}, {}],
+    ['the next init container starts after the sidecar', init, { a: 'done', side: 'running' }, {}, { start: 'b' }],
+    ['the main container starts after all init containers', init, { a: 'done', side: 'running', b: 'done' }, {}, { start: 'app' }],
+    ['a sidecar that exited is restarted', init, { a: 'done', side: 'failed', b: 'done', app: 'running' }, {}, { start: 'side' }],
+    [
+      'sidecars are stopped after the main container has finished',
       { ...init, restartPolicy: 'Never' },
       { a: 'done', side: 'running', b: 'done', app: 'done' },
       {},
       { stop: 'side pod' }
     ],
-    ['deleted', init, { a: 'done', side: 'running', b: 'done', app: 'running' }, deleted, { stop: 'side pod app pod' }],
-    ['deleted, stopping', init, { a: 'done', side: 'running', b: 'done', app: 'stopping' }, deleted, { stop: 'side pod' }],
-    ['deleted, all over', {}, { app: 'failed' }, deleted, { over: true }],
-    ['deleted before it began', {}, {}, deleted, { over: true }],
-    ['a rule of its own', { ...restarts('In'), restartPolicy: 'Never' }, { app: 'failed' }, {}, { start: 'app' }],
-    ['no rule of its own', { ...restarts('NotIn'), restartPolicy: 'Always' }, { app: 'failed' }, {}, { over: true }],
     [
-      'an init container with a rule',
+      'all containers of a deleted pod are stopped',
+      init,
+      { a: 'done', side: 'running', b: 'done', app: 'running' },
+      deleted,
+      { stop: 'side pod app pod' }
+    ],
+    ['deleted, stopping', init, { a: 'done', side: 'running', b: 'done', app: 'stopping' }, deleted, { stop: 'side pod' }],
+    ['a deleted pod is finished once its containers have exited', {}, { app: 'failed' }, deleted, { over: true }],
+    ['a pod that is deleted before it starts is finished', {}, {}, deleted, { over: true }],
+    [
+      'a matching restart rule restarts the container',
+      { ...restarts('In'), restartPolicy: 'Never' },
+      { app: 'failed' },
+      {},
+      { start: 'app' }
+    ],
+    [
+      "the container's own policy applies if no rule matches",
+      { ...restarts('NotIn'), restartPolicy: 'Always' },
+      { app: 'failed' },
+      {},
+      { over: true }
+    ],
+    [
+      'a restart rule also applies to an init container',
       { initContainers: restarts('In').containers ?? [], containers: [{ name: 'b' }], restartPolicy: 'Never' },
       { app: 'failed' },
       {},
       { start: 'app' }
     ],
-    ['a deadline to come', { activeDeadlineSeconds: 20 }, { app: 'running' }, {}, { wake: nowMs + 10_000 }]
+    ['a sync is scheduled for the active deadline', { activeDeadlineSeconds: 20 }, { app: 'running' }, {}, { wake: nowMs + 10_000 }]
   ]
   for (const [name, spec, states, more, expected] of cases) {
     const plan = planPod(podOf(spec), viewOf(states, more), nowMs)
@@ -154,7 +184,7 @@ t.test('plans', async t => {
   t.equal(planPod(podOf({ activeDeadlineSeconds: 9 }), viewOf({ app: 'running' }), nowMs).overdue, true)
 })
 
-t.test('phases and conditions', async t => {
+t.test("a pod's phase and conditions follow from its containers' states", async t => {
   const init: Partial<PodSpec> = { initContainers: [{ name: 'a' }] }
   const two: Partial<PodSpec> = { containers: [{ name: 'app' }, { name: 'other' }] }
   const cases: [string, Partial<PodSpec>, Record<string, State>, boolean, string, string][] = [
@@ -169,12 +199,19 @@ t.test('phases and conditions', async t => {
       'Pending',
       'True False:ContainersNotInitialized False:ContainersNotReady False:ContainersNotReady True'
     ],
-    ['one of two', two, { app: 'running' }, false, 'Pending', 'True True False:ContainersNotReady False:ContainersNotReady True'],
+    [
+      'one of two containers runs',
+      two,
+      { app: 'running' },
+      false,
+      'Pending',
+      'True True False:ContainersNotReady False:ContainersNotReady True'
+    ],
     ['crash loop', {}, { app: 'backOff' }, false, 'Running', 'True True False:ContainersNotReady False:ContainersNotReady True'],
     ['succeeded', { restartPolicy: 'Never' }, { app: 'done' }, true, 'Succeeded', 'True True False:PodCompleted False:PodCompleted True'],
     ['failed', { restartPolicy: 'Never' }, { app: 'failed' }, true, 'Failed', 'True True False:PodFailed False:PodFailed True'],
     [
-      'init failed for good',
+      'an init container failed permanently',
       { ...init, restartPolicy: 'Never' },
       { a: 'failed' },
       true,
@@ -206,7 +243,7 @@ t.test('phases and conditions', async t => {
   t.equal(podStatus(open, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, over: false }).conditions?.[2]?.status, 'True')
 })
 
-t.test('status patches name what changed, and only that', async t => {
+t.test('a status patch contains only the fields that changed', async t => {
   const before = podStatus(podOf({}), viewOf({}), { hostIp: 'h', nowMs, over: false })
   t.equal(statusPatch(before, before), undefined)
   const conditions = ['PodResizePending', 'PodResizeInProgress', 'example.com/theirs'].map(type => ({ type, status: 'True' as const }))
@@ -214,7 +251,11 @@ t.test('status patches name what changed, and only that', async t => {
     { $patch: 'delete', type: 'PodResizePending' },
     { $patch: 'delete', type: 'PodResizeInProgress' }
   ]
-  t.strictSame(statusPatch({ conditions }, { conditions: [] }), { conditions: gone }, 'a resize that is over leaves no condition')
+  t.strictSame(
+    statusPatch({ conditions }, { conditions: [] }),
+    { conditions: gone },
+    'the resize conditions are deleted when the resize has finished'
+  )
   const after = podStatus({ ...podOf({}), status: before }, viewOf({ app: 'running' }, { podIp: '127.9.2.3' }), {
     hostIp: 'h',
     nowMs: nowMs + 1000,
@@ -228,7 +269,7 @@ t.test('status patches name what changed, and only that', async t => {
   t.hasStrict(ready, { status: 'True', reason: null, message: null })
 })
 
-t.test('crash back-off', async t => {
+t.test('the crash back-off doubles up to its maximum', async t => {
   const paces: [BackOffPace, seconds: readonly number[]][] = [
     [usualPace, [0, 10, 20, 40, 80, 160, 300, 300]],
     [quickPace, [0, 1, 2, 4, 8, 16, 32, 60, 60]]
@@ -242,12 +283,12 @@ t.test('crash back-off', async t => {
       entry = tried(entry, atMs, pace)
       atMs = dueMs + 1000
     }
-    t.equal(retryAtMs(entry, atMs + 700_000, pace), atMs + 700_000, 'forgotten after a long good run')
+    t.equal(retryAtMs(entry, atMs + 700_000, pace), atMs + 700_000, 'the back-off resets after a long successful run')
   }
   t.strictSame([10_000, 80_000, 300_000, 3_600_000, 250, 1500].map(goDuration), ['10s', '1m20s', '5m0s', '1h0m0s', '250ms', '1.5s'])
 })
 
-t.test('probes: thresholds, delays, the startup probe first', async t => {
+t.test('probes respect their thresholds and delays, and the startup probe runs first', async t => {
   const probe: Probe = { exec: {}, initialDelaySeconds: 3, periodSeconds: 2, failureThreshold: 2, successThreshold: 2 }
   const container: Container = {
     name: 'app',
@@ -275,10 +316,10 @@ t.test('probes: thresholds, delays, the startup probe first', async t => {
     for (const kind of kinds) probes = probed(probes, kind, kind === 'readiness' ? probe : { ...probe, successThreshold: 1 }, success)
     t.hasStrict(healthOf(probes), { started: true, ready, unhealthy }, `${kinds} ${success}`)
   }
-  t.strictSame(dueProbes(probes, nowMs + 60_000).due, ['readiness'], 'what has given up holds still')
+  t.strictSame(dueProbes(probes, nowMs + 60_000).due, ['readiness'], 'a liveness probe stops after reaching its failure threshold')
 })
 
-t.test('environment, fields and services', async t => {
+t.test("a container's environment resolves references, pod fields, Secrets and Services", async t => {
   const env = { A: '1', B: '' }
   const texts = { '$(A)': '1', '$$(A)': '$(A)', '$(C)': '$(C)', 'x$(B)y': 'xy', '$A $(A)$(A)': '$A 11', '$$$(A)': '$1' }
   for (const [text, expected] of Object.entries(texts)) t.equal(expand(text, env), expected, text)
@@ -307,7 +348,7 @@ t.test('environment, fields and services', async t => {
   const limited = podOf({ resources: { limits: { memory: '64Mi' } } })
   const asked = ['cpu', 'memory'].map(name => ({ name, valueFrom: { resourceFieldRef: { resource: `limits.${name}` } } }))
   const known = environment(limited, { name: 'app', env: asked }, {}, sources, facts)
-  t.strictSame(known, { ok: true, env: { cpu: '8', memory: '67108864' } }, 'a limit of the whole pod comes before the node')
+  t.strictSame(known, { ok: true, env: { cpu: '8', memory: '67108864' } }, "a pod-level limit takes precedence over the node's capacity")
   const service = (name: string, namespace: string) => ({
     apiVersion: 'v1',
     kind: 'Service',
@@ -328,7 +369,7 @@ t.test('environment, fields and services', async t => {
   t.equal(serviceVariables(all, true, 'apps').MY_DB_PORT, 'tcp://127.10.0.1:443')
 })
 
-t.test('addresses: none twice, freed ones last', async t => {
+t.test('pod addresses are unique, and released addresses are reused last', async t => {
   const addresses = new PodAddresses('127.9.2')
   t.equal(addresses.adopt('127.9.2.3', 'old'), true)
   t.equal(addresses.adopt('127.9.2.3', 'other'), false)
@@ -343,7 +384,7 @@ t.test('addresses: none twice, freed ones last', async t => {
   t.equal(addresses.allocate('too many'), undefined)
 })
 
-t.test('logs are lines, bounded', async t => {
+t.test('the log buffer splits output into lines and limits its size', async t => {
   const log = new LogBuffer()
   log.append('stdout', 'one\ntw', 1)
   log.append('stderr', 'oops\n', 2)
@@ -373,7 +414,7 @@ t.test('logs are lines, bounded', async t => {
   t.equal(lines.at(-1)?.text.length, 1000)
 })
 
-t.test('recovery: what the status says of containers that are not there', async t => {
+t.test('a running container that is missing after a kubelet restart is recovered as exited with code 137', async t => {
   const running = (restartCount: number) => ({
     name: 'app',
     image: 'i',
@@ -389,7 +430,7 @@ t.test('recovery: what the status says of containers that are not there', async 
   t.hasStrict(of('Never'), { restartCount: 2, run: { phase: 'exited', exitCode: 137 } })
 })
 
-t.test('resolv.conf, by dnsPolicy', t => {
+t.test("resolv.conf follows the pod's dnsPolicy and dnsConfig", t => {
   const cluster = 'search shop.svc.cluster.local svc.cluster.local cluster.local\nnameserver 127.9.2.1\noptions ndots:5\n'
   const own = { nameservers: ['10.0.0.1'], searches: ['shop.example'], options: [{ name: 'ndots', value: '2' }, { name: 'edns0' }] }
   const cases: [spec: Partial<PodSpec>, expected: string][] = [
@@ -411,7 +452,7 @@ t.test('resolv.conf, by dnsPolicy', t => {
   t.end()
 })
 
-t.test('pods whose volumes hold too much', t => {
+t.test('a pod is evicted when its emptyDir volumes exceed a storage limit', t => {
   const limited = (bytes: string | undefined) => ({
     name: 'app',
     ...(bytes !== undefined && { resources: { limits: { 'ephemeral-storage': bytes } } })
@@ -431,7 +472,7 @@ t.test('pods whose volumes hold too much', t => {
   t.end()
 })
 
-t.test('pods whose containers write too much', t => {
+t.test('a pod is evicted when its containers exceed their ephemeral storage limits', t => {
   const rows: [limits: readonly (string | undefined)[], disk: readonly number[], message: string | undefined][] = [
     [['2Ki'], [2048], undefined],
     [['2Ki'], [2049], 'Pod ephemeral local storage usage exceeds the total limit of containers 2Ki. '],
@@ -449,11 +490,11 @@ t.test('pods whose containers write too much', t => {
     t.equal(storageExcess(podOf({ containers }), {}, used), message, JSON.stringify([limits, disk]))
   }
   const unlimited = podOf({ volumes: [{ name: 'v', emptyDir: { sizeLimit: '0' } }] })
-  t.equal(storageExcess(unlimited, { 'u1/v': 1 }), undefined, 'a limit of 0 is none')
+  t.equal(storageExcess(unlimited, { 'u1/v': 1 }), undefined, 'a size limit of 0 means no limit')
   t.end()
 })
 
-t.test('what a container reads of its limits', async t => {
+t.test("a container's cgroup files reflect its requests and limits", async t => {
   const rows: [of: Container['resources'], cpuMax: string, weight: string, memoryMax: string, pod?: Container['resources']][] = [
     [undefined, 'max 100000', '1', 'max'],
     [{ requests: { cpu: '1' }, limits: { cpu: '1500m', memory: '64Mi' } }, '150000 100000', '39', '67108864'],
@@ -471,7 +512,7 @@ t.test('what a container reads of its limits', async t => {
   }
 })
 
-t.test('how soon a container is ended if its node has no memory', async t => {
+t.test("a container's OOM score depends on its QoS class and memory request", async t => {
   const asks = (memory: string): NonNullable<Container['resources']> => ({ requests: { memory } })
   const limits = { memory: '1Gi', cpu: '1' }
   const rows: [spec: Partial<PodSpec>, score: number][] = [
@@ -491,18 +532,18 @@ t.test('how soon a container is ended if its node has no memory', async t => {
   }
 })
 
-t.test('whose users those of a pod are', async t => {
+t.test('a pod with a user namespace gets its own UID range', async t => {
   const mapOf = (uid: string, hasOwnUsers: boolean): string[] => {
     const config = { pod: { uid }, hasOwnUsers, runAs: {}, sysctls: [], mounts: [], volumes: [] } as unknown as ContainerConfig
     return (ownFiles(config)['/proc/self/uid_map'] ?? '').trim().split(/ +/)
   }
-  t.strictSame(mapOf('a', false), ['0', '0', '4294967295'], "the node's")
+  t.strictSame(mapOf('a', false), ['0', '0', '4294967295'], "a pod without a user namespace uses the node's UIDs")
   const [a, b] = [mapOf('a', true), mapOf('b', true)]
   for (const [first, node, count] of [a, b]) t.strictSame([first, Number(node) % 65_536, Number(node) > 0, count], ['0', 0, true, '65536'])
-  t.not(a[1], b[1], 'its own alone')
+  t.not(a[1], b[1], 'two pods get different UID ranges')
 })
 
-t.test('containers that are to have more or less', t => {
+t.test('an in-place resize is validated, and is then deferred, applied or completed by a restart', t => {
   const sized = (cpu: string, more: Partial<Container> = {}, status: Pod['status'] = {}): Pod => ({
     ...podOf({ containers: [{ name: 'app', resources: { requests: { cpu } }, ...more }] }),
     status
@@ -525,13 +566,13 @@ t.test('containers that are to have more or less', t => {
   room = { reason: 'Deferred', message: 'full' }
   allocation.settle(sized('2'), runs)
   allocation.settle(sized('2'), runs)
-  t.strictSame([given(), events.splice(0)], ['1', ['ResizeDeferred']], 'it keeps what it had, and is told once why')
+  t.strictSame([given(), events.splice(0)], ['1', ['ResizeDeferred']], 'a deferred resize keeps the old resources and is reported once')
   room = undefined
   t.strictSame([allocation.settle(sized('2'), runs), given(), events.splice(0)], [[], '2', ['ResizeCompleted']])
   const policy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }]
-  t.strictSame(told, ['79\n'], 'it reads of it at once')
+  t.strictSame(told, ['79\n'], "the container's cgroup is updated immediately")
   const restarted = sized('3', { resizePolicy: policy })
-  t.hasStrict(allocation.settle(restarted, runs), [{ name: 'app' }], 'it starts anew')
+  t.hasStrict(allocation.settle(restarted, runs), [{ name: 'app' }], 'the container restarts if its resize policy requires it')
   const seen = (id: string): unknown => {
     const containers = new Map([['app', { ...newContainerView, run: { ...run, id } as ContainerView['run'] }]])
     const view: PodView = { containers, podIp: undefined, startedAtMs: nowMs, ending: undefined, allocation }
@@ -545,14 +586,14 @@ t.test('containers that are to have more or less', t => {
       ['2', '3', true],
       ['3', '3', false]
     ],
-    'the run that ends has what it had'
+    'the old run reports its old resources until it exits'
   )
   t.equal(told.length, 1)
   const known = { containerStatuses: [{ name: 'app', resources: { requests: { cpu: '1' } } }] } as unknown as Pod['status']
   t.equal(
     new PodAllocation(host as never, sized('2', {}, known), () => undefined).given('app')?.requests?.cpu,
     '1',
-    'as an earlier life gave it'
+    'the allocation is recovered from the status after a kubelet restart'
   )
 
   const rows: [change: Partial<Container>, fault: RegExp | undefined][] = [
@@ -569,7 +610,7 @@ t.test('containers that are to have more or less', t => {
     pod.metadata.resourceVersion = '1'
     const faults = beforePartUpdate(podKind, resizePart, pod, old)
     if (fault !== undefined) t.match(faults.map(({ message }) => message).join(), fault)
-    else t.strictSame([faults, pod.spec.containers[0]?.image, pod.metadata.generation], [[], 'a', 5], 'nothing else changes')
+    else t.strictSame([faults, pod.spec.containers[0]?.image, pod.metadata.generation], [[], 'a', 5], 'a resize changes no other fields')
   }
   t.end()
 })

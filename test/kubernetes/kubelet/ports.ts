@@ -1,4 +1,4 @@
-// Ports of a simulated node: a loopback network of HTTP servers, and a shell that knows a handful of commands.
+// Fake ports for a simulated node: a loopback network of HTTP servers, and a shell with a few commands.
 
 import type { ShellOwner, ShellProtocol, ShellRun, ShellSignal, ShellVolume } from '../../../lib/containers/shell/index.js'
 import type { GrpcHealthAnswer, GrpcHealthProtocol } from '../../../lib/io/grpc-health/index.js'
@@ -19,10 +19,11 @@ import {
 import type { PortMaker } from '../../../lib/runtime/sim/index.js'
 
 interface Loopback {
-  readonly servers: Map<string, string> // `address:port` -> the http port that listens there.
+  readonly servers: Map<string, string> // Maps `address:port` to the HTTP port actor that listens there.
   readonly moved: Map<string, number>
-  readonly pages: Map<string, FetchResponse> // Servers outside containers, by `host:port/path`, or `:port/path` for any host.
-  readonly health: Map<number, GrpcHealthAnswer> // What the gRPC server at a port, of any address, says of itself.
+  /** The responses of servers outside containers, keyed by `host:port/path`, or by `:port/path` for any host. */
+  readonly pages: Map<string, FetchResponse>
+  readonly health: Map<number, GrpcHealthAnswer> // The gRPC health response for each port, on any address.
 }
 
 interface InjectProtocol {
@@ -32,7 +33,7 @@ interface InjectProtocol {
 const decoder = new TextDecoder()
 const encoder = new TextEncoder()
 
-/** A network of its own for each call. `privilegedMax`: ports up to it are refused with EACCES. */
+/** Creates a separate network on each call. Listening on a port up to `privilegedMax` fails with EACCES. */
 export function simulatedPorts(privilegedMax = 0): { readonly ports: Record<string, PortMaker>; readonly loopback: Loopback } {
   const loopback: Loopback = { servers: new Map(), moved: new Map(), pages: new Map(), health: new Map() }
   const volumes = new Map<string, Map<string, string>>()
@@ -139,7 +140,10 @@ interface Run {
 
 const signalNumbers: Partial<Record<ShellSignal, number>> = { SIGTERM: 15, SIGKILL: 9, SIGINT: 2, SIGQUIT: 3 }
 
-/** Knows: `echo words`, `sleep seconds`, `exit code`, `cat path`, `env NAME`, `write path text`, `trap` (ignore SIGTERM), `true`, `false`. */
+/**
+ * Supports `echo text`, `sleep seconds`, `exit code`, `cat path`, `env NAME`, `write path text`, `trap` (ignore
+ * SIGTERM), `true` and `false`.
+ */
 function shellActor(owner: string, volumes: Map<string, Map<string, string>>): AnyActor {
   const to = owner as Ref<ShellOwner>
   const runs = new Map<number, Run>()

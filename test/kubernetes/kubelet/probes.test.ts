@@ -1,4 +1,4 @@
-// Probes: what answers come to, and what kubelets make of them while containers run, fail and end.
+// Tests how probe responses are evaluated, and how the kubelet reacts to them while containers run, fail and terminate.
 
 import t from 'tap'
 import type { Container, Pod, Probe } from '../../../lib/kubernetes/kinds/index.js'
@@ -12,7 +12,7 @@ import { simulatedPorts } from './ports.js'
 
 const encoder = new TextEncoder()
 
-t.test('where a redirect leads', async t => {
+t.test("a redirect's Location is resolved against the request URL", async t => {
   const from = { scheme: 'http', host: '127.9.2.2', port: 8080, path: '/a/b?x=1' }
   const cases: [location: string | undefined, to: string | undefined][] = [
     ['/c', 'http 127.9.2.2 8080 /c'],
@@ -32,7 +32,7 @@ t.test('where a redirect leads', async t => {
   }
 })
 
-t.test('headers: those given, and kubelet’s own unless they are given', async t => {
+t.test("an HTTP probe sends the configured headers, which override the kubelet's defaults", async t => {
   const cases: [given: [string, string][], headers: object][] = [
     [[], { 'user-agent': 'kube-probe/1.34', accept: '*/*' }],
     [
@@ -57,7 +57,7 @@ t.test('headers: those given, and kubelet’s own unless they are given', async 
   }
 })
 
-t.test('what a gRPC health check says', async t => {
+t.test("a gRPC health response maps to upstream's probe result and message", async t => {
   const cases: [code: number, status: number, text: string, result: string, output: string][] = [
     [0, 1, '', 'success', 'service healthy'],
     [0, 2, '', 'failure', 'service unhealthy (responded with "NOT_SERVING")'],
@@ -68,7 +68,7 @@ t.test('what a gRPC health check says', async t => {
   for (const [code, status, text, result, output] of cases) t.strictSame(healthOutcome({ code, status, text }), { result, output })
 })
 
-t.test('simulated containers: which of their probes an annotation has fail', async t => {
+t.test('an annotation selects which probes of simulated containers fail', async t => {
   const cases: [text: string | undefined, failing: string][] = [
     [undefined, ''],
     ['', ''],
@@ -89,7 +89,7 @@ t.test('simulated containers: which of their probes an annotation has fail', asy
 
 const ready: Probe = { periodSeconds: 1, failureThreshold: 1 }
 
-t.test('an unknown image that is simulated answers every probe and hook, until its pod says otherwise', async t => {
+t.test('a simulated image passes every probe and hook until a pod annotation makes one fail', async t => {
   const cluster = new Cluster({ args: { unknownImages: 'simulate' } })
   const exec = { exec: { command: ['shopctl', 'ping'] } }
   const image = 'example.com/shop:1'
@@ -119,7 +119,7 @@ t.test('an unknown image that is simulated answers every probe and hook, until i
   t.hasStrict(cluster.pod('web')?.status?.initContainerStatuses?.[0], { restartCount: 0, ready: true, state: { running: {} } })
 })
 
-t.test('gRPC probes, redirects, and what cannot be carried out', async t => {
+t.test("failed gRPC probes, redirects and probe errors produce upstream's events", async t => {
   const { ports, loopback } = simulatedPorts()
   const cluster = new Cluster({ ports })
   const page = (status: number, location?: string) => ({
@@ -157,10 +157,10 @@ t.test('gRPC probes, redirects, and what cannot be carried out', async t => {
     t.equal(cluster.ready(name), name === 'away', name)
   }
   loopback.health.set(5000, { code: 0, status: 1, text: '' })
-  cluster.until('it serves', () => cluster.ready('grpc'))
+  cluster.until('the gRPC pod is ready', () => cluster.ready('grpc'))
 })
 
-t.test('a pod that ends: readiness goes on, liveness does not, sidecars end last, in reverse, within one grace', async t => {
+t.test('a terminating pod runs only readiness probes, and its containers and sidecars share one grace period', async t => {
   const { ports, loopback } = simulatedPorts()
   const cluster = new Cluster({ ports })
   loopback.health.set(1, { code: 0, status: 1, text: '' })
@@ -185,11 +185,14 @@ t.test('a pod that ends: readiness goes on, liveness does not, sidecars end last
   cluster.until('unready', () => !cluster.ready('web'), 3_000)
   cluster.until('gone', () => cluster.pod('web') === undefined)
   const tookMs = cluster.world.nowMs - fromMs
-  t.ok(tookMs >= 12_000 && tookMs < 13_000, `10 s together, then 2 s for each that was not signalled before: ${tookMs} ms`)
+  t.ok(
+    tookMs >= 12_000 && tookMs < 13_000,
+    `termination takes the shared 10 s plus 2 s for containers that were not signalled yet: ${tookMs} ms`
+  )
   t.notOk(cluster.events('web').some(text => text.includes('Liveness')))
 })
 
-t.test('a liveness probe with a grace of its own, and lifecycle hooks', async t => {
+t.test('a liveness probe uses its own grace period, and a failed postStart hook restarts the container', async t => {
   const { ports, loopback } = simulatedPorts()
   const cluster = new Cluster({ ports })
   loopback.pages.set(':81/', { status: 500, headers: {}, body: encoder.encode('') })
@@ -210,10 +213,10 @@ t.test('a liveness probe with a grace of its own, and lifecycle hooks', async t 
   cluster.until('the hook failed', () => cluster.events('unheard').includes('Killing: FailedPostStartHook'))
   t.ok(cluster.events('unheard').includes('FailedPostStartHook: PostStartHook failed'))
   cluster.until('restarted', () => cluster.status('unheard')?.restartCount === 1)
-  t.hasStrict(cluster.status('answered'), { ready: true, restartCount: 0 }, 'any answer will do')
+  t.hasStrict(cluster.status('answered'), { ready: true, restartCount: 0 }, 'any HTTP response counts as success for a hook')
 })
 
-t.test('whose turn it is to end', async t => {
+t.test('main containers stop first, and then sidecars in reverse order', async t => {
   const sidecar = { restartPolicy: 'Always' }
   const pod = {
     spec: {
@@ -242,7 +245,7 @@ t.test('whose turn it is to end', async t => {
   }
 })
 
-t.test('a pod that is through is not over before its sidecar is', async t => {
+t.test('a pod does not reach Succeeded until its sidecar has exited', async t => {
   const cluster = new Cluster()
   cluster.create('job', {
     restartPolicy: 'Never',
@@ -250,7 +253,7 @@ t.test('a pod that is through is not over before its sidecar is', async t => {
     containers: [{ name: 'app', image: 'busybox', command: ['sleep', '1'] }],
     terminationGracePeriodSeconds: 5
   })
-  cluster.until('through', () => cluster.status('job')?.state?.terminated !== undefined)
+  cluster.until('the main container has exited', () => cluster.status('job')?.state?.terminated !== undefined)
   t.equal(cluster.pod('job')?.status?.phase, 'Running')
   cluster.until('succeeded', () => cluster.pod('job')?.status?.phase === 'Succeeded')
   t.hasStrict(cluster.pod('job')?.status?.initContainerStatuses?.[0], {

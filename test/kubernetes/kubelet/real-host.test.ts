@@ -1,4 +1,4 @@
-// A node on worker threads: containers that really listen, a shell, a user's module, a kubelet that is killed.
+// Tests a node on real worker threads, with containers that listen on sockets, a shell, a user's module and a kubelet that gets killed.
 
 import { writeFileSync } from 'node:fs'
 import { request } from 'node:http'
@@ -13,7 +13,7 @@ import type { Container, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { ask, type Context, type Flow, open, type Ref } from '../../../lib/runtime/actor/index.js'
 import type { HandProtocol } from './roster.js'
 
-const podPrefix = `127.${200 + (process.pid % 50)}.7` // Other test files may run beside this one.
+const podPrefix = `127.${200 + (process.pid % 50)}.7` // The prefix depends on the PID, because other test files may run in parallel.
 const api = 'control-0/apiserver' as ApiRef
 const limitMs = 60_000
 const kubelet = 'worker-1/kubelet' as Ref<import('../../../actors/kubelet.js').KubeletProtocol>
@@ -93,11 +93,11 @@ class Node {
       const pod = await this.pod(name)
       if (holds(pod)) return pod
     }
-    t.fail(`never: ${name}`, { pod: await this.pod(name) })
+    t.fail(`pod ${name} did not reach the expected state in time`, { pod: await this.pod(name) })
     throw new Error('never')
   }
 
-  /** A line of a log comes a moment after what it tells of. */
+  /** Polls the log, because a line appears shortly after the event that it describes. */
   async logged(pod: string, line: RegExp): Promise<string> {
     for (const untilMs = performance.now() + limitMs; performance.now() < untilMs; await pause(10)) {
       const log = await this.log(pod)
@@ -138,11 +138,11 @@ const fetchText = (host: string, port: number, path: string): Promise<string> =>
 
 const skip = 'shell' in ports ? false : 'this host has no shell port'
 
-t.test('a node on threads', { skip }, async t => {
+t.test('a node runs pods on real worker threads', { skip }, async t => {
   const node = await Node.start(t.testdir())
   t.teardown(async () => {
     await node.runtime.stop()
-    // Ports of links to threads that were killed keep the event loop alive.
+    // The message ports of killed threads would otherwise keep the event loop alive.
     setTimeout(() => process.exit(), 200).unref()
   })
 
@@ -154,48 +154,52 @@ t.test('a node on threads', { skip }, async t => {
   const web = await node.until(t, 'web', isReady)
   const ip = web?.status?.podIP ?? ''
 
-  t.test('nginx answers on the address of its pod, a privileged port perhaps elsewhere', async t => {
+  t.test("nginx responds on its pod's address, on port 80 or on the remapped port", async t => {
     const page = await fetchText(ip, 80, '/').catch(() => fetchText(ip, 50_080, '/'))
     t.match(page, /^200 .*Welcome to nginx!/s)
     t.match(page, new RegExp(`docker.io/library/nginx:1.27.*default/web.*worker-1.*${ip}`, 's'))
     t.match(await node.logged('web', /"GET \/ HTTP/), /"GET \/ HTTP\/1.1" 200/)
   })
 
-  t.test('a host port is served by the host', async t => {
+  t.test("a hostPort is reachable on 127.0.0.1 and on the node's address", async t => {
     for (const host of ['127.0.0.1', `${podPrefix}.1`]) t.match(await fetchText(host, hostPort, '/'), /^200 .*Welcome to nginx!/s, host)
   })
 
-  t.test('a shell runs, writes and exits', async t => {
+  t.test('a shell container reports its output and exit code', async t => {
     const pod = await node.until(t, 'shell', pod => pod?.status?.phase === 'Failed')
     t.match(pod?.status?.containerStatuses?.[0]?.state, { terminated: { exitCode: 3 } })
     t.equal(await node.log('shell'), 'one\ntwo\n')
   })
 
-  t.test("a user's module serves, logs, is told to stop, and says with what it ends", async t => {
+  t.test("a user's module serves HTTP, writes logs and connects to other pods", async t => {
     const pod = await node.until(t, 'own', isReady)
     t.equal(await node.logged('own', /hello/), 'hello from own a+b red\n')
     const own = pod?.status?.podIP ?? ''
-    t.equal(await fetchText(own, 58_080, '/x'), '200 you asked for /x', 'programs of the host find it where they do not listen')
-    t.equal(await fetchText(own, 58_080, `/through?to=${own}:8080/y`), '200 you asked for /y', 'what it dials goes through the table')
+    t.equal(await fetchText(own, 58_080, '/x'), '200 you asked for /x', 'programs on the host reach the module on its remapped port')
+    t.equal(
+      await fetchText(own, 58_080, `/through?to=${own}:8080/y`),
+      '200 you asked for /y',
+      "the module's own connections are translated to the remapped port"
+    )
     t.match(await fetchText(own, 58_080, `/through?to=${ip}`), /^200 .*Welcome to nginx!/s)
     t.equal(await fetchText(own, 58_080, `/through?to=${ip}:8080`), '200 ECONNREFUSED')
-    t.match(await node.logged('web', new RegExp(`^${own} `, 'm')), `${own} - - [`, 'it comes from the address of its pod')
+    t.match(await node.logged('web', new RegExp(`^${own} `, 'm')), `${own} - - [`, "the module's connections come from its pod's address")
     const moved = async (): Promise<number> => {
       const { items } = (await node.call('GET', '/api/v1/namespaces/default/events')) as { items: { message: string }[] }
       const text = `Port 8080 of container app is left to programs of this host and is served on ${own}:58080`
       return items.filter(({ message }) => message.startsWith(text)).length
     }
     for (const untilMs = performance.now() + limitMs; (await moved()) === 0 && performance.now() < untilMs; ) await pause(10)
-    t.equal(await moved(), 1, 'an event says so')
+    t.equal(await moved(), 1, 'an event reports the remapped port')
   })
 
-  t.test('exec goes into a container that is no shell', async t => {
+  t.test('exec works in a container that does not run a shell', async t => {
     const command = { namespace: 'default', pod: 'web', container: 'app', argv: ['sh', '-c', 'echo $HOSTNAME'], timeoutMs: limitMs }
     const outcome = await node.run(() => ask(kubelet, 2 * limitMs, 'exec', command))
     t.ok(outcome.ok && new TextDecoder().decode(outcome.value.stdout) === 'web\n', JSON.stringify(outcome))
   })
 
-  t.test('the kubelet is killed, and takes its pods over', async t => {
+  t.test('a killed kubelet restarts and adopts its pods', async t => {
     const before = (await node.pod('web'))?.status?.containerStatuses
     await node.runtime.killThread(kubelet, 'killed')
     await node.create('late', { image: 'registry.k8s.io/pause:3.10' })

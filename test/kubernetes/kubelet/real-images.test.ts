@@ -1,4 +1,4 @@
-// The kubelet's side of real containers, in the simulator: pulls that take minutes, credentials, sandboxes, and the choice of a runtime.
+// Tests the kubelet's handling of real containers in the simulator: slow pulls, credentials, sandboxes and runtime selection.
 
 import t from 'tap'
 import type { KubeletArgs } from '../../../actors/kubelet.js'
@@ -16,7 +16,7 @@ const of = (image: string, more = {}) => ({ containers: [{ name: 'app', image, .
 const waitsFor = (cluster: Cluster, name: string, reason: string): void =>
   cluster.until(reason, () => cluster.status(name)?.state?.waiting?.reason === reason)
 
-t.test('a long pull tells of its progress, size and time, and the node lists the image', async t => {
+t.test('a long pull reports its progress, size and duration, and the node lists the image', async t => {
   const { cluster } = node()
   cluster.create('web', of('slow'))
   cluster.until('it is ready', () => cluster.ready('web'))
@@ -31,7 +31,7 @@ t.test('a long pull tells of its progress, size and time, and the node lists the
   })
 })
 
-t.test('a pod is deleted during its pull; a kubelet that restarts meanwhile keeps its sandbox', async t => {
+t.test('a kubelet restart during a pull keeps the sandbox, and deleting the pod cancels the pull', async t => {
   const { cluster, calls, images } = node()
   cluster.create('web', of('slow'))
   cluster.until('it pulls', () => calls.length === 2)
@@ -41,10 +41,10 @@ t.test('a pod is deleted during its pull; a kubelet that restarts meanwhile keep
   cluster.until('it is gone', () => cluster.pod('web') === undefined, 2_000)
   cluster.pass(100_000)
   t.strictSame(calls, ['run web 127.9.2.2', 'pull anonymously', 'pull anonymously', 'stop web', 'remove web'])
-  t.equal(images.size, 0, 'the pull was given up')
+  t.equal(images.size, 0, 'the pull was cancelled')
 })
 
-t.test('a container gets a ConfigMap as it is after the pull, and a warning of what is not enforced', async t => {
+t.test('a container sees ConfigMap changes made during its pull, and unenforced settings cause a warning', async t => {
   const { cluster, calls, configs } = node()
   const path = '/api/v1/namespaces/default/configmaps'
   cluster.call('POST', path, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c', namespace: 'default' }, data: { key: 'old' } })
@@ -57,7 +57,7 @@ t.test('a container gets a ConfigMap as it is after the pull, and a warning of w
   t.match(cluster.events('web').join('\n'), /^NotEnforced: appArmorProfile /m)
 })
 
-t.test('the credentials of both types of Secret are tried, if they are for that registry', async t => {
+t.test('a pull tries the matching registry credentials from both types of Secret', async t => {
   const { cluster, calls } = node()
   const secret = (name: string, type: string, content: object): void => {
     const data = { [`.${type}`]: btoa(JSON.stringify(content)) }
@@ -73,7 +73,7 @@ t.test('the credentials of both types of Secret are tried, if they are for that 
   t.match(cluster.events('web').join('\n'), /^FailedToRetrieveImagePullSecret: .*\(missing\)/m)
 })
 
-t.test('since 1.35 a private image on the node is only for pods with its credentials', async t => {
+t.test('since 1.35 a private image on the node can be used only by pods that have its credentials', async t => {
   const { cluster, calls } = node({ gates: { kubernetesVersion: '1.37' } })
   const data = { '.dockercfg': btoa(JSON.stringify({ 'hub.example.com': { username: 'me', password: 'right' } })) }
   const secret = {
@@ -133,15 +133,15 @@ t.test('when the runtime dies, a pod gets a new sandbox and its init containers 
   t.equal(cluster.status('web')?.lastState?.terminated?.exitCode, 137)
 })
 
-t.test('the cores that a container uses', async t => {
+t.test('CPU usage in cores is derived from consecutive samples', async t => {
   const last = { atMs: 1_000, cpuSeconds: 2, cpuCores: 1 }
   t.strictSame(nextSample(undefined, 2, 1_000), { ...last, cpuCores: undefined })
-  t.equal(nextSample(last, 2.01, 1_005), last, 'too short an interval')
+  t.equal(nextSample(last, 2.01, 1_005), last, 'a sample is ignored if the interval is too short')
   t.equal(nextSample(last, 3, 5_000).cpuCores, 0.25)
-  t.equal(nextSample(last, 1, 5_000).cpuCores, 0, 'a process that ended took its time with it')
+  t.equal(nextSample(last, 1, 5_000).cpuCores, 0, 'usage is zero if the CPU time drops because a process exited')
 })
 
-t.test('a pull error names a loaded image of nearly that name', async t => {
+t.test('a pull error suggests a loaded image with a similar name', async t => {
   const { cluster, images } = node()
   images.set('localhost/private:1', imageNamed('localhost/private:1'))
   for (const [name, imagePullPolicy, reason] of [

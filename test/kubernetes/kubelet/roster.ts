@@ -1,4 +1,4 @@
-// What a real host plays in this folder's tests: a node, an apiserver of a few lines, and a hand for the test.
+// The actors that the tests in this folder run on real threads: a node, a fake API server and a test driver.
 
 import { load as loadCast } from '../../../actors/roster.js'
 import type { Actor, AnyActor, Context } from '../../../lib/runtime/actor/index.js'
@@ -8,7 +8,7 @@ export interface HandProtocol {
   perform(work: (ctx: Context<HandProtocol>) => void): void
 }
 
-/** Does what the test says, in a turn. It lives in the main thread, so that functions reach it. */
+/** Runs a function of the test inside an actor turn. It lives in the main thread, so that functions can be sent to it. */
 const hand: Actor<HandProtocol, object, null> = { name: 'hand', init: () => null, on: { perform: (ctx, _state, work) => work(ctx) } }
 
 const own: Readonly<Record<string, AnyActor>> = { apiserver: fakeApi as AnyActor, hand: hand as AnyActor }

@@ -1,4 +1,4 @@
-// Kubelets with simulated containers: status only.
+// Tests kubelets with simulated containers, which have a status but run no program.
 
 import t from 'tap'
 import type { Lease, Node } from '../../../lib/kubernetes/kinds/index.js'
@@ -26,7 +26,7 @@ t.test('a node registers, renews its lease and keeps its heartbeat', async t => 
   const heartbeat = (): string | undefined => cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.conditions?.[0]?.lastHeartbeatTime
   const before = heartbeat()
   cluster.pass(100_000)
-  t.equal(heartbeat(), before, 'nothing changed, so nothing is written')
+  t.equal(heartbeat(), before, 'an unchanged node status is not written')
   cluster.pass(220_000)
   t.not(heartbeat(), before)
 })
@@ -61,7 +61,7 @@ t.test('a pod becomes Running and Ready', async t => {
   t.hasStrict(cluster.status('web'), { ready: true, started: true, restartCount: 0, image: 'docker.io/library/nginx:1.27' })
 })
 
-t.test('a container that gets another image is missed only if the new one takes long', async t => {
+t.test('a pod becomes unready during an image change only if the new container starts slowly', async t => {
   for (const [startDelayMs, isMissed] of [
     [500, false],
     [3_000, true]
@@ -80,7 +80,7 @@ t.test('a container that gets another image is missed only if the new one takes 
   }
 })
 
-t.test('deletion: graceful, then the object goes, and its address is free', async t => {
+t.test('a deleted pod is stopped gracefully and its object is then removed', async t => {
   const cluster = simulated()
   cluster.create('web', web)
   cluster.until('ready', () => cluster.ready('web'))
@@ -94,7 +94,7 @@ t.test('deletion: graceful, then the object goes, and its address is free', asyn
   )
 })
 
-t.test('jobs: scripted exits end in Succeeded or Failed, or are restarted', async t => {
+t.test('a scripted exit makes a pod succeed, fail or restart according to its restart policy', async t => {
   const cluster = simulated()
   const annotated = (seconds: number, code: number) => ({
     annotations: { 'kabuki.dev/run-seconds': String(seconds), 'kabuki.dev/exit-code': String(code) }
@@ -108,10 +108,10 @@ t.test('jobs: scripted exits end in Succeeded or Failed, or are restarted', asyn
   cluster.until('back-off', () => cluster.status('again')?.state?.waiting?.reason === 'CrashLoopBackOff')
   t.equal(cluster.status('again')?.restartCount, 1, 'the first restart is immediate')
   t.hasStrict(cluster.status('again')?.lastState, { terminated: { exitCode: 3 } })
-  cluster.until('10 s later', () => cluster.status('again')?.restartCount === 2)
+  cluster.until('the container restarts after its back-off', () => cluster.status('again')?.restartCount === 2)
 })
 
-t.test('a restarted kubelet takes over its pods, and cleans up', async t => {
+t.test('a restarted kubelet adopts its pods and keeps their addresses', async t => {
   const cluster = simulated()
   cluster.create('web', web)
   cluster.until('ready', () => cluster.ready('web'))
@@ -125,8 +125,8 @@ t.test('a restarted kubelet takes over its pods, and cleans up', async t => {
   t.not(cluster.pod('other')?.status?.podIP, before?.status?.podIP)
 })
 
-// A kubelet that starts again takes over all addresses before it gives out new ones.
-t.test('an address that a pod has is not given to another one, in whatever order a restarted kubelet finds them', async t => {
+// A restarted kubelet must reserve all existing addresses before it allocates new ones.
+t.test("a restarted kubelet never reassigns a pod's address, in whatever order it lists the pods", async t => {
   const cluster = simulated()
   cluster.create('listed-first', { ...web, nodeName: '' })
   cluster.create('web', web)
@@ -138,8 +138,8 @@ t.test('an address that a pod has is not given to another one, in whatever order
   t.not(cluster.pod('listed-first')?.status?.podIP, cluster.pod('web')?.status?.podIP)
 })
 
-// It must look at its node’s conditions after one failed renewal, whatever the grace period.
-t.test('a kubelet whose renewals failed looks at its node as soon as one succeeds', async t => {
+// The kubelet must check its node's conditions after a single missed renewal, whatever the grace period.
+t.test("a kubelet that missed lease renewals checks its node's status as soon as one succeeds", async t => {
   const cluster = simulated({ leaseRenewMs: 1_000 })
   cluster.pass(1_500)
   const status = (): string | undefined =>

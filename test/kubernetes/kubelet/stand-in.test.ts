@@ -1,4 +1,4 @@
-// Kubelets with stand-in containers: actors of a thread of their own, in the simulator.
+// Tests kubelets with stand-in containers, which are actors in a separate thread, in the simulator.
 
 import t from 'tap'
 import type { Container } from '../../../lib/kubernetes/kinds/index.js'
@@ -10,7 +10,7 @@ const one = (image: string, more: Partial<Container> = {}) => ({ containers: [{ 
 const script = (text: string, more: Partial<Container> = {}) => one('busybox', { command: ['sh', '-c', text], ...more })
 const decoder = new TextDecoder()
 
-/** Reads a log; `lines` grows as they come. */
+/** Opens a container's log. The returned `lines` grows as output arrives. */
 function read(cluster: Cluster, query: object): { lines: string; end: string } {
   const log = { lines: '', end: '' }
   const all = { namespace: 'default', pod: 'web', container: 'app', ...query }
@@ -29,7 +29,7 @@ function read(cluster: Cluster, query: object): { lines: string; end: string } {
   return log
 }
 
-t.test('nginx: Running, Ready by its probe, answers, logs, ends gracefully', async t => {
+t.test('an nginx pod becomes ready through its probe, logs requests and terminates gracefully', async t => {
   const { ports, loopback } = simulatedPorts(1023)
   const cluster = new Cluster({ ports })
   const probe = { httpGet: { port: 'http', path: '/' }, periodSeconds: 1 }
@@ -41,7 +41,7 @@ t.test('nginx: Running, Ready by its probe, answers, logs, ends gracefully', asy
     imageID: /^docker.io\/library\/nginx@sha256:[0-9a-f]{64}$/,
     containerID: /^kabuki:/
   })
-  t.strictSame([...loopback.moved], [['127.9.2.2:80', 50_080]], 'a privileged port is moved, and found')
+  t.strictSame([...loopback.moved], [['127.9.2.2:80', 50_080]], 'a privileged port is remapped')
   t.match(
     cluster.events('web').join('\n'),
     /Port 80 of container app cannot be bound on this host and is served on 127.9.2.2:50080; the cluster finds it there/
@@ -57,7 +57,7 @@ t.test('nginx: Running, Ready by its probe, answers, logs, ends gracefully', asy
   t.equal(loopback.servers.size, 0)
 })
 
-t.test('a crash loop: back-off doubles, restarts are counted, the previous log is kept', async t => {
+t.test('a crash loop doubles the back-off, counts restarts and keeps the previous log', async t => {
   const cluster = new Cluster()
   cluster.create('web', script('echo hello; sleep 1; exit 7'))
   const waiting = (): boolean => cluster.status('web')?.state?.waiting?.reason === 'CrashLoopBackOff'
@@ -78,7 +78,7 @@ t.test('a crash loop: back-off doubles, restarts are counted, the previous log i
   t.equal(previous.lines, 'hello\n')
 })
 
-t.test('a container that cannot start waits for its next try', async t => {
+t.test('a container that cannot start goes into back-off', async t => {
   const cluster = new Cluster()
   cluster.create('web', one('busybox', { command: ['nonsense'] }))
   cluster.until('back-off', () => cluster.status('web')?.state?.waiting?.reason === 'CrashLoopBackOff', 5_000)
@@ -88,7 +88,7 @@ t.test('a container that cannot start waits for its next try', async t => {
   t.notOk(cluster.events('web').some(text => text.startsWith('Started')))
 })
 
-t.test('logs: tail, limit, following line by line, no such container', async t => {
+t.test('logs support tailLines, limitBytes and follow, and an unknown container is an error', async t => {
   const cluster = new Cluster()
   cluster.create('web', script('echo one; echo two; sleep 5; echo three; sleep 5; exit 0', {}), {})
   cluster.until('running', () => cluster.status('web')?.state?.running !== undefined)
@@ -96,16 +96,16 @@ t.test('logs: tail, limit, following line by line, no such container', async t =
   const [tail, limited, follow, missing] = [{ tailLines: 1 }, { limitBytes: 5 }, { follow: true }, { container: 'other' }].map(query =>
     read(cluster, query)
   )
-  cluster.until('answers', () => tail?.end === 'end' && limited?.end === 'end' && missing?.end !== '')
+  cluster.until('the log requests have finished', () => tail?.end === 'end' && limited?.end === 'end' && missing?.end !== '')
   t.equal(tail?.lines, 'two\n')
   t.equal(limited?.lines, 'one\nt')
   t.match(missing?.end, /bad request: container "other" in pod "web" is waiting to start/)
   t.equal(follow?.lines, 'one\ntwo\n')
   cluster.until('three', () => follow?.lines === 'one\ntwo\nthree\n', 6_000)
-  cluster.until('its end', () => follow?.end === 'end')
+  cluster.until('the followed log ends', () => follow?.end === 'end')
 })
 
-t.test('deletion: preStop, then SIGTERM, then SIGKILL when the grace is over', async t => {
+t.test('deleting a pod runs preStop, sends SIGTERM, and sends SIGKILL after the grace period', async t => {
   const cluster = new Cluster()
   const lifecycle = { preStop: { sleep: { seconds: 3 } } }
   cluster.create('deaf', { ...script('trap; sleep 1000', { lifecycle }), terminationGracePeriodSeconds: 10 })
@@ -118,10 +118,10 @@ t.test('deletion: preStop, then SIGTERM, then SIGKILL when the grace is over', a
   t.ok(cluster.world.nowMs - from < 1_000)
   cluster.until('deaf is gone', () => cluster.pod('deaf') === undefined)
   const tookMs = cluster.world.nowMs - from
-  t.ok(tookMs >= 10_000 && tookMs < 11_000, `${tookMs} ms`)
+  t.ok(tookMs >= 10_000 && tookMs < 11_000, `deletion takes the grace period of 10 s: ${tookMs} ms`)
 })
 
-t.test('init containers one by one, a sidecar that stays, volumes between them', async t => {
+t.test('init containers run in order and share volumes, and a sidecar keeps running', async t => {
   const cluster = new Cluster()
   const mount = { volumeMounts: [{ name: 'shared', mountPath: '/shared' }] }
   cluster.create('web', {
@@ -140,10 +140,14 @@ t.test('init containers one by one, a sidecar that stays, volumes between them',
   const log = read(cluster, { follow: true })
   cluster.until('succeeded', () => cluster.pod('web')?.status?.phase === 'Succeeded')
   t.equal(log.lines, 'hello')
-  t.hasStrict(cluster.pod('web')?.status?.initContainerStatuses?.[1]?.state, { terminated: { exitCode: 143 } }, 'the sidecar went last')
+  t.hasStrict(
+    cluster.pod('web')?.status?.initContainerStatuses?.[1]?.state,
+    { terminated: { exitCode: 143 } },
+    'the sidecar is stopped last'
+  )
 })
 
-t.test('images: unknown, invalid, simulated', async t => {
+t.test('unknown and invalid images fail, unless unknown images are simulated', async t => {
   const cluster = new Cluster()
   cluster.create('unknown', one('example.com/own/thing:1', { imagePullPolicy: 'Always' }))
   cluster.create('broken', one('nginx:not a tag'))
@@ -157,11 +161,11 @@ t.test('images: unknown, invalid, simulated', async t => {
   lenient.until('ready', () => lenient.ready('unknown'))
   t.match(lenient.events('unknown').join('\n'), /simulated/)
   lenient.create('waiting', one('nginx', { envFrom: [{ secretRef: { name: 'made-by-it' } }] }))
-  lenient.until('it waits', () => lenient.status('waiting')?.state?.waiting?.reason === 'CreateContainerConfigError')
+  lenient.until('the pod waits for the Secret', () => lenient.status('waiting')?.state?.waiting?.reason === 'CreateContainerConfigError')
   t.match(lenient.status('waiting')?.state?.waiting?.message, /not found: if .*: kubectl create secret generic made-by-it -n default$/)
 })
 
-t.test('another image replaces the container, whatever its restart policy, and ends what held up the one before', async t => {
+t.test('changing the image restarts a container under any restart policy and resets its back-offs', async t => {
   const cluster = new Cluster()
   const give = (name: string, image: string): void => {
     const spec = { ...cluster.pod(name)?.spec, ...one(image, { command: ['sleep', '1000'] }) }
@@ -181,7 +185,7 @@ t.test('another image replaces the container, whatever its restart policy, and e
   t.hasStrict(cluster.status('once'), { restartCount: 1 })
 })
 
-t.test('environment: ConfigMaps, Secrets, fields; what is missing is named', async t => {
+t.test('a container waits for a missing ConfigMap and then gets its environment', async t => {
   const cluster = new Cluster()
   const env = [
     { name: 'COLOUR', valueFrom: { configMapKeyRef: { name: 'settings', key: 'colour' } } },
@@ -199,7 +203,7 @@ t.test('environment: ConfigMaps, Secrets, fields; what is missing is named', asy
   t.equal(log.lines, 'red\nred on $(NODE) $(NODE)\nworker-1\n')
 })
 
-t.test('probes: readiness comes and goes, a dead container is restarted, startup holds the others back', async t => {
+t.test('a startup probe delays the other probes, readiness follows its probe, and a liveness failure restarts the container', async t => {
   const cluster = new Cluster()
   const mount = { volumeMounts: [{ name: 'state', mountPath: '/state' }] }
   const exec = (path: string) => ({ exec: { command: ['cat', path] }, periodSeconds: 1, failureThreshold: 2 })
@@ -228,7 +232,7 @@ t.test('probes: readiness comes and goes, a dead container is restarted, startup
   )
 })
 
-t.test('a killed kubelet comes back to the containers it left', async t => {
+t.test('a restarted kubelet adopts the containers that kept running', async t => {
   const cluster = new Cluster()
   cluster.create('web', script('echo a; sleep 8; echo b; sleep 1000'))
   cluster.create('done', { ...script('sleep 3; exit 4'), restartPolicy: 'Never' })
@@ -240,7 +244,7 @@ t.test('a killed kubelet comes back to the containers it left', async t => {
   cluster.world.killThread(kubeletAddress)
   cluster.pass(6_000)
   t.equal(cluster.world.lives(kubeletAddress), false)
-  t.equal(cluster.pod('done')?.status?.phase, 'Running', 'nobody says otherwise yet')
+  t.equal(cluster.pod('done')?.status?.phase, 'Running', 'the status is unchanged while the kubelet is down')
   cluster.world.client.tell('root/worker-1' as never, 'release' as never, held as never)
   cluster.until('done', () => cluster.pod('done')?.status?.phase === 'Failed')
   t.hasStrict(cluster.status('done')?.state, { terminated: { exitCode: 4 } })
@@ -249,7 +253,7 @@ t.test('a killed kubelet comes back to the containers it left', async t => {
   cluster.until('the same run goes on', () => log.lines === 'a\nb\n')
 })
 
-t.test('the containers thread dies: everything runs again, counted', async t => {
+t.test("when the containers' thread dies, containers exit with code 137 and follow their restart policy", async t => {
   const cluster = new Cluster()
   cluster.create('web', script('sleep 1000'))
   cluster.create('once', { ...script('sleep 1000'), restartPolicy: 'Never' })
@@ -260,7 +264,7 @@ t.test('the containers thread dies: everything runs again, counted', async t => 
   cluster.until('failed', () => cluster.pod('once')?.status?.phase === 'Failed')
 })
 
-t.test('a machine loses power: pods come back, those deleted meanwhile do not', async t => {
+t.test('after a power loss pods restart, except those that were deleted in the meantime', async t => {
   const cluster = new Cluster()
   for (const name of ['web', 'gone']) cluster.create(name, script('sleep 1000'))
   cluster.until('ready', () => cluster.ready('web') && cluster.ready('gone'))
@@ -275,7 +279,7 @@ t.test('a machine loses power: pods come back, those deleted meanwhile do not', 
   t.equal(cluster.pod('gone'), undefined)
 })
 
-t.test('kubelet and machine away while a pod is deleted: its container is cleaned up', async t => {
+t.test('the container of a pod that was deleted while the kubelet was down is cleaned up', async t => {
   const { ports, loopback } = simulatedPorts()
   const cluster = new Cluster({ ports })
   cluster.create('web', one('nginx'))
@@ -286,7 +290,7 @@ t.test('kubelet and machine away while a pod is deleted: its container is cleane
   cluster.until('nothing listens', () => loopback.servers.size === 0)
 })
 
-t.test('activeDeadlineSeconds', async t => {
+t.test('a pod fails when it exceeds activeDeadlineSeconds', async t => {
   const cluster = new Cluster()
   cluster.create('web', { ...script('sleep 1000'), activeDeadlineSeconds: 5 })
   cluster.until('failed', () => cluster.pod('web')?.status?.phase === 'Failed', 10_000)

@@ -1,4 +1,4 @@
-// What a kubelet knows by itself: what containers use, which pods the files of its node ask for, what a request to its server needs.
+// Tests container resource usage, the permissions that requests to the kubelet need, and the node's log listing.
 
 import t from 'tap'
 import { WorkMeter } from '../../../lib/containers/stand-in/work-meter.js'
@@ -17,33 +17,37 @@ const podWith = (annotations: Record<string, string>, requests?: Record<string, 
   }) as unknown as Pod
 const none: Work = { cpuCores: 0, memoryBytes: 0 }
 
-t.test('what containers use', async t => {
+t.test('container usage comes from annotations, or from requests plus observed work', async t => {
   const cpu = (pod: Pod, container = 0, work = none): number => usageOf(pod, pod.spec.containers[container] as never, work).cpuCores
   t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m' })), 0.25)
-  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m, proxy=10m' }), 1), 0.01, 'by name')
+  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m, proxy=10m' }), 1), 0.01, 'an annotation can set usage per container')
   t.equal(usageOf(podWith({ 'kabuki.dev/memory-usage': 'app=64Mi' }), { name: 'app' } as never, none).memoryBytes, 64 << 20)
   const asked = cpu(podWith({}, { cpu: '1' }))
-  t.ok(asked >= 0.1 && asked <= 0.3, 'some of what it asks for')
-  t.equal(cpu(podWith({}, { cpu: '1' })), asked, 'always the same')
-  t.equal(cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0 }), asked + 2, 'and what it is seen to do')
-  t.equal(cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0, isWhole: true }), 2, 'or only that')
-  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': 'much' })) < 0.02, true, 'what is no amount says nothing')
+  t.ok(asked >= 0.1 && asked <= 0.3, 'the baseline is a fraction of the request')
+  t.equal(cpu(podWith({}, { cpu: '1' })), asked, 'the baseline is constant')
+  t.equal(cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0 }), asked + 2, 'observed work is added to the baseline')
+  t.equal(
+    cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0, isWhole: true }),
+    2,
+    'a complete measurement replaces the baseline'
+  )
+  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': 'much' })) < 0.02, true, 'an invalid annotation is ignored')
 
   const meter = new UsageMeter()
   const view = (name: string) => (name === 'app' ? ({ run: { id: 'r1', phase: 'running', startedAtMs: 0 } } as never) : undefined)
   const look = (atMs: number) => meter.look([{ pod: podWith({ 'kabuki.dev/cpu-usage': '500m' }), view }], new Map(), atMs)
   t.equal(look(10_000).pods[0]?.containers[0]?.cpuSeconds, 5)
-  t.equal(look(14_000).pods[0]?.containers[0]?.cpuSeconds, 7, 'it only grows')
+  t.equal(look(14_000).pods[0]?.containers[0]?.cpuSeconds, 7, 'CPU time accumulates')
 })
 
-t.test('work of late', async t => {
+t.test('the work meter reports recent CPU usage', async t => {
   const work = new WorkMeter()
   for (let ms = 0; ms < 15_000; ms += 100) work.add(50, 1e12 + ms)
   t.equal(work.cores(1e12 + 14_900), 0.5)
-  t.equal(work.cores(1e12 + 60_000), 0, 'and then none')
+  t.equal(work.cores(1e12 + 60_000), 0, 'usage drops to zero after an idle period')
 })
 
-t.test('what a request needs', async t => {
+t.test('each kubelet path requires permission on the matching node subresource', async t => {
   const rows: [path: string, one: string][] = [
     ['/metrics/cadvisor', 'metrics'],
     ['/stats/summary', 'stats'],
@@ -58,8 +62,8 @@ t.test('what a request needs', async t => {
   for (const [path, needed] of rows) t.equal(subresourcesOf(path).join(' '), needed, path)
 })
 
-t.test('the logs of a node, as files', async t => {
-  // As a PodWorker's, its `view` is a method that needs its object.
+t.test("container logs are listed as files under the node's /var/log", async t => {
+  // As in `PodWorker`, `view` is a method that depends on `this`.
   const worker = {
     pod: podWith({}),
     app: { run: { id: 'kabuki://b2', attempt: 1 }, last: { id: 'kabuki://a1', attempt: 0 } } as never,
@@ -77,6 +81,6 @@ t.test('the logs of a node, as files', async t => {
   t.strictSame(namesIn(files, ''), ['containers/', 'pods/'])
   t.strictSame(namesIn(files, 'pods/'), ['default_web_u1/'])
   t.strictSame(namesIn(files, 'pods/default_web_u1/app/'), ['0.log', '1.log'])
-  t.strictSame(namesIn(new Map(), 'pods/'), [], 'nothing runs')
+  t.strictSame(namesIn(new Map(), 'pods/'), [], 'the pods directory is empty when no pod runs')
   t.equal(namesIn(files, 'journal/'), undefined)
 })

@@ -1,4 +1,4 @@
-// What a container is given and what it leaves: files of volumes, kept up to date, /etc/hosts, its user, its last words.
+// Tests a container's volume files and their updates, its /etc/hosts, its user and its termination message.
 
 import t from 'tap'
 import { LogBuffer } from '../../../lib/containers/runtime/log-buffer.js'
@@ -19,7 +19,7 @@ const podOf = (spec: Partial<PodSpec>, metadata: Pod['metadata'] = {}): Pod => (
   spec: { restartPolicy: 'Always', containers: [{ name: 'app' }], ...spec }
 })
 
-t.test('volumes', async t => {
+t.test("each kind of volume yields its files and modes, or upstream's error", async t => {
   const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: {}, data: { a: '1', b: '2' } }
   const sources = {
     configMap: (name: string) => (name === 'c' ? settings : undefined),
@@ -67,11 +67,11 @@ t.test('volumes', async t => {
   t.strictSame(
     modes({ name: 'v', configMap: { name: 'c', items, defaultMode: 0o400 } }, 7),
     ['a 400', 'b 600'],
-    'its group is given more where it is mounted'
+    'fsGroup does not change the modes until the volume is mounted'
   )
 })
 
-t.test('the name of a pod', async t => {
+t.test("a pod's hostname follows its spec and is limited in length", async t => {
   const cases: [spec: Partial<PodSpec>, hostname: string | undefined][] = [
     [{}, 'web'],
     [{ hostname: 'db' }, 'db'],
@@ -88,7 +88,7 @@ t.test('the name of a pod', async t => {
   t.match(hostsFile(podOf(full), ['1.2.3.4'], 'web.db.shop.svc.cluster.local'), /^1\.2\.3\.4\tweb\.db\.shop\.svc\.cluster\.local\tweb$/m)
 })
 
-t.test('/etc/hosts', async t => {
+t.test("/etc/hosts lists the pod's own name and its host aliases", async t => {
   const aliases = [{ ip: '10.1.2.3', hostnames: ['db.example', 'db'] }]
   const cases: [spec: Partial<PodSpec>, head: RegExp, tail: string][] = [
     [{}, /^# Kubernetes-managed hosts file\.\n127\.0\.0\.1\tlocalhost\n/, '1.2.3.4\tweb-1\n'],
@@ -107,7 +107,7 @@ t.test('/etc/hosts', async t => {
   }
 })
 
-t.test('runAsNonRoot', async t => {
+t.test('runAsNonRoot rejects root and non-numeric users', async t => {
   const where = '(pod: "web_shop(u1)", container: app)'
   const cases: [runAsUser: number | undefined, imageUser: string | undefined, refusal: string | undefined][] = [
     [1000, '', undefined],
@@ -125,7 +125,7 @@ t.test('runAsNonRoot', async t => {
   }
 })
 
-t.test('where a subPathExpr may lead', async t => {
+t.test('a subPathExpr must expand to a relative path inside its volume', async t => {
   const env = { NAME: 'web', UP: '..', ROOT: '/tmp', EMPTY: '' }
   const cases: [string, string | undefined][] = [
     ['$(NAME)/$$(UP)', undefined],
@@ -138,10 +138,10 @@ t.test('where a subPathExpr may lead', async t => {
   }
 })
 
-t.test('last words', async t => {
+t.test('a termination message comes from its file or the end of the log, and is truncated', async t => {
   const log = new LogBuffer()
   for (let i = 0; i < 100; i++) log.append(i % 2 === 0 ? 'stdout' : 'stderr', `line ${i}\n`, 1)
-  t.equal(log.diskBytes, 100 * 41 + 690, 'as a runtime writes it to its node: each line with its time, stream and tag')
+  t.equal(log.diskBytes, 100 * 41 + 690, "the log's size on disk includes each line's time, stream and tag")
   const tail = Array.from({ length: 80 }, (_, i) => `line ${i + 20}\n`).join('')
   const long = new LogBuffer()
   long.append('stdout', `${'é'.repeat(3000)}x\n`, 1)
@@ -176,7 +176,7 @@ const configMap = (name: string, colour: string, more = {}) => ({
   ...more
 })
 
-t.test('files of running containers follow their objects; subPaths, environment and immutable ones do not', async t => {
+t.test('mounted files follow changes of their objects, except for subPaths and immutable objects', async t => {
   const cluster = new Cluster()
   for (const name of ['live', 'fixed']) {
     cluster.call('POST', `${api}/configmaps`, configMap(name, 'red', name === 'fixed' ? { immutable: true } : {}))
@@ -219,21 +219,24 @@ t.test('files of running containers follow their objects; subPaths, environment 
   cluster.call('POST', `${api}/configmaps`, configMap('late', 'green'))
   cluster.call('PATCH', `${api}/pods/web`, { metadata: { labels: { app: 'shop' } } })
   cluster.until('the new colour', () => read('/live/colour') === 'blue')
-  cluster.until('what is optional', () => read('/late/colour') === 'green')
+  cluster.until('the optional ConfigMap appears', () => read('/late/colour') === 'green')
   cluster.until('the new label', () => read('/labels/labels') === 'shop')
   t.equal(read('/fixed/colour'), 'red')
   t.equal(read('/sub/colour'), 'red')
   cluster.call('DELETE', `${api}/configmaps/live`, {})
   const event = 'FailedMount: MountVolume.SetUp failed for volume "live" : configmap "live" not found'
-  cluster.until('it is told', () => cluster.events('web').includes(event))
+  cluster.until('the mount failure is reported', () => cluster.events('web').includes(event))
   t.equal(read('/live/colour'), 'blue')
   cluster.world.killActor('worker-1/kubelet')
   cluster.call('PATCH', `${api}/configmaps/late`, { data: { colour: 'grey' } })
   cluster.call('POST', `${api}/configmaps`, configMap('live', 'pink'))
-  cluster.until('what a restarted kubelet missed', () => read('/live/colour') === 'pink' && read('/late/colour') === 'grey')
+  cluster.until(
+    'the restarted kubelet applies the changes that it missed',
+    () => read('/live/colour') === 'pink' && read('/late/colour') === 'grey'
+  )
 })
 
-t.test('a token is renewed after four fifths of its life, while its pod runs', async t => {
+t.test("a running pod's token is renewed after 80% of its lifetime", async t => {
   const cluster = new Cluster()
   const serviceAccountToken = { path: 'token', expirationSeconds: 600 }
   cluster.create('web', {
@@ -251,19 +254,19 @@ t.test('a token is renewed after four fifths of its life, while its pod runs', a
   t.equal(made(), first)
   cluster.pass(30_000)
   const second = made()
-  t.ok(second - first >= 470 && second - first <= 481, `${second - first}`)
+  t.ok(second - first >= 470 && second - first <= 481, `the token is renewed after about 480 s: ${second - first}`)
   cluster.pass(480_000)
   t.ok(made() > second)
 })
 
-t.test('a pod starts as soon as the Secret is there that it waits for, however long it has waited', async t => {
+t.test('a pod starts as soon as its missing Secret is created, however long it has waited', async t => {
   const cluster = new Cluster()
   cluster.create('web', {
     containers: [{ name: 'app', image: 'busybox', command: ['sleep', '1000'], volumeMounts: [{ name: 'key', mountPath: '/key' }] }],
     volumes: [{ name: 'key', secret: { secretName: 'key' } }]
   })
   const event = 'FailedMount: MountVolume.SetUp failed for volume "key" : secret "key" not found'
-  cluster.until('it is told', () => cluster.events('web').includes(event))
+  cluster.until('the mount failure is reported', () => cluster.events('web').includes(event))
   cluster.pass(100_000)
   t.hasStrict(cluster.status('web')?.state, { waiting: { reason: 'ContainerCreating' } })
   t.hasStrict(cluster.pod('web')?.status?.conditions?.[0], { type: 'PodReadyToStartContainers', status: 'False' })
@@ -272,7 +275,7 @@ t.test('a pod starts as soon as the Secret is there that it waits for, however l
   cluster.until('ready', () => cluster.ready('web'), 1_000)
 })
 
-t.test('a termination message, by file and by log', async t => {
+t.test("a container's status has the termination message from its file or its log", async t => {
   const cluster = new Cluster()
   const app = (name: string, text: string, more = {}): Container => ({ name, image: 'busybox', command: ['sh', '-c', text], ...more })
   const containers = [
@@ -286,14 +289,14 @@ t.test('a termination message, by file and by log', async t => {
   t.strictSame(messages, ['out of paper', 'jammed\n', undefined])
 })
 
-t.test('a container that must not be root', async t => {
+t.test('a container with runAsNonRoot does not start if its image runs as root', async t => {
   const cluster = new Cluster()
   cluster.create('web', { containers: [{ name: 'app', image: 'nginx', securityContext: { runAsNonRoot: true } }] })
-  cluster.until('refused', () => cluster.status('web')?.state?.waiting?.reason === 'CreateContainerConfigError')
+  cluster.until('the container is rejected', () => cluster.status('web')?.state?.waiting?.reason === 'CreateContainerConfigError')
   t.ok(cluster.events('web').some(text => text.startsWith('Failed: Error: container has runAsNonRoot and image will run as root')))
 })
 
-t.test('a runtime that the node does not have', async t => {
+t.test('a pod stays pending until its node has the handler of its RuntimeClass', async t => {
   const cluster = new Cluster()
   const classOf = (name: string, handler: string): unknown =>
     cluster.call('POST', '/apis/node.k8s.io/v1/runtimeclasses', {
@@ -306,7 +309,7 @@ t.test('a runtime that the node does not have', async t => {
   classOf('gvisor', 'runsc')
   const containers = [{ name: 'app', image: 'pause' }]
   for (const runtimeClassName of ['usual', 'gvisor', 'none']) cluster.create(runtimeClassName, { runtimeClassName, containers })
-  cluster.until('the usual one runs', () => cluster.ready('usual'))
+  cluster.until('the pod with the default handler runs', () => cluster.ready('usual'))
   const refusals = {
     gvisor:
       'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "runsc" is configured; ' +
@@ -315,12 +318,15 @@ t.test('a runtime that the node does not have', async t => {
   }
   for (const [name, why] of Object.entries(refusals)) {
     const event = `FailedCreatePodSandBox: Failed to create pod sandbox: ${why}`
-    cluster.until(`${name} is told why`, () => cluster.events(name).includes(event))
+    cluster.until(`${name} gets a sandbox failure event`, () => cluster.events(name).includes(event))
     t.equal(cluster.pod(name)?.status?.phase, 'Pending')
   }
   cluster.call('PATCH', '/api/v1/nodes/worker-1', { metadata: { annotations: { 'kabuki.dev/runtime-handlers': 'kata, runsc' } } })
-  cluster.until('the node has it, and the pod runs', () => cluster.ready('gvisor'))
+  cluster.until('the pod runs once the node has the handler', () => cluster.ready('gvisor'))
   const handlers = (): unknown => cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.runtimeHandlers?.map(({ name }) => name)
-  cluster.until('the node says so', () => JSON.stringify(handlers()) === JSON.stringify(['', 'runc', 'test-handler', 'kata', 'runsc']))
+  cluster.until(
+    "the node's status lists the new handlers",
+    () => JSON.stringify(handlers()) === JSON.stringify(['', 'runc', 'test-handler', 'kata', 'runsc'])
+  )
   t.strictSame(cluster.status('gvisor')?.user, { linux: { uid: 65535, gid: 65535, supplementalGroups: [65535] } })
 })

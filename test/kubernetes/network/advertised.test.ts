@@ -13,7 +13,7 @@ import {
   standInRange
 } from '../../../lib/kubernetes/network/index.js'
 
-t.test('no two owners share a /16, and no two nodes a range', async t => {
+t.test('the address ranges of members, nodes and Services never overlap', async t => {
   const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
   const owners = [
     ['10.96.0.0/16'],
@@ -27,7 +27,7 @@ t.test('no two owners share a /16, and no two nodes a range', async t => {
   t.strictSame([realNodeRange(0), simulatedPrefix(0, 0)], ['10.244.0.0/24', '10.0.1'])
 })
 
-t.test('which addresses can be advertised', async t => {
+t.test("only a routable IPv4 address outside the cluster's ranges can be advertised", async t => {
   const table: [address: string, fault: RegExp | undefined, services?: string][] = [
     ['192.168.1.5', undefined],
     ['10.0.0.5', undefined],
@@ -70,7 +70,7 @@ const nodes = [
   node('sly', '192.168.1.7; reboot', '10.244.1.0/24')
 ]
 
-t.test('each machine gets a route to the pods of every other', async t => {
+t.test('each machine gets a route to the pods of every other machine', async t => {
   const machines = routedMachines({ kabukis }, nodes)
   const [toOwn, toFar] = ['ip route replace 10.208.0.0/16 via 192.168.1.1', 'ip route replace 10.244.0.0/24 via 192.168.1.3']
   const toOther = 'ip route replace 10.209.0.0/16 via 192.168.1.2'
@@ -81,7 +81,7 @@ t.test('each machine gets a route to the pods of every other', async t => {
   })
 })
 
-t.test('what is missing', async t => {
+t.test('missing routes and unreachable ports are reported', async t => {
   const whole = { address: '192.168.1.1', kabukis, isRouted: true, failing: [], routes: ['10.244.0.0/16', '10.209.0.0/16'] }
   t.strictSame(networkGaps(whole, nodes), [])
   t.match(networkGaps({ ...whole, isRouted: false, routes: ['10.209.0.0/16'] }, nodes), [
@@ -90,10 +90,14 @@ t.test('what is missing', async t => {
   ])
   const failing = ['UDP 10.208.1.1:53 EACCES', 'TCP 10.208.1.2:22 EADDRINUSE']
   t.match(networkGaps({ ...whole, failing }, nodes), [/below 1024.*:53$/, /program.*:22$/])
-  t.match(networkGaps({ ...whole, isRouted: false }, nodes.slice(1)), [/^the local route.*DNS/], 'also without built-in nodes')
+  t.match(
+    networkGaps({ ...whole, isRouted: false }, nodes.slice(1)),
+    [/^the local route.*DNS/],
+    'a missing local route is reported even without built-in nodes'
+  )
 })
 
-t.test('routable addresses are names for loopback ones, and guests borrow one', async t => {
+t.test('routable addresses map to loopback addresses, and remote clients are assigned one', async t => {
   const table = new AddressTable(new SharedArrayBuffer(addressTableBytes))
   t.equal(table.lend('192.168.1.3'), undefined)
   const ground = { podOctet: 9, serviceOctet: 10, isAdvertised: true, member: 1, routed: { services: '10.96.0.0/16' } }
@@ -109,6 +113,6 @@ t.test('routable addresses are names for loopback ones, and guests borrow one', 
   const guests = Array.from({ length: 20_000 }, (_, index) => `200.0.${index >> 8}.${index & 255}`)
   t.ok(
     guests.every(guest => table.nameOf(table.lend(guest) ?? '') === guest),
-    'also when all are lent'
+    'remote clients still get an address after the whole range has been assigned'
   )
 })

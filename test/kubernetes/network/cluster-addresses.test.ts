@@ -15,7 +15,7 @@ import { joinHostPort, splitHostPort } from '../../../lib/runtime/std/index.js'
 const ground = { podOctet: 9, serviceOctet: 10 }
 const [four, six] = ['10.96.0.0/16', 'fd00:10:96::/112']
 
-t.test('the ranges of services say which addresses a cluster has, and which come first', async t => {
+t.test("the Service ranges determine the cluster's IP families and their order", async t => {
   const table: [given: string, node: string[], balancers: string[], apiserver: string][] = [
     ['', ['127.9.2'], ['127.9.255'], '127.0.0.1'],
     [four, ['127.9.2'], ['127.9.255'], '127.0.0.1'],
@@ -30,7 +30,7 @@ t.test('the ranges of services say which addresses a cluster has, and which come
   }
 })
 
-t.test('every range is placed, and a name of IPv6 leads to loopback', async t => {
+t.test('all cluster ranges are listed, and IPv6 ranges map to loopback ranges', async t => {
   const node = { range: '127.9.1.0/24', machine: 'worker-1' }
   const apiservers = { range: `127.${ground.podOctet}.0.0/24` }
   t.strictSame(rangePlaces(ground, '', ['worker-1'], '127.0.0.1'), [node, apiservers])
@@ -51,7 +51,7 @@ t.test('every range is placed, and a name of IPv6 leads to loopback', async t =>
   ])
 })
 
-t.test('addresses of one node', async t => {
+t.test("a pod's address determines its node's address and its address in the second family", async t => {
   for (const [address, node] of [
     ['127.9.2.77', '127.9.2.1'],
     ['fd00:10:244:2::4d', 'fd00:10:244:2::1']
@@ -64,7 +64,7 @@ t.test('addresses of one node', async t => {
   t.strictSame(withTwin('fd00:10:244:2::4d', undefined), ['fd00:10:244:2::4d'])
 })
 
-t.test('an address and a port', async t => {
+t.test('a host and a port can be joined and split again', async t => {
   for (const [host, port] of [
     ['10.0.0.1', '80'],
     ['fd00::1', '80'],
@@ -78,7 +78,7 @@ t.test('an address and a port', async t => {
   ])
 })
 
-t.test('where pods are routed, only load balancers stay on loopback', async t => {
+t.test('when pods are routed, only load balancers stay on loopback', async t => {
   const places = (routed: object, given = '') => rangePlaces({ ...ground, routed }, given, ['worker-1']).map(({ range }) => range)
   const [nets, others] = [
     ['10.244.1.0/24', '10.244.0.0/24'],
@@ -86,7 +86,11 @@ t.test('where pods are routed, only load balancers stay on loopback', async t =>
   ]
   t.strictSame(places(routedRanges), [...nets, four, ...others])
   t.strictSame(places(routedRanges, '172.20.0.0/16'), [...nets, '172.20.0.0/16', ...others])
-  t.strictSame(places({ pods: routedRanges.pods }), [...nets, '127.10.0.0/16', ...others], 'the data has Services on loopback')
+  t.strictSame(
+    places({ pods: routedRanges.pods }),
+    [...nets, '127.10.0.0/16', ...others],
+    'Services stay on loopback if only pods are routed'
+  )
   const faults: [given: string, fault: RegExp | undefined][] = [
     ['', undefined],
     ['10.96.0.0/12', undefined],

@@ -1,4 +1,4 @@
-// Router: what it does with requests by the annotations of ingress-nginx, over real sockets.
+// Tests how the router handles the annotations of ingress-nginx, over real sockets.
 
 import * as http from 'node:http'
 import t from 'tap'
@@ -8,13 +8,13 @@ import { routesOf } from '../../../lib/kubernetes/controllers/ingress/routes.js'
 import { isPassword } from '../../../lib/kubernetes/network/ingress-router/node/htpasswd.js'
 import { PortHarness } from '../../io/port-harness.js'
 
-t.test('passwords as htpasswd writes them', async t => {
-  // The examples of Apache's manual of its password formats.
+t.test('passwords are verified against htpasswd hashes', async t => {
+  // These are the examples from Apache's documentation of its password formats.
   for (const hash of ['$apr1$r31.....$HqJZimcKQFAMYayBlzkrA/', '{SHA}VBPuJHI7uixaa6LQGWx4s+5GKNE=', 'myPassword']) {
     t.ok(isPassword('myPassword', hash), hash)
     t.notOk(isPassword('mypassword', hash))
   }
-  t.notOk(isPassword('$2y$05$abc', '$2y$05$abc'), 'a hash of another kind fits nothing, itself neither')
+  t.notOk(isPassword('$2y$05$abc', '$2y$05$abc'), 'an unsupported hash matches no password, not even its own text')
 })
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 97) / 97 })
@@ -22,7 +22,7 @@ t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
 const address = `127.${claimed.podOctet}.255.1`
 
-/** Says its name and what it was asked. */
+/** Starts a backend that responds with its name and the request's Host and X-Forwarded-Prefix headers. */
 const backend = (name: string): Promise<http.Server & { readonly port: number }> =>
   new Promise(resolve => {
     const server = http.createServer(({ url, headers }, response) => {
@@ -46,7 +46,7 @@ const ingress = (host: string, service: string, say: Record<string, string>) => 
 
 const basic = (text: string) => ({ authorization: `Basic ${btoa(text)}` })
 
-// What annotations say, a request, and what is answered: the status, then headers or the text.
+// Each row has annotations, a request and the expected response, which is formatted as status, body and headers.
 const rows: [say: Record<string, string>, request: string, headers: object, answer: RegExp][] = [
   [{}, 'GET /', {}, /^200 old row0.test /],
   [{ 'permanent-redirect': 'https://new.test/x' }, 'GET /a', {}, /^301 .*"location":"https:\/\/new.test\/x"/],
@@ -89,7 +89,7 @@ const canaries: [say: Record<string, string>, headers: object, of: number, isNew
   [{ 'canary-by-cookie': 'new' }, { cookie: 'a=b; new=always' }, 2, 2]
 ]
 
-t.test('requests by the annotations of their Ingress', { skip }, async t => {
+t.test("the router handles requests according to their Ingress's annotations", { skip }, async t => {
   const [old, fresh] = [await backend('old'), await backend('new')]
   const harness = await PortHarness.start(
     'router',
@@ -146,17 +146,17 @@ t.test('requests by the annotations of their Ingress', { skip }, async t => {
     for (let i = 0; i < of; i++) if (/^200 new/.test(await ask(`canary${at}.test`, 'GET /', headers))) found++
     t.equal(found, isNew, `canary ${JSON.stringify(say)} ${JSON.stringify(headers)}`)
   }
-  t.match(await ask('other.test', 'GET /', {}), /^200 old/, 'an alias')
+  t.match(await ask('other.test', 'GET /', {}), /^200 old/, 'a server alias routes to the same backend')
   const first = await ask('sticky.test', 'GET /', {})
   const [, cookie] = /"set-cookie":\["(INGRESSCOOKIE=\w+); Path=\/; HttpOnly"/.exec(first) ?? []
   for (let i = 0; i < 3; i++) {
     const again = await ask('sticky.test', 'GET /', { cookie })
-    t.equal(again.slice(0, 7), first.slice(0, 7), 'a client comes back to where it was')
+    t.equal(again.slice(0, 7), first.slice(0, 7), 'the affinity cookie sends a client to the same backend')
     t.notMatch(again, /set-cookie/)
   }
 })
 
-t.test('annotations that the router does not do are named', t => {
+t.test('unsupported annotations are reported by name', t => {
   const given = { affinity: 'ip', 'backend-protocol': 'GRPC', 'auth-url': 'http://x', 'enable-cors': 'true', 'limit-rps': '5' }
   t.strictSame(
     unsupportedAnnotations(ingress('a', 'b', given)),

@@ -1,4 +1,4 @@
-// Router: what it passes on of a connection, byte for byte: offers of an upgrade, header fields, bodies and paths.
+// Tests exactly which bytes the router forwards: upgrade requests, headers, bodies and paths.
 
 import { once } from 'node:events'
 import * as http from 'node:http'
@@ -12,7 +12,7 @@ t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
 const address = `127.${claimed.podOctet}.255.1`
 
-/** Every request that a backend has read: its line and its body. */
+/** The request line and body of every request that a backend has received. */
 const seen: string[] = []
 let fields: readonly string[] = []
 const cookies = ['a=1; Expires=Wed, 21 Oct 2099 07:28:00 GMT', 'b=2']
@@ -66,7 +66,10 @@ const request = (line: string, more: readonly string[] = [], body = ''): string 
 const offer = (protocol: string): string[] => ['Connection: Upgrade', `Upgrade: ${protocol}`]
 const last = 'Connection: close'
 
-/** Sends each text when an answer to the one before has begun, and collects until the connection ends or `until` has come. */
+/**
+ * Sends each text once the response to the previous one has started. Collects the output until the connection closes or
+ * `until` matches.
+ */
 async function talk(texts: readonly string[], until?: RegExp): Promise<string> {
   seen.length = 0
   const socket = net.connect({ host: address, port }).on('error', () => undefined)
@@ -94,62 +97,67 @@ const rows: readonly (readonly [what: string, sent: readonly string[], statuses:
     ['GET /echo']
   ],
   [
-    'a backend declines: what is behind the offer is checked',
+    'a request that follows a declined upgrade is checked',
     [request('GET /a', offer('websocket'), request('GET /admin', [last]))],
     '200 401',
     ['GET /a']
   ],
   [
-    'offer after offer, with large answers',
+    'repeated upgrade requests with large responses are all served',
     [...Array<string>(12).fill(request('GET /large', offer('websocket'))), request('GET /b', [last])],
     Array(13).fill(200).join(' '),
     [...Array<string>(12).fill('GET /large'), 'GET /b']
   ],
   [
-    'an offer with a body',
+    'an upgrade request with a body is forwarded',
     [request('POST /a', [...offer('websocket'), 'Content-Length: 2'], 'hi'), request('GET /b', [last])],
     '200 200',
     ['POST /a hi', 'GET /b']
   ],
-  ['an offer without a password', [request('GET /admin', offer('websocket')), request('GET /b', [last])], '401 200', ['GET /b']],
   [
-    'an offer behind a request that is not answered yet',
+    'an upgrade request without a password is rejected',
+    [request('GET /admin', offer('websocket')), request('GET /b', [last])],
+    '401 200',
+    ['GET /b']
+  ],
+  [
+    'a pipelined upgrade request is checked',
     [request('GET /a') + request('GET /admin', ['Connection: Upgrade, close', 'Upgrade: echo'])],
     '200 401',
     ['GET /a']
   ],
-  ['a status that is none', [request('GET /odd', [last])], '502', ['GET /odd']],
-  ['a backend that switches unasked', [request('GET /unasked', [last])], '502', ['GET /unasked']],
+  ['an invalid backend status becomes 502', [request('GET /odd', [last])], '502', ['GET /odd']],
+  ['an unsolicited 101 becomes 502', [request('GET /unasked', [last])], '502', ['GET /unasked']],
   [
-    'a GET with chunks hides no request',
+    'a chunked GET body cannot smuggle a request',
     [request('GET /a', [last, 'Transfer-Encoding: chunked'], chunked(hidden))],
     '200',
     [`GET /a ${hidden.trim()}`]
   ],
   [
-    'nor one that calls its length a field of the connection',
+    'listing Content-Length in the Connection header cannot smuggle a request',
     [request('GET /a', [`${last}, content-length`, `Content-Length: ${hidden.length}`], hidden)],
     '200',
     [`GET /a ${hidden.trim()}`]
   ],
-  ['chunks beyond the limit', [request('POST /small', [last, 'Transfer-Encoding: chunked'], chunked('four'))], '413', []],
+  ['a chunked body over the limit is rejected', [request('POST /small', [last, 'Transfer-Encoding: chunked'], chunked('four'))], '413', []],
   ...['/a/../admin', '//admin', '/%61dmin', '/a/%2e%2e%2fadmin/', '/./admin/x'].map(
     path => [`${path} is /admin`, [request(`GET ${path}`, [last])], '401', []] as const
   ),
-  ['the endpoint of a pod does not lead to the host', [request('GET /pod', [last])], '502', []]
+  ["a pod's endpoint cannot point to the host", [request('GET /pod', [last])], '502', []]
 ]
 
-t.test('which requests reach a backend', { skip }, async t => {
+t.test("only requests that pass the router's checks reach a backend", { skip }, async t => {
   for (const [what, sent, statuses, requests] of rows)
     t.strictSame([statusesIn(await talk(sent)).join(' '), seen], [statuses, requests], what)
 })
 
-t.test('after 101 bytes go both ways, those that came early first', { skip }, async t => {
+t.test('after a 101 response bytes flow both ways, starting with those that were sent early', { skip }, async t => {
   const came = await talk([request('GET /echo', offer('echo'), 'early '), 'late'], /late$/)
   t.equal(came, `${switching}hello early late`)
 })
 
-t.test('fields stay apart, and those of a connection stay behind', { skip }, async t => {
+t.test('repeated headers stay separate, and hop-by-hop headers are not forwarded', { skip }, async t => {
   const own = ['X-Twice: a, b', 'X-Twice: c', 'X-Hop: 1', 'Keep-Alive: 5', 'Proxy-Authorization: secret']
   const came = await talk([request('GET /a', [`${last}, X-Hop, X-Real-IP`, ...own])])
   const lines = fields.flatMap((name, at) => (at % 2 === 0 ? `${name}: ${fields[at + 1]}` : []))

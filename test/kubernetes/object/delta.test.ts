@@ -1,4 +1,4 @@
-// Members, excerpts and deltas, against parsing the whole.
+// Tests JSON member indexes, excerpts and deltas by comparing them with a full parse.
 
 import fc from 'fast-check'
 import t from 'tap'
@@ -9,7 +9,7 @@ const struct = (value: fc.Arbitrary<unknown>) => fc.array(fc.tuple(name, value),
 const plain = fc.constantFrom<unknown>(null, 0, true, '', 'n', '"}],{\\', 'é'.repeat(40), [], [{ a: null }, 'b'], { a: { b: [1] } })
 const member = fc.oneof(plain, struct(plain))
 const object = fc.tuple(struct(plain), struct(member)).map(([metadata, rest]) => ({ kind: 'A', metadata, ...rest }))
-/** An object, and the same after a write. */
+/** Generates an object and its state after a write. */
 const states = fc.tuple(object, object, fc.boolean()).map(([before, change, isMerged]) => {
   const merged = Object.entries(change).map(([key, value]) => {
     const old = Object.hasOwn(before, key) ? before[key] : undefined
@@ -25,7 +25,7 @@ function light({ metadata: { managedFields: _, ...metadata }, kind, ...rest }: a
   return parsed(JSON.stringify({ kind, metadata, ...(isHead ? {} : rest) }))
 }
 
-t.test('members are found where they are, and an excerpt has all but managedFields', async t => {
+t.test('members are located correctly, and an excerpt contains everything except managedFields', async t => {
   const holds = (value: any, indent: number, isHead: boolean): void => {
     const members = membersOf(value, indent)
     for (const outer of ['a', 'ab', 'metadata', 'none']) {
@@ -40,7 +40,7 @@ t.test('members are found where they are, and an excerpt has all but managedFiel
   t.doesNotThrow(() => fc.assert(fc.property(object, fc.constantFrom(0, 1), fc.boolean(), holds), { seed: 1, numRuns: 1000 }))
 })
 
-t.test('a delta leads to the later state, with its keys in order', async t => {
+t.test('applying a delta reproduces the later state, including its key order', async t => {
   let deltas = 0
   const holds = ([before, after]: any[], indent: number, isHead: boolean): boolean => {
     const delta = deltaOf(membersOf(before), membersOf(after, indent), isHead ? [] : undefined)
@@ -49,10 +49,10 @@ t.test('a delta leads to the later state, with its keys in order', async t => {
     return JSON.stringify(withDelta(light(before, isHead), read(delta))) === JSON.stringify(light(after, isHead))
   }
   fc.assert(fc.property(states, fc.constantFrom(0, 0, 1), fc.boolean(), holds), { seed: 1, numRuns: 3000 })
-  t.ok(deltas > 500, `${deltas} of them had one`)
+  t.ok(deltas > 500, `enough cases produced a delta: ${deltas}`)
 })
 
-t.test('a delta says what it is about, and no more than what has changed', async t => {
+t.test("a delta contains only the object's identity and its changes", async t => {
   const metadata = { resourceVersion: '1', managedFields: [1], name: 'a', namespace: 'b', uid: 'c' }
   const before = { kind: 'Pod', metadata, spec: { containers: [{}] }, status: { phase: 'Pending' } }
   const { managedFields: _, ...rest } = metadata
@@ -61,7 +61,7 @@ t.test('a delta says what it is about, and no more than what has changed', async
   t.strictSame(delta, { kind: 'Pod', metadata: { resourceVersion: '2', name: 'a', namespace: 'b' }, spec: { nodeName: 'n' } })
   const old = light(before)
   const next = withDelta(old, delta)
-  t.ok(next.status === old.status && next.spec.containers === old.spec.containers, 'the rest is shared')
+  t.ok(next.status === old.status && next.spec.containers === old.spec.containers, 'unchanged values are shared with the old object')
   t.ok(Object.isFrozen(next) && Object.isFrozen(next.spec))
   const large = { ...after, status: { phase: 'x'.repeat(50_000) } }
   t.strictSame(read(deltaOf(membersOf(after), membersOf(large)) as Uint8Array).status, large.status)

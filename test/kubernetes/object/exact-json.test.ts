@@ -1,16 +1,17 @@
-// Exact JSON: whole numbers of 64 bits come out as they went in, wherever they stand; all else is as JSON.parse and JSON.stringify have it.
+// Tests that 64-bit integers survive a JSON round trip at any position, and that all other values behave as with
+// `JSON.parse` and `JSON.stringify`.
 
 import fc from 'fast-check'
 import t from 'tap'
 import { readJson, writeJson } from '../../../lib/kubernetes/object/index.js'
 
-t.test('numbers beyond 2^53', async t => {
+t.test('integers beyond 2^53 survive a JSON round trip', async t => {
   const rows: readonly (readonly [text: string, value: unknown, again?: string])[] = [
     ['9007199254740991', 9007199254740991],
     ['9007199254740993', 9007199254740993n],
     ['-9223372036854775808', -9223372036854775808n],
     ['9223372036854775807', 9223372036854775807n],
-    ['9223372036854775808', 2 ** 63, '9223372036854776000'], // Go has a float64, too.
+    ['9223372036854775808', 2 ** 63, '9223372036854776000'], // Go also falls back to float64 beyond the int64 range.
     ['1234567890.1234567890123', 1234567890.1234567, '1234567890.1234567'],
     ['{"a":"9007199254740993","b":9007199254740993}', { a: '9007199254740993', b: 9007199254740993n }],
     ['{"a":"{\\"b\\":9007199254740993,\\\\\\"}"}', { a: '{"b":9007199254740993,\\"}' }],
@@ -32,10 +33,10 @@ t.test('numbers beyond 2^53', async t => {
   t.throws(() => readJson('{"a":9007199254740993,}'))
 })
 
-/** JavaScript writes large floats as whole numbers, too. */
+/** Excludes long runs of digits, because JavaScript also writes large floats as integers. */
 const hasNone = (json: string): boolean => !/\d{16}/.test(json)
 
-t.test('what has no such number is read as ever', async t => {
+t.test('values other than large integers are parsed as by JSON.parse', async t => {
   fc.assert(
     fc.property(fc.json({ maxDepth: 5 }).filter(hasNone), fc.bigInt(2n ** 53n, 2n ** 63n - 1n), (json, large) => {
       t.strictSame(readJson(json), JSON.parse(json))

@@ -1,4 +1,4 @@
-// JsonWriter: its bytes are those of the text that `writeJson` makes.
+// Tests that `JsonWriter` produces the same bytes as `writeJson`.
 
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
@@ -17,7 +17,7 @@ function written(value: unknown): Uint8Array {
 
 const check = (value: unknown): void => assert.deepEqual(Buffer.from(written(value)), Buffer.from(writeJson({ a: value, b: 1 })))
 
-t.test('values at the edges', async t => {
+t.test('JsonWriter matches writeJson for edge-case values', async t => {
   const rows: Readonly<Record<string, unknown>> = {
     nothing: undefined,
     'nothing within': { a: undefined, b: [undefined], c: { d: undefined } },
@@ -30,14 +30,14 @@ t.test('values at the edges', async t => {
   for (const [name, value] of Object.entries(rows)) t.doesNotThrow(() => check(value), name)
 })
 
-t.test('any JSON', async () => {
+t.test('JsonWriter matches writeJson for random values', async () => {
   fc.assert(
     fc.property(fc.jsonValue({ stringUnit: 'binary' }), fc.jsonValue(), (a, b) => check([a, b])),
     { seed: 1, numRuns: 500 }
   )
 })
 
-t.test('what was taken stays as it is', async t => {
+t.test('returned bytes are not changed by later writes', async t => {
   const first = written('first')
   written('other')
   t.equal(Buffer.from(first).toString(), '{"a":"first","b":1}')

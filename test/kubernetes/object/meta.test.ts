@@ -1,4 +1,4 @@
-// Metadata: equality, updates, managed fields, conditions, owners, tables.
+// Tests equality, metadata validation, managed fields, conditions, owner references and tables.
 
 import t from 'tap'
 import {
@@ -23,7 +23,7 @@ import {
   validateMetadataUpdate
 } from '../../../lib/kubernetes/object/index.js'
 
-t.test('equality', async t => {
+t.test('semantic equality treats null and empty lists as absent, but deep equality does not', async t => {
   const table: readonly [unknown, unknown, boolean, boolean][] = [
     [{ a: 1 }, { a: 1 }, true, true],
     [{ a: 1, b: undefined }, { a: 1 }, true, true],
@@ -47,7 +47,7 @@ t.test('equality', async t => {
 const rule = { namespaced: true, nameFaults: subdomainName }
 const texts = (errors: ReturnType<typeof validateMetadata>): string[] => errors.map(field.fieldErrorText)
 
-t.test('metadata of new objects', async t => {
+t.test("the metadata of a new object is validated with upstream's messages", async t => {
   const table: readonly [ObjectMeta, RegExp[]][] = [
     [{ name: 'a', namespace: 'b' }, []],
     [{ namespace: 'b' }, [/^metadata.name: Required value: name or generateName is required$/]],
@@ -91,7 +91,7 @@ t.test('metadata of new objects', async t => {
   ])
 })
 
-t.test('metadata of updates', async t => {
+t.test('an update carries over server-owned metadata and cannot change immutable fields', async t => {
   const old: ObjectMeta = {
     name: 'a',
     namespace: 'b',
@@ -130,19 +130,23 @@ t.test('metadata of updates', async t => {
   }
 })
 
-t.test('conditions', async t => {
+t.test("a condition's transition time changes only with its status", async t => {
   const now = 1_000_000
   const first = setCondition(undefined, { type: 'Ready', status: 'False', reason: 'No' }, now)
   t.strictSame(first, [{ type: 'Ready', status: 'False', reason: 'No', lastTransitionTime: '1970-01-01T00:16:40Z' }])
-  t.equal(setCondition(first, { type: 'Ready', status: 'False', reason: 'No' }, now + 5000), first, 'nothing changes: the same list')
+  t.equal(
+    setCondition(first, { type: 'Ready', status: 'False', reason: 'No' }, now + 5000),
+    first,
+    'the same list is returned if nothing changes'
+  )
   const reworded = setCondition(first, { type: 'Ready', status: 'False', reason: 'Still' }, now + 5000) as Condition[]
-  t.equal(reworded[0]?.lastTransitionTime, '1970-01-01T00:16:40Z', 'the status is the same')
+  t.equal(reworded[0]?.lastTransitionTime, '1970-01-01T00:16:40Z', 'a new reason alone keeps the transition time')
   const turned = setCondition(first, { type: 'Ready', status: 'True' }, now + 5000) as Condition[]
   t.equal(turned[0]?.lastTransitionTime, '1970-01-01T00:16:45Z')
-  t.equal(first[0]?.status, 'False', 'the given list is left alone')
+  t.equal(first[0]?.status, 'False', 'the input list is not modified')
 })
 
-t.test('owners', async t => {
+t.test('a controller reference identifies its owner by UID', async t => {
   const owner: ApiObject = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'r', uid: '1' } }
   const owned: ApiObject = { apiVersion: 'v1', kind: 'Pod', metadata: { ownerReferences: [controllerReference(owner)] } }
   t.strictSame(controllerOf(owned), {
@@ -154,10 +158,14 @@ t.test('owners', async t => {
     blockOwnerDeletion: true
   })
   t.equal(isControlledBy(owned, owner), true)
-  t.equal(isControlledBy(owned, { ...owner, metadata: { name: 'r', uid: '2' } }), false, 'a namesake is another')
+  t.equal(
+    isControlledBy(owned, { ...owner, metadata: { name: 'r', uid: '2' } }),
+    false,
+    'an object with the same name but another UID is not the owner'
+  )
 })
 
-t.test('tables', async t => {
+t.test('table rows include nothing, the metadata or the whole object, as requested', async t => {
   const source = { columns: [nameColumn, column('N', '', 'integer')], cells: (object: ApiObject) => [object.metadata.name ?? '', 1] }
   const object: ApiObject = { apiVersion: 'v1', kind: 'X', metadata: { name: 'a' } }
   const metadata = { resourceVersion: '5' }
@@ -197,7 +205,7 @@ const schemas: Record<string, Schema> = {
 }
 const typed = { schemas: { get: (name: string): Schema | undefined => schemas[name] }, schemaName: 'X' }
 
-t.test('managed fields', async t => {
+t.test('an update gives its manager ownership of the fields that it changed', async t => {
   type X = ApiObject & { spec: Record<string, unknown>; status?: unknown }
   const object = (spec: Record<string, unknown>, labels?: Record<string, string>): X => ({
     apiVersion: 'v1',
@@ -254,16 +262,16 @@ t.test('managed fields', async t => {
       ],
       ['bob', { 'f:spec': { 'f:list': { 'k:{"name":"q"}': { '.': {}, 'f:name': {}, 'f:value': {} } }, 'f:replicas': {} } }]
     ],
-    'what bob changed is his, what he removed is nobody’s'
+    'bob owns the fields that he changed, and removed fields have no owner'
   )
   second.metadata.managedFields = after
-  t.equal(updateManagedFields(second, second, by('carol'), typed), after, 'no change, no entry')
+  t.equal(updateManagedFields(second, second, by('carol'), typed), after, 'an update without changes adds no entry')
   let current: X = second
   for (let index = 0; index < 30; index++) {
     const next: X = object({ ...current.spec, replicas: 100 + index }, { ...current.metadata.labels, [`k${index}`]: 'x' })
     next.metadata.managedFields = updateManagedFields(next, current, { ...by(`m${index}`), time: `t${100 + index}` }, typed)
     current = next
   }
-  t.equal(current.metadata.managedFields?.length, 10, 'managers are bounded')
+  t.equal(current.metadata.managedFields?.length, 10, 'the number of managers is capped')
   t.ok(current.metadata.managedFields?.some(entry => entry.manager === 'ancient-changes'))
 })

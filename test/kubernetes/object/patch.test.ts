@@ -1,4 +1,4 @@
-// Patches by tables: what comes of a document and a patch.
+// Table-driven tests of JSON merge patch, JSON patch and strategic merge patch.
 
 import fc from 'fast-check'
 import { applyPatch, type Operation } from 'rfc6902'
@@ -13,11 +13,11 @@ import {
   type Schema
 } from '../../../lib/kubernetes/object/index.js'
 
-/** The value, or the error's reason and message. */
+/** Returns the patched value, or the error's code and message. */
 const outcome = (result: PatchResult): Json => (result.ok ? result.value : `${result.error.code} ${result.error.message}`)
 const unprocessable = '422 the server rejected our request due to an error in our request'
 
-t.test('merge patch (the table of RFC 7386, appendix A)', async t => {
+t.test('a JSON merge patch gives the results in RFC 7386, appendix A', async t => {
   const table: readonly [Json, Json, Json][] = [
     [{ a: 'b' }, { a: 'c' }, { a: 'c' }],
     [{ a: 'b' }, { b: 'c' }, { a: 'b', b: 'c' }],
@@ -52,7 +52,7 @@ t.test('merge patch (the table of RFC 7386, appendix A)', async t => {
   t.match(outcome(applyMergePatch({}, deep)), /^400 /)
 })
 
-t.test('JSON patch', async t => {
+t.test("a JSON patch applies its operations like upstream's library", async t => {
   const table: readonly [Json, Json, Json][] = [
     [{ a: 1 }, [{ op: 'add', path: '/b', value: 2 }], { a: 1, b: 2 }],
     [{ a: [1, 2] }, [{ op: 'add', path: '/a/1', value: 9 }], { a: [1, 9, 2] }],
@@ -111,7 +111,7 @@ t.test('JSON patch', async t => {
   const many = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '/a', value: 1 }))
   t.match(outcome(applyJsonPatch({ a: 1 }, many)), /^413 .*maximum operations in a JSON patch is 10000, got 10001/)
   const bomb = Array.from({ length: 40 }, (_, index) => ({ op: 'copy', from: '/a', path: `/a/x${index}` }))
-  t.equal(outcome(applyJsonPatch({ a: { seed: 'x'.repeat(100) } }, bomb)), unprocessable, 'copies of copies are bounded')
+  t.equal(outcome(applyJsonPatch({ a: { seed: 'x'.repeat(100) } }, bomb)), unprocessable, 'growth through repeated copies is limited')
 })
 
 const schemas: Record<string, Schema> = {
@@ -147,7 +147,7 @@ const strategic = (target: Json, patch: Json): Json => outcome(applyStrategicMer
 const containers = (...list: Json[]): Json => ({ spec: { containers: list } })
 const c = (name: string, more: { [name: string]: Json } = {}): Json => ({ name, ...more })
 
-t.test('strategic merge patch', async t => {
+t.test('a strategic merge patch merges lists by key and obeys its directives', async t => {
   const table: readonly [string, Json, Json, Json][] = [
     [
       'maps merge, null removes',
@@ -181,7 +181,7 @@ t.test('strategic merge patch', async t => {
       containers(c('s'), c('b'), c('a'))
     ],
     ['$patch delete removes an item', containers(c('a'), c('b')), containers({ name: 'a', $patch: 'delete' }), containers(c('b'))],
-    ['$patch delete of what is not there', containers(c('a')), containers({ name: 'x', $patch: 'delete' }), containers(c('a'))],
+    ['$patch delete ignores a missing item', containers(c('a')), containers({ name: 'x', $patch: 'delete' }), containers(c('a'))],
     ['$patch replace replaces a list', containers(c('a'), c('b')), containers({ $patch: 'replace' }, c('z')), containers(c('z'))],
     [
       '$patch replace replaces a map',
@@ -263,43 +263,53 @@ t.test('strategic merge patch', async t => {
       },
       { spec: { containers: [c('a')], strategy: { type: 'x' } } }
     ],
-    ['nulls in new values go', {}, { metadata: { labels: { a: null, b: '1' } } }, { metadata: { labels: { b: '1' } } }],
-    ['other types replace', { spec: { strategy: 'x' } }, { spec: { strategy: { type: 'y' } } }, { spec: { strategy: { type: 'y' } } }],
+    ['nulls in new values are dropped', {}, { metadata: { labels: { a: null, b: '1' } } }, { metadata: { labels: { b: '1' } } }],
     [
-      'an item without key is refused',
+      'a value of another type is replaced',
+      { spec: { strategy: 'x' } },
+      { spec: { strategy: { type: 'y' } } },
+      { spec: { strategy: { type: 'y' } } }
+    ],
+    [
+      'an item without its merge key is rejected',
       containers(c('a')),
       containers({ image: 'x' }),
       '500 map: map[image:x] does not contain declared merge key: name'
     ],
     [
-      'an unknown $patch is refused',
+      'an unknown $patch is rejected',
       containers(c('a')),
       containers({ name: 'a', $patch: 'burn' }),
       '500 unknown patch type: burn in map: map[$patch:burn name:a]'
     ],
-    ['$patch says nothing of a map that is not there', {}, { metadata: { labels: { $patch: 'replace', z: '1' } } }, { metadata: {} }],
-    ['lists of lists are refused', { metadata: { finalizers: ['a'] } }, { metadata: { finalizers: [['b']] } }, unprocessable],
+    ['$patch is ignored for a missing map', {}, { metadata: { labels: { $patch: 'replace', z: '1' } } }, { metadata: {} }],
+    ['lists of lists are rejected', { metadata: { finalizers: ['a'] } }, { metadata: { finalizers: [['b']] } }, unprocessable],
     [
-      'an order that contradicts the patch',
+      'an order that contradicts the patch is rejected',
       containers(c('a')),
       { spec: { containers: [c('x'), c('y')], '$setElementOrder/containers': [c('y'), c('x')] } },
       "500 The order in patch list:\n[map[name:x] map[name:y]]\n doesn't match $setElementOrder list:\n[map[name:y] map[name:x]]\n"
     ],
     [
-      'a malformed order',
+      'a malformed order is rejected',
       containers(c('a')),
       { spec: { '$setElementOrder/containers': 'x' } },
       '500 expected a []interface {}, but received a string'
     ],
-    ['an order of nothing', containers(c('a')), { spec: { $setElementOrder: [] } }, '400 invalid patch format of setElementOrder list'],
     [
-      'deleteFromPrimitiveList where lists are replaced',
+      'an order without a list name is rejected',
+      containers(c('a')),
+      { spec: { $setElementOrder: [] } },
+      '400 invalid patch format of setElementOrder list'
+    ],
+    [
+      'deleteFromPrimitiveList also applies to lists without a merge strategy',
       containers(c('a', { args: ['1', '2'] })),
       containers(c('a', { '$deleteFromPrimitiveList/args': ['1'] })),
       containers(c('a', { args: ['2'] }))
     ],
     [
-      'a malformed deletion',
+      'a malformed deletion is rejected',
       { metadata: { finalizers: ['a'] } },
       { metadata: { '$deleteFromPrimitiveList/finalizers': 'a' } },
       '400 invalid patch format of primitive list'
@@ -312,7 +322,7 @@ t.test('strategic merge patch', async t => {
   }
 })
 
-t.test('JSON patch does what the reference implementation of RFC 6902 does, where both take it', async t => {
+t.test('JSON patch agrees with a reference implementation of RFC 6902 on patches that both accept', async t => {
   const names = fc.constantFrom('a', 'b', 'c')
   const leaf = fc.constantFrom<Json>(1, 'x', null, true)
   const plain = { noNullPrototype: true }
@@ -332,7 +342,8 @@ t.test('JSON patch does what the reference implementation of RFC 6902 does, wher
       if (!result.ok) return
       const reference = cloneJson(target)
       const [failure] = applyPatch(reference, [step as Operation])
-      if (failure !== null && failure !== undefined) return // It takes fewer: see the table.
+      // The reference implementation accepts fewer patches. The table above covers the differences.
+      if (failure !== null && failure !== undefined) return
       taken++
       t.strictSame(result.value, reference, JSON.stringify([target, step]))
     }),
@@ -341,7 +352,7 @@ t.test('JSON patch does what the reference implementation of RFC 6902 does, wher
   t.ok(taken > 50, `${taken} patches compared`)
 })
 
-t.test('patching twice is patching once, and large lists are quick', async t => {
+t.test('a strategic merge patch is idempotent and handles large lists', async t => {
   const names = fc.uniqueArray(fc.constantFrom('a', 'b', 'c', 'd', 'e'))
   fc.assert(
     fc.property(names, names, (old, added) => {

@@ -16,7 +16,7 @@ function property(model: string, name: string): Schema {
   return found
 }
 
-t.test('every served kind is there, an object with a kind and metadata', async t => {
+t.test('every served kind has a schema with apiVersion, kind and metadata', async t => {
   for (const kind of publishedKinds('1.34')) {
     const { apiVersion, kind: name, metadata } = models[kind.schemaName]?.properties ?? {}
     t.hasStrict(apiVersion, { type: 'string' }, kind.schemaName)
@@ -26,7 +26,7 @@ t.test('every served kind is there, an object with a kind and metadata', async t
   for (const name of metaModels) t.ok(models[name], name)
 })
 
-t.test('every reference leads to a model, and every list says how it merges', async t => {
+t.test('every schema reference resolves, and every list has a list type', async t => {
   const dangling: string[] = []
   const listless: string[] = []
   let references = 0
@@ -49,7 +49,7 @@ t.test('every reference leads to a model, and every list says how it merges', as
   t.strictSame(listless, [])
 })
 
-t.test('map keys are properties of the elements, required or with a default', async t => {
+t.test('every list map key is a property that is required or has a default', async t => {
   const wrong: string[] = []
   for (const [name, model] of Object.entries(models)) {
     for (const [field, { listType, listMapKeys, items }] of Object.entries(model.properties ?? {})) {
@@ -61,7 +61,7 @@ t.test('map keys are properties of the elements, required or with a default', as
       }
     }
   }
-  // Upstream requires these only in their validation, or not at all: what has no share ID is one without.
+  // Upstream requires these keys only in validation, or not at all. A device may legitimately have no share ID.
   t.strictSame(wrong, [
     `${core}.ServiceAccount.secrets by name`,
     'io.k8s.api.flowcontrol.v1.FlowSchemaStatus.conditions by type',
@@ -70,7 +70,7 @@ t.test('map keys are properties of the elements, required or with a default', as
   ])
 })
 
-t.test('facts known from upstream', async t => {
+t.test("the generated schemas match upstream's merge strategies, types and defaults", async t => {
   const mergeBy = (key: string, ...keys: string[]): Schema => ({
     type: 'array',
     patchStrategy: ['merge'],
@@ -192,13 +192,13 @@ function validate(object: unknown) {
   return validator(object)
 }
 
-t.test('a deployment as people write it passes untouched', async t => {
+t.test('a typical Deployment passes validation unchanged', async t => {
   const result = validate(deployment)
   t.equal(result.object, deployment)
   t.equal(result.failure, undefined)
 })
 
-t.test('a deployment as people get it wrong', async t => {
+t.test("common mistakes in a Deployment are reported with upstream's messages", async t => {
   const spec = (change: object) => ({ ...deployment, spec: { ...deployment.spec, ...change } })
   t.strictSame(validate(spec({ replica: 3 })).unknown, ['spec.replica'])
   t.equal(

@@ -62,7 +62,7 @@ function validate(object: unknown) {
   return validator(object)
 }
 
-t.test('what is clean comes back as the very same value', async t => {
+t.test('an object in canonical form is returned without being copied', async t => {
   const clean = {
     kind: 'Thing',
     metadata: { labels: { a: 'b' }, created: '2024-02-29T23:59:59Z', micro: '2024-02-29T23:59:59.000001Z' },
@@ -85,7 +85,7 @@ t.test('what is clean comes back as the very same value', async t => {
   t.equal(createValidators(schemas).get('x.v1.Nothing'), undefined)
 })
 
-t.test('what is not clean is pruned and brought to canonical form', async t => {
+t.test('an object is pruned and converted to canonical form', async t => {
   const cases: readonly (readonly [name: string, input: object, output: object, unknown?: readonly string[]])[] = [
     ['nulls are dropped', { kind: null, spec: { replicas: null, port: 1 } }, { spec: { port: 1 } }],
     [
@@ -105,7 +105,7 @@ t.test('what is not clean is pruned and brought to canonical form', async t => {
       ['foo', 'spec.parts[0].bar', 'spec.parts[1].baz', 'spec.foo']
     ],
     [
-      'an unknown field of several elements is named for each',
+      'a nested unknown field is reported with its full path',
       { spec: { parts: [{ parts: [{ x: 1 }] }] } },
       { spec: { parts: [{ parts: [{}] }] } },
       ['spec.parts[0].parts[0].x']
@@ -121,21 +121,21 @@ t.test('what is not clean is pruned and brought to canonical form', async t => {
       { metadata: { created: '2023-12-31T23:00:00Z', micro: '2025-01-01T00:30:00.123456Z' } }
     ],
     ['bytes with line breaks', { spec: { data: { a: 'aGVs\nbG8=\n' } } }, { spec: { data: { a: 'aGVsbG8=' } } }],
-    ['raw values keep what is unknown and null', { foo: 1, raw: { a: null } }, { raw: { a: null } }, ['foo']]
+    ['raw values keep unknown fields and nulls', { foo: 1, raw: { a: null } }, { raw: { a: null } }, ['foo']]
   ]
   for (const [name, input, output, unknown = []] of cases) {
     const result = validate(input)
     t.strictSame(result.object, output, name)
     t.strictSame(result.unknown, unknown, name)
     t.equal(result.failure, undefined, name)
-    t.equal(validate(result.object).object, result.object, `${name}: the result is clean`)
+    t.equal(validate(result.object).object, result.object, `${name}: the result is in canonical form`)
   }
 })
 
-t.test('a wrong type is told as Go tells it', async t => {
+t.test("a type mismatch is reported with Go's message", async t => {
   const field = (value: string, where: string, type: string) =>
     `json: cannot unmarshal ${value} into Go struct field ${where} of type ${type}`
-  // Last, what the converter of unstructured data says of it. Absent: the same.
+  // The last column is the message of the unstructured converter, if it differs.
   const cases: readonly (readonly [input: unknown, message: string, path: string, converted?: string])[] = [
     [{ spec: { replicas: '3' } }, field('string', 'ThingSpec.spec.replicas', 'int32'), 'spec.replicas', 'unrecognized type: int32'],
     [
@@ -209,24 +209,24 @@ t.test('a wrong type is told as Go tells it', async t => {
   }
 })
 
-t.test('the first wrong type counts, but a type that reads itself ends the decoding', async t => {
+t.test('the first type mismatch is reported, unless a type with a custom decoder fails later', async t => {
   t.hasStrict(validate({ spec: { replicas: 'a', big: 'b' } }).failure, { path: 'spec.replicas' })
   t.hasStrict(validate({ spec: { replicas: 'a', port: {}, amounts: { cpu: 'x' } } }).failure, { path: 'spec.port' })
 })
 
-t.test('names that mean something to JavaScript are names like any other', async t => {
+t.test('keys such as __proto__ and constructor are treated as ordinary names', async t => {
   const input = JSON.parse('{"foo":1,"metadata":{"labels":{"__proto__":"a","constructor":"b"}}}')
   const result = validate(input)
   t.equal(JSON.stringify(result.object), '{"metadata":{"labels":{"__proto__":"a","constructor":"b"}}}')
   t.strictSame(validate(JSON.parse('{"__proto__":1,"toString":2}')).unknown, ['__proto__', 'toString'])
 })
 
-t.test('unknown fields are counted up to a limit', async t => {
+t.test('the number of reported unknown fields is limited', async t => {
   const input = Object.fromEntries(Array.from({ length: unknownMax + 5 }, (_, i) => [`f${i}`, i]))
   t.equal(validate(input).unknown.length, unknownMax)
 })
 
-t.test('texts of errors', async t => {
+t.test("strict decoding errors have upstream's format", async t => {
   const strict = strictErrorText([unknownFieldText('spec.foo'), duplicateFieldText('spec.bar')])
   t.equal(strict, 'strict decoding error: unknown field "spec.foo", duplicate field "spec.bar"')
   t.equal(
@@ -235,7 +235,7 @@ t.test('texts of errors', async t => {
   )
 })
 
-t.test('times', async t => {
+t.test("timestamps are converted to UTC or rejected with Go's message", async t => {
   const cases: readonly (readonly [input: string, precision: Precision, expected: string])[] = [
     ['2024-05-01T10:00:00Z', 'seconds', '2024-05-01T10:00:00Z'],
     ['2024-05-01T10:00:00.999999999Z', 'seconds', '2024-05-01T10:00:00Z'],
@@ -258,7 +258,7 @@ t.test('times', async t => {
   t.match(canonicalTime('2024-05-01T10:00:00Z', 'micros'), { error: /cannot parse "Z" as ".000000"$/ })
 })
 
-t.test('times: every offset agrees with the host', async () => {
+t.test('converting any time zone offset to UTC agrees with Date', async () => {
   const moment = fc.date({ min: new Date('0100-01-02T00:00:00Z'), max: new Date('9998-12-30T00:00:00Z'), noInvalidDate: true })
   fc.assert(
     fc.property(moment, fc.integer({ min: -14 * 60, max: 14 * 60 }), (date, offset) => {
@@ -273,7 +273,7 @@ t.test('times: every offset agrees with the host', async () => {
   )
 })
 
-t.test('base64', async t => {
+t.test("base64 is canonicalized or rejected with Go's error offset", async t => {
   const cases: Record<string, object> = {
     '': { text: '' },
     'aGVsbG8=': { text: 'aGVsbG8=' },
@@ -293,7 +293,7 @@ t.test('base64', async t => {
   )
 })
 
-t.test('a text is searched for duplicates unless its names can be counted', async t => {
+t.test('the search for duplicate keys is skipped when counting rules them out', async t => {
   const rows: readonly (readonly [text: string, isSearched: boolean])[] = [
     ['{"a":"12:00","b":[{"a":1}]}', false],
     [String.raw`{"k:{\"name\":\"a\"}":{}}`, false],
@@ -309,7 +309,7 @@ t.test('a text is searched for duplicates unless its names can be counted', asyn
   for (const [text, isSearched] of rows) t.equal(mayHaveDuplicates(text, JSON.parse(text)), isSearched, text)
 })
 
-t.test('duplicate fields', async t => {
+t.test('duplicate keys are reported with their paths', async t => {
   const cases: Record<string, readonly string[]> = {
     '{}': [],
     '{"a":1,"b":{"a":1},"c":[{"a":1},{"a":2}]}': [],

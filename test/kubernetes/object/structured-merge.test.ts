@@ -1,4 +1,4 @@
-// Structured merge: what appliers make of an object together, by tables and by promises that hold of any sequence of applications.
+// Tests server-side apply with several managers, using tables and properties that must hold for any sequence of applies.
 
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
@@ -69,7 +69,7 @@ const config = (spec?: Config, labels?: Config): Config => ({
   ...(spec === undefined ? {} : { spec })
 })
 
-t.test('the order of lists', async t => {
+t.test('a merged list keeps the applied order and the positions of live-only items', async t => {
   const table: readonly [live: string, stated: string, merged: string][] = [
     ['', 'ba', 'ba'],
     ['ab', '', 'ab'],
@@ -85,7 +85,7 @@ t.test('the order of lists', async t => {
   for (const [live, stated, merged] of table) {
     const tags = (merge({ spec: { tags: [...live] } }, { spec: { tags: [...stated] } }, root, schemas) as { spec: { tags: string[] } }).spec
       .tags
-    t.equal(tags.join(''), merged, `${live} and ${stated}`)
+    t.equal(tags.join(''), merged, `applying ${stated} to ${live}`)
   }
   const ports = merge(
     {
@@ -111,7 +111,7 @@ t.test('the order of lists', async t => {
   })
 })
 
-t.test('what does not conform', async t => {
+t.test("a configuration that violates its schema is rejected with upstream's message", async t => {
   const table: readonly [Config, string | undefined][] = [
     [{ spec: { size: 1, tags: null, deep: { deep: { size: 2 } }, amount: 5 } }, undefined],
     [{ sepc: {} }, '.sepc: field not declared in schema'],
@@ -132,7 +132,7 @@ t.test('what does not conform', async t => {
   for (const [stated, fault] of table) t.equal(conformityFault(stated, typed), fault, JSON.stringify(stated))
 })
 
-t.test('the fields of a configuration', async t => {
+t.test("a configuration's field set contains its leaves, map keys and list items", async t => {
   const table: readonly [Config, FieldSet][] = [
     [{ spec: { size: 1, atoms: ['a'], choice: { a: 'x' } } }, { 'f:spec': { 'f:size': {}, 'f:atoms': {}, 'f:choice': {} } }],
     [{ metadata: { labels: { a: '1' } } }, { 'f:metadata': { 'f:labels': { 'f:a': {} } } }],
@@ -149,7 +149,7 @@ interface State {
   readonly conflicts: readonly string[]
 }
 
-/** What `manager` makes of it, forced; conflicts as `manager path`. */
+/** Performs a forced apply as `manager`. Conflicts are formatted as `manager path`. */
 function apply(live: ApiObject | undefined, manager: string, stated: Config): State {
   const applier = { manager, apiVersion: 'v1', time: 'now', reset: {} }
   const { object, entries, conflicts } = applyConfiguration(live, stated, applier, typed)
@@ -162,15 +162,15 @@ const specOf = (object: ApiObject): unknown => (object as ApiObject & { spec?: u
 const ownersOf = (object: ApiObject): unknown =>
   Object.fromEntries((object.metadata.managedFields ?? []).map(entry => [entry.manager, pathTexts(entry.fieldsV1 ?? {})]))
 
-t.test('appliers together', async t => {
+t.test('several appliers share fields, conflict on them and release them', async t => {
   const one = apply(undefined, 'one', config({ size: 1, tags: ['a', 'b'], ports: [{ port: 1, name: 'x' }] })).object
   const two = apply(one, 'two', config({ tags: ['b', 'c'], size: 1 }))
-  t.strictSame(two.conflicts, [], 'who agrees owns it, too')
+  t.strictSame(two.conflicts, [], 'applying the same value causes no conflict')
   const three = apply(two.object, 'three', config({ size: 3, ports: [{ port: 1, name: 'y' }] }))
   t.strictSame(three.conflicts.toSorted(), ['one .spec.ports[port=1,protocol="TCP"].name', 'one .spec.size', 'two .spec.size'])
   const less = apply(two.object, 'one', config()).object
-  t.strictSame(specOf(less), { size: 1, tags: ['b', 'c'] }, 'what others own stays')
-  t.strictSame(ownersOf(less), { two: ['.spec.size', '.spec.tags[="b"]', '.spec.tags[="c"]'] }, 'who owns nothing has no entry')
+  t.strictSame(specOf(less), { size: 1, tags: ['b', 'c'] }, 'fields that another manager owns are kept')
+  t.strictSame(ownersOf(less), { two: ['.spec.size', '.spec.tags[="b"]', '.spec.tags[="c"]'] }, 'a manager without fields has no entry')
   const nothing = config({ size: 1, tags: null, atoms: null })
   t.strictSame(
     apply(apply(undefined, 'one', nothing).object, 'two', nothing).conflicts,
@@ -211,7 +211,7 @@ const fields = (object: ApiObject): FieldSet => {
 const run = (sequence: readonly (readonly [string, Config])[]): ApiObject =>
   sequence.reduce<ApiObject | undefined>((live, [manager, stated]) => apply(live, manager, stated).object, undefined) as ApiObject
 
-t.test('promises', async () => {
+t.test("apply is idempotent, tracks every field's owner and commutes for disjoint fields", async () => {
   const bare = ['one', 'two', 'three'].map(name => [name, config()] as const)
   fc.assert(
     fc.property(steps, sequence => {
@@ -219,9 +219,9 @@ t.test('promises', async () => {
       const [manager, last] = sequence.at(-1) as [string, Config]
       assert.deepEqual(apply(object, manager, last), { object, conflicts: [] }, 'applying again changes nothing')
       const managed = (object.metadata.managedFields ?? []).map(entry => entry.fieldsV1 ?? {}).reduce(union, {})
-      assert.deepEqual(managed, fields(object), 'every field has an owner, and nobody owns what is not there')
+      assert.deepEqual(managed, fields(object), 'exactly the existing fields have an owner')
       const left = run([...sequence, ...bare])
-      assert.deepEqual([fields(left), left.metadata.managedFields], [{}, []], 'the last owner takes it away')
+      assert.deepEqual([fields(left), left.metadata.managedFields], [{}, []], 'a field is removed when its last owner drops it')
     }),
     parameters
   )
@@ -238,23 +238,23 @@ t.test('promises', async () => {
   fc.assert(
     fc.property(mine, yours, (a, b) => {
       const difference = compare(together(['one', a], ['two', b]), together(['two', b], ['one', a]), root, schemas)
-      assert.deepEqual(difference, { changed: {}, removed: {} }, 'who shares no field may come in any order')
+      assert.deepEqual(difference, { changed: {}, removed: {} }, 'applies of disjoint fields give the same result in any order')
     }),
     parameters
   )
 })
 
-t.test('the order of fields', async t => {
+t.test("field sets are sorted in upstream's order", async t => {
   const ports = { 'k:{"port":80}': {}, 'k:{"port":9}': { 'f:port': {}, '.': {}, 'f:name': {} }, 'f:b': {}, 'v:"x"': {}, 'f:a': {} }
   t.equal(
     JSON.stringify(ordered({ 'f:spec': ports, 'f:data': {} })),
     '{"f:data":{},"f:spec":{"f:a":{},"f:b":{},"k:{\\"port\\":9}":{".":{},"f:name":{},"f:port":{}},"k:{\\"port\\":80}":{},"v:\\"x\\"":{}}}'
   )
   const known = ordered(ports)
-  t.equal(ordered(known), known, 'what is in order stays as it is')
+  t.equal(ordered(known), known, 'a sorted set is returned without being copied')
 })
 
-t.test('entries that a client writes', async t => {
+t.test('managedFields from a client replace or clear the live entries, unless they are invalid', async t => {
   const entry = (more: object = {}): ManagedFieldsEntry =>
     ({
       manager: 'm',
@@ -266,33 +266,33 @@ t.test('entries that a client writes', async t => {
     }) as ManagedFieldsEntry
   const live = [entry({ manager: 'live' })]
   const table: readonly [name: string, stated: unknown, expected: unknown][] = [
-    ['none', undefined, live],
-    ['an empty list', [], []],
-    ['an empty entry', [{}], []],
-    ['others', [entry({ operation: 'Apply' })], [entry({ operation: 'Apply' })]],
-    ['one without a type', [entry({ fieldsType: undefined })], live],
-    ['one without a version', [entry({ apiVersion: '' })], live],
-    ['one of another operation', [entry({ operation: 'Burn' })], live],
-    ['a broken step', [entry({ fieldsV1: { 'f:spec': { size: {} } } })], live],
-    ['a broken key', [entry({ fieldsV1: { 'k:{"a"': {} } })], live],
+    ['absent entries keep the live ones', undefined, live],
+    ['an empty list clears the entries', [], []],
+    ['a single empty entry clears the entries', [{}], []],
+    ['valid entries replace the live ones', [entry({ operation: 'Apply' })], [entry({ operation: 'Apply' })]],
+    ['an entry without fieldsType is ignored', [entry({ fieldsType: undefined })], live],
+    ['an entry without apiVersion is ignored', [entry({ apiVersion: '' })], live],
+    ['an entry with an unknown operation is ignored', [entry({ operation: 'Burn' })], live],
+    ['an entry with a malformed step is ignored', [entry({ fieldsV1: { 'f:spec': { size: {} } } })], live],
+    ['an entry with a malformed key is ignored', [entry({ fieldsV1: { 'k:{"a"': {} } })], live],
     [
-      'steps in other words',
+      'steps are canonicalized and unknown ones are dropped',
       [entry({ fieldsV1: { 'k:{"b": 1, "a": 2}': { '.': {} }, 'z:1': {} } })],
       [entry({ fieldsV1: { 'k:{"a":2,"b":1}': {} } })]
     ],
-    ['one manager twice', [entry(), entry({ fieldsV1: { 'f:kind': {} } })], [entry({ fieldsV1: { 'f:kind': {} } })]]
+    ['the last entry of a manager wins', [entry(), entry({ fieldsV1: { 'f:kind': {} } })], [entry({ fieldsV1: { 'f:kind': {} } })]]
   ]
   for (const [name, stated, expected] of table) t.strictSame(statedEntries(stated as ManagedFieldsEntry[], live), expected, name)
   let deep: object = {}
   for (let level = 0; level < 200; level++) deep = { 'f:a': deep }
-  t.equal(readFieldSet(deep), undefined, 'nested without end')
+  t.equal(readFieldSet(deep), undefined, 'a field set that is nested too deeply is rejected')
   t.strictSame(
     ['kubectl', 'a b', 'ö', 'x'.repeat(129), 'a\u0007b'].map(name => validateFieldManager(name, 'p').map(fault => fault.message)),
     [[], [], [], ['Too long: may not be more than 128 bytes'], ['Invalid value: "a\\ab": invalid character U+0007 (at position 1)']]
   )
 })
 
-t.test('what a comparison finds', async () => {
+t.test('a comparison returns sorted, disjoint sets and omits skipped fields', async () => {
   const tags = fc.shuffledSubarray(['a', 'a b', 'b', 'é"'])
   const port = fc.record({ port: fc.constantFrom(9, 80, 443), name: fc.constantFrom('x', 'y'), tags }, { requiredKeys: ['port'] })
   const ports = fc.uniqueArray(port, { selector: one => one.port })
@@ -303,22 +303,22 @@ t.test('what a comparison finds', async () => {
   fc.assert(
     fc.property(state, state, (old, now) => {
       const { changed, removed } = compare(old, now, root, schemas)
-      assert.equal(ordered(changed), changed, 'is stored without being ordered again')
-      assert.equal(difference(changed, removed), changed, 'a set that loses nothing stays the same')
+      assert.equal(ordered(changed), changed, 'the changed set is already sorted')
+      assert.equal(difference(changed, removed), changed, 'a difference that removes nothing returns the same set')
       const all = union(changed, removed)
-      assert.equal(union(all, removed), all, 'and so does one that gains nothing')
+      assert.equal(union(all, removed), all, 'a union that adds nothing returns the same set')
       const rest = compare(old, now, root, schemas, skipped)
       assert.deepEqual(
         rest,
         { changed: without(changed, skipped), removed: without(removed, skipped) },
-        'to skip fields is to take them out'
+        'skipping fields equals removing them afterwards'
       )
     }),
     parameters
   )
 })
 
-t.test('items of one identity change as one', async t => {
+t.test('list items with the same key change as one atomic value', async t => {
   const state = (first: string, other: string, second: string): Config =>
     config({ ports: [first, other, second].map((name, at) => ({ port: at === 1 ? 9 : 80, name })) })
   const [repeated = '', single = ''] = [80, 9].map(port => `k:{"port":${port},"protocol":"TCP"}`)

@@ -22,7 +22,7 @@ t.test('two valid templates are equal if and only if they are equal by the schem
   const wrong: string[] = []
   const counts = { true: 0, false: 0 }
   for (const { path, schema } of fieldsOf({ ref })) {
-    if (path.includes('fileKeyRef')) continue // Its gate is never open, so nothing validates it.
+    if (path.includes('fileKeyRef')) continue // The feature gate of `fileKeyRef` is disabled here, so the field is not validated.
     const sample = sampleOf({ ref }, path)
     for (const names of ['absent empty', 'valid other']) {
       const decoded = names.split(' ').map(name => decode(withValue(sample, path, valueCalled(name, schema, valueAt(sample, path)))))

@@ -1,4 +1,4 @@
-// What people read and write: quantities, names, times, selectors, errors. Expectations are upstream's.
+// Tests the parsing and formatting of quantities, names, times, selectors and errors. The expected values come from upstream.
 
 import fc from 'fast-check'
 import t from 'tap'
@@ -42,7 +42,7 @@ import {
 } from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 
-t.test('quantities take their canonical form', async t => {
+t.test('quantities are formatted in canonical form', async t => {
   const table: readonly [string, string][] = [
     ['0', '0'],
     ['-0', '0'],
@@ -105,7 +105,7 @@ t.test('quantities take their canonical form', async t => {
   }
 })
 
-t.test('the canonical text of a quantity is a fixed point, and the quick look agrees', async () => {
+t.test('the canonical form of a quantity is a fixed point, and the fast check agrees with it', async () => {
   const suffix = fc.constantFrom('', 'n', 'u', 'm', 'k', 'M', 'G', 'T', 'Ki', 'Mi', 'Gi', 'Ti', 'e3', 'E2')
   const inputs = fc
     .tuple(fc.integer({ min: -100000, max: 100000 }), fc.constantFrom('', '.5', '.25', '.001'), suffix)
@@ -121,7 +121,7 @@ t.test('the canonical text of a quantity is a fixed point, and the quick look ag
   )
 })
 
-t.test('what is no quantity is refused in upstream words', async t => {
+t.test("an invalid quantity is rejected with upstream's message", async t => {
   const regexp = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
   const suffix = "unable to parse quantity's suffix"
   const table: readonly [string, string][] = [
@@ -149,13 +149,13 @@ t.test('what is no quantity is refused in upstream words', async t => {
   for (const [text, fault] of table) t.strictSame(parseQuantity(text), { ok: false, fault }, text)
 })
 
-t.test('quantities are exact', async t => {
+t.test('quantity arithmetic is exact', async t => {
   t.equal(formatQuantity(addQuantities(quantity('100m'), quantity('0.9'))), '1')
   t.equal(formatQuantity(addQuantities(quantity('0'), quantity('1Gi'))), '1Gi')
   t.equal(compareQuantities(quantity('1Gi'), quantity('1G')), 1)
   t.equal(compareQuantities(quantity('1000m'), quantity('1')), 0)
-  t.equal(milliValue(quantity('100u')), 1, 'rounded up')
-  t.equal(unitValue(quantity('1.1')), 2, 'rounded up')
+  t.equal(milliValue(quantity('100u')), 1, 'thousandths are rounded up')
+  t.equal(unitValue(quantity('1.1')), 2, 'whole units are rounded up')
   t.equal(formatQuantity(roundUpToMilli(quantity('1.0001'))), '1001m')
   fc.assert(
     fc.property(
@@ -170,7 +170,7 @@ t.test('quantities are exact', async t => {
   )
 })
 
-t.test('names', async t => {
+t.test("invalid names are rejected with upstream's messages", async t => {
   const label =
     "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric " +
     "character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')"
@@ -231,13 +231,13 @@ t.test('names', async t => {
   t.equal(byteLength('aé€😀'), new TextEncoder().encode('aé€😀').length)
 })
 
-t.test('generated names', async t => {
+t.test('a generated name has a five-character suffix and at most 63 characters', async t => {
   const name = generateName('web-', seededRandom(1))
   t.match(name, new RegExp(`^web-[${nameAlphabet}]{5}$`))
   t.equal(generateName('a'.repeat(100), seededRandom(1)).length, 63)
 })
 
-t.test('times agree with Date', async t => {
+t.test('timestamps are formatted and parsed as by Date', async t => {
   fc.assert(
     fc.property(fc.integer({ min: -62_135_596_800_000, max: 253_402_300_799_999 }), ms => {
       const iso = new Date(ms).toISOString()
@@ -252,7 +252,7 @@ t.test('times agree with Date', async t => {
   }
 })
 
-t.test('durations', async t => {
+t.test('durations are formatted as kubectl prints them', async t => {
   const s = 1000
   const m = 60 * s
   const h = 60 * m
@@ -283,7 +283,7 @@ t.test('durations', async t => {
   t.equal(age('1970-01-01T00:00:00Z', 5 * m), '5m')
 })
 
-t.test('label selectors parse, print and match', async t => {
+t.test('label selectors are parsed, formatted and matched', async t => {
   const yes = { app: 'web', tier: 'front', n: '5' }
   const table: readonly [string, string, boolean][] = [
     ['', '', true],
@@ -330,7 +330,7 @@ t.test('label selectors parse, print and match', async t => {
   t.equal(matchesLabels(selectorOf({ matchLabels: { toString: 'x' } }), {}), false)
 })
 
-t.test('label selectors that do not parse say why', async t => {
+t.test("an invalid label selector is rejected with upstream's message", async t => {
   const table: readonly [string, string][] = [
     ['a b', "unable to parse requirement: found 'b', expected: in, notin, =, ==, !=, gt, lt"],
     ['a=b c', "found 'c', expected: ',' or 'end of string'"],
@@ -346,7 +346,7 @@ t.test('label selectors that do not parse say why', async t => {
   for (const [text, fault] of table) t.strictSame(parseLabelSelector(text), { ok: false, fault }, text)
 })
 
-t.test('field selectors', async t => {
+t.test('field selectors match supported fields and reject others', async t => {
   const parse = (text: string) => parseFieldSelector(text, { names: ['status.phase'], namespaced: false })
   const result = parse('status.phase!=Running,metadata.name==a')
   t.ok(result.ok)
@@ -362,7 +362,7 @@ t.test('field selectors', async t => {
   t.strictSame(parse('nonsense'), { ok: false, fault: "invalid selector: 'nonsense'; can't understand 'nonsense'" })
 })
 
-t.test('errors are what clients know', async t => {
+t.test("API errors have upstream's codes, reasons and messages", async t => {
   const pods = { group: '', resource: 'pods' }
   const deployments = { group: 'apps', resource: 'deployments' }
   const table: readonly [() => ApiError, number, string, string][] = [
@@ -426,7 +426,7 @@ t.test('errors are what clients know', async t => {
 })
 type ApiError = ReturnType<typeof errors.badRequest>
 
-t.test('field errors', async t => {
+t.test('field errors are formatted and aggregated as in upstream', async t => {
   const table: readonly [ReturnType<typeof field.required>, string][] = [
     [field.required('a'), 'a: Required value'],
     [field.required('a', 'or else'), 'a: Required value: or else'],

@@ -1,9 +1,9 @@
-// Files as people save them give what a clean file gives.
+// Tests that byte order marks, line endings and document markers do not change how a YAML file is read.
 
 import t from 'tap'
 import { readDocuments, readSettings } from '../../../lib/kubernetes/yaml/index.js'
 
-t.test('settings', async t => {
+t.test('a settings file is read the same with any byte order mark, line ending or empty document', async t => {
   const clean = 'mode: 0400\nisOn: yes\n'
   const forms = [
     clean,
@@ -21,6 +21,6 @@ t.test('settings', async t => {
   t.throws(() => readSettings('a: 1\na: 2'), /line 2: key "a" already set/)
 })
 
-t.test('files that were joined each bring their byte order mark', async t => {
+t.test('each of several concatenated YAML files may have a byte order mark', async t => {
   t.strictSame(readDocuments('\ufeffa: 1\n---\n\ufeffb: 2\n\ufeff---\nc: 3\n'), [{ a: 1 }, { b: 2 }, { c: 3 }])
 })

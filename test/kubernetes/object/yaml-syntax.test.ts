@@ -1,4 +1,4 @@
-// YAML's syntax as go-yaml takes it. Every value and refusal here is what sigs.k8s.io/yaml 1.6 makes of the same text.
+// Tests that YAML is parsed like go-yaml. Every expected value and error comes from running sigs.k8s.io/yaml 1.6 on the same text.
 
 import t from 'tap'
 import { formatYaml, readDocuments, readYaml } from '../../../lib/kubernetes/yaml/index.js'
@@ -34,16 +34,20 @@ const refusals: readonly [text: string, why: string][] = [
   ['a: &b [*b]', "anchor 'b' value contains itself"]
 ]
 
-t.test('what is taken', async t => {
+t.test('valid YAML is parsed to the same values as in go-yaml', async t => {
   for (const [text, value] of values) t.strictSame(readYaml(text).value, value, JSON.stringify(text))
 })
 
-t.test('what is refused', async t => {
+t.test("invalid YAML is rejected with go-yaml's message", async t => {
   for (const [text, why] of refusals) t.throws(() => readYaml(text), new Error(`yaml: ${why}`), JSON.stringify(text))
-  t.throws(() => readDocuments('  a: "1"\nb: 2'), /line 2: did not find expected <document start>/, 'nothing of a file is left out')
+  t.throws(
+    () => readDocuments('  a: "1"\nb: 2'),
+    /line 2: did not find expected <document start>/,
+    'trailing content in a file is an error and is not ignored'
+  )
 })
 
-t.test('what is written comes back, however its lines begin', async t => {
+t.test('strings with leading white space survive a YAML round trip', async t => {
   const texts = ['\ta\nb\n', ' \n', '\n\ta\n', ' a\n b']
   t.strictSame(readYaml(formatYaml({ texts })).value, { texts })
 })

@@ -21,7 +21,7 @@ interface Objects {
   endpointslices: object[]
 }
 
-/** As much of an apiserver as an informer needs: lists, and one watch each that tells what `change` brings. */
+/** A minimal API server for informers. It serves lists, and watches that deliver the objects sent with `change`. */
 function apiserver(objects: Objects, events: string[]): AnyActor {
   const sinks = new Map<string, { push(item: Uint8Array): boolean }[]>()
   const kindOf = (path: string): keyof Objects => (path.includes('/endpointslices') ? 'endpointslices' : 'services')
@@ -72,7 +72,7 @@ const slice = (name: string, port: number, endpoints: [address: string, nodeName
   }))
 })
 
-/** Says its address and the client's to whoever connects. */
+/** Starts a server that writes its own address and the client's address to each connection. */
 const backend = (address: string, port = 0): Promise<net.Server & { readonly at: number }> =>
   new Promise((resolve, reject) => {
     const server = net.createServer(socket =>
@@ -105,7 +105,7 @@ const eventually = async (what: () => Promise<string>, expected: RegExp | string
   return last
 }
 
-t.test('services reach their pods, from the right address', { skip }, async t => {
+t.test("connections to a Service reach its pods and keep the client's address", { skip }, async t => {
   const harness = await PortHarness.start('sockets', loadSockets, {}, 'root/test')
   const one = await backend(`${P}.1.5`)
   const two = await backend(`${P}.2.5`, one.at)
@@ -116,7 +116,7 @@ t.test('services reach their pods, from the right address', { skip }, async t =>
     one.close()
     two.close()
   })
-  let nodePort = 10_300 + (process.pid % 600) // Clusters that run beside this have theirs from 30,000 on.
+  let nodePort = 10_300 + (process.pid % 600) // Clusters in parallel tests use NodePorts from 30,000 upwards.
   while (!(await canListen('127.0.0.1', nodePort)) || !(await canListen('127.0.0.1', nodePort + 1))) nodePort += 2
   const objects: Objects = {
     services: [
@@ -162,29 +162,50 @@ t.test('services reach their pods, from the right address', { skip }, async t =>
   await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /)
   const seen = new Set<string>()
   for (let i = 0; i < 60 && seen.size < 2; i++) seen.add(await said(`${S}.0.10`, 80, `${P}.1.7`))
-  t.strictSame([...seen].sort(), [`.1.5 sees ${P}.1.7`, `.2.5 sees ${P}.1.7`], 'both are chosen, and the pod sees who asks')
-  t.match(await eventually(() => said('127.0.0.1', nodePort), / sees /), /sees 127\.0\.0\.1/, 'a NodePort on 127.0.0.1')
-  t.match(await said(`${P}.2.1`, nodePort), / sees /, 'and on the address of a node')
-  t.match(await said(`${P}.2.1`, nodePort, `${P}.1.7`), / sees /, 'also for a pod of another node')
-  t.equal(await said(`${S}.0.12`, 80), 'ECONNREFUSED', 'a service without endpoints')
-  t.match(await eventually(() => said(`${S}.0.13`, 58_080), / sees /), / sees /, 'a port that programs of the host may want')
+  t.strictSame(
+    [...seen].sort(),
+    [`.1.5 sees ${P}.1.7`, `.2.5 sees ${P}.1.7`],
+    "both endpoints are used, and each sees the client's address"
+  )
+  t.match(await eventually(() => said('127.0.0.1', nodePort), / sees /), /sees 127\.0\.0\.1/, 'a NodePort is reachable on 127.0.0.1')
+  t.match(await said(`${P}.2.1`, nodePort), / sees /, "a NodePort is reachable on a node's address")
+  t.match(await said(`${P}.2.1`, nodePort, `${P}.1.7`), / sees /, 'a NodePort is reachable from a pod on another node')
+  t.equal(await said(`${S}.0.12`, 80), 'ECONNREFUSED', 'a Service without endpoints refuses connections')
+  t.match(
+    await eventually(() => said(`${S}.0.13`, 58_080), / sees /),
+    / sees /,
+    'a port that is left to host programs is served on a remapped port'
+  )
   const moved = `Port 8080 is left to programs of this host and is served on ${S}.0.13:58080; the cluster finds it there`
   t.equal(
     await eventually(async () => events.filter(text => text.startsWith('Port 8080')).join(), moved),
     moved,
-    'an event says where it is'
+    'an event reports the remapped port'
   )
 
-  t.match(await eventually(() => said(`${P}.2.1`, nodePort + 1), /sees/), /^\.2\.5/, 'traffic policy Local: at the node that has one')
-  t.equal(await said(`${P}.1.1`, nodePort + 1), 'ECONNRESET', 'not at one that has none')
-  t.equal(await said(`${P}.1.1`, nodePort + 1, `${P}.2.7`), 'ECONNRESET', 'nor for a pod of another node')
-  for (let i = 0; i < 3; i++) t.match(await said('127.0.0.1', nodePort + 1), /^\.2\.5/, '127.0.0.1 finds it')
-  t.match(await said(`${P}.1.1`, nodePort + 1, `${P}.1.7`), /^\.2\.5/, 'a pod reaches all')
+  t.match(
+    await eventually(() => said(`${P}.2.1`, nodePort + 1), /sees/),
+    /^\.2\.5/,
+    'with policy Local, a node with an endpoint serves the NodePort'
+  )
+  t.equal(await said(`${P}.1.1`, nodePort + 1), 'ECONNRESET', 'with policy Local, a node without an endpoint resets the connection')
+  t.equal(
+    await said(`${P}.1.1`, nodePort + 1, `${P}.2.7`),
+    'ECONNRESET',
+    "with policy Local, that node also resets connections from other nodes' pods"
+  )
+  for (let i = 0; i < 3; i++)
+    t.match(await said('127.0.0.1', nodePort + 1), /^\.2\.5/, 'with policy Local, 127.0.0.1 reaches the node that has an endpoint')
+  t.match(
+    await said(`${P}.1.1`, nodePort + 1, `${P}.1.7`),
+    /^\.2\.5/,
+    'with policy Local, a pod reaches remote endpoints through its own node'
+  )
 
   await eventually(() => said(`${S}.0.14`, 80, `${P}.1.7`), / sees /)
   const faithful = new Set<string>()
   for (let i = 0; i < 12; i++) faithful.add(await said(`${S}.0.14`, 80))
-  t.equal(faithful.size, 1, `session affinity, for clients from outside, too: ${[...faithful]}`)
+  t.equal(faithful.size, 1, `session affinity also applies to external clients: ${[...faithful]}`)
 
   harness.tell('control-0/apiserver', 'change', slice('web', one.at, [[`${P}.2.5`, 'worker-2']], '2'))
   const many = async (): Promise<string> => {
@@ -192,34 +213,38 @@ t.test('services reach their pods, from the right address', { skip }, async t =>
     for (let i = 0; i < 8; i++) answers.push(await said(`${S}.0.10`, 80, `${P}.1.7`))
     return answers.join()
   }
-  t.match(await eventually(many, onlySecond), onlySecond, 'an endpoint that went is not used')
+  t.match(await eventually(many, onlySecond), onlySecond, 'a removed endpoint is no longer used')
   harness.tell('control-0/apiserver', 'change', slice('empty', one.at, [[`${P}.1.5`, 'worker-1']], '2'))
-  t.match(await eventually(() => said(`${S}.0.12`, 80), / sees /), /^\.1\.5/, 'one that came is')
+  t.match(await eventually(() => said(`${S}.0.12`, 80), / sees /), /^\.1\.5/, 'a new endpoint is used')
   harness.tell('control-0/apiserver', 'change', slice('empty', one.at, [], '3'))
   t.equal(await eventually(() => said(`${S}.0.12`, 80), 'ECONNREFUSED'), 'ECONNREFUSED')
 
   harness.dispatcher.setPaused('worker-1/kube-proxy', true)
-  t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET', 'a node whose kube-proxy holds still reaches nothing')
-  t.match(await said('127.0.0.1', nodePort), / sees /, 'clients from outside go on')
+  t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET', "pods cannot reach Services while their node's kube-proxy is paused")
+  t.match(await said('127.0.0.1', nodePort), / sees /, 'external clients are not affected by one paused kube-proxy')
   harness.dispatcher.setPaused('worker-1/kube-proxy', false)
   harness.posted()
   t.match(await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /), / sees /)
   harness.dispatcher.kill('worker-1/kube-proxy', 'test')
   t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET')
-  t.match(await said(`${S}.0.10`, 80, `${P}.2.7`), / sees /, 'the other node goes on')
+  t.match(await said(`${S}.0.10`, 80, `${P}.2.7`), / sees /, 'the other node is not affected by a killed kube-proxy')
 
   startProxy(1)
   t.match(await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /), /^\.2\.5/)
   harness.setFaults({ cut: ['worker-1>worker-2', 'worker-2>worker-1'], slowMs: {} })
-  t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET', 'a pod on a machine that is cut off')
+  t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET', 'a pod on a partitioned machine is unreachable')
   harness.setFaults({ cut: [], slowMs: {} })
   harness.dispatcher.kill('root/fabric', 'test')
-  t.equal(await said(`${S}.0.10`, 80), 'ECONNREFUSED', 'no fabric, no services')
+  t.equal(await said(`${S}.0.10`, 80), 'ECONNREFUSED', 'Services refuse connections while the fabric is down')
   harness.startActor('root/fabric', fabric as unknown as AnyActor, args)
-  t.match(await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /), / sees /, 'a new fabric asks what it must hold')
+  t.match(
+    await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /),
+    / sees /,
+    'a restarted fabric reopens the listeners of Services'
+  )
 })
 
-t.test('the API of several apiservers', { skip }, async t => {
+t.test('the fabric balances API connections across several API servers', { skip }, async t => {
   const harness = await PortHarness.start('sockets', loadSockets, {}, 'root/test')
   const one = await backend(`${P}.0.10`)
   const two = await backend(`${P}.0.11`, one.at)
@@ -236,5 +261,5 @@ t.test('the API of several apiservers', { skip }, async t => {
   const seen = new Set([await said('127.0.0.1', port), await said('127.0.0.1', port)])
   t.strictSame([...seen].sort(), ['.0.10 sees 127.0.0.1', '.0.11 sees 127.0.0.1'])
   await new Promise(resolve => one.close(resolve))
-  for (let i = 0; i < 3; i++) t.match(await said('127.0.0.1', port), /^\.0\.11/, 'one that refuses is passed over')
+  for (let i = 0; i < 3; i++) t.match(await said('127.0.0.1', port), /^\.0\.11/, 'an API server that refuses connections is skipped')
 })

@@ -1,4 +1,4 @@
-// Which connections the kernel translates, and when the proxy opens a listener.
+// Tests which connections the kernel translates, and when the proxy opens a listener.
 
 import t from 'tap'
 import { ListenerGate, natRulesOf, type ProxyMode, rulesOf } from '../../../lib/kubernetes/proxy/index.js'
@@ -19,7 +19,7 @@ function rules(addresses: readonly string[], spec: object = {}, labels = {}) {
   return rulesOf(service as never, [{ metadata: { labels }, addressType: 'IPv4', ports: [{ port: 8080 }], endpoints }] as never, view)
 }
 
-t.test('the targets of a cluster IP, and of a NodePort from its own node and from others', async t => {
+t.test('the NAT targets of a cluster IP and a NodePort follow the traffic policies and the proxy mode', async t => {
   const both = `${own} ${other}`
   const rows: [string[], object, ProxyMode, string[]][] = [
     [[own, other], {}, 'userspace', [both, both, both]],
@@ -42,7 +42,7 @@ t.test('the targets of a cluster IP, and of a NodePort from its own node and fro
   }
 })
 
-t.test('a listener opens when a pod that any node knows listens, and stays open while it has endpoints', async t => {
+t.test('a listener opens once any of its pods is listening, and stays open while it has endpoints', async t => {
   let awaited = []
   const gate = new ListenerGate({ port: () => '', tell: (_to, _type, body) => (awaited = body.awaited) } as never)
   const isOpen = (...views: string[][]) => gate.merge(views.map(addresses => rules(addresses)[1].listener)).size === 1

@@ -49,7 +49,7 @@ const nodePort: Partial<Service['spec']> = { type: 'NodePort', ports: [{ port: 8
 const hint = (...names) => names.map(name => ({ name }))
 const hinted = (...hints) => [{ ...slice(two), endpoints: slice(two).endpoints.map((endpoint, at) => ({ ...endpoint, hints: hints[at] })) }]
 
-// What stands behind each listener: for clients from outside, and, if it differs, for those inside.
+// Each case lists the expected endpoints of every listener. If internal clients get different endpoints, they follow after a `|`.
 const cases: [name: string, service: Service, slices: EndpointSlice[], rules: Record<string, string>][] = [
   ['ready endpoints', service({}), [slice(two)], { 'TCP 127.9.0.10:80': '1.5 2.5' }],
   ['no slices', service({}), [], { 'TCP 127.9.0.10:80': '' }],
@@ -64,11 +64,15 @@ const cases: [name: string, service: Service, slices: EndpointSlice[], rules: Re
   ['terminating if none is ready', service({}), [slice([['127.8.2.5', 'worker-2', terminating]])], { 'TCP 127.9.0.10:80': '2.5' }],
   ...[
     ['hints for zones', [{ forZones: hint('b') }, { forZones: hint('a', 'c') }], '2.5'],
-    ['one without a hint', [{ forZones: hint('b') }, {}], '1.5 2.5'],
-    ['hints for other zones', [{ forZones: hint('b') }, { forZones: hint('c') }], '1.5 2.5'],
-    ['the node before its zone', [{ forNodes: hint('worker-1') }, { forNodes: hint('worker-2'), forZones: hint('a') }], '1.5'],
+    ['hints are ignored if an endpoint has none', [{ forZones: hint('b') }, {}], '1.5 2.5'],
+    ['hints are ignored if none is for this zone', [{ forZones: hint('b') }, { forZones: hint('c') }], '1.5 2.5'],
     [
-      'other nodes, its zone',
+      'node hints take precedence over zone hints',
+      [{ forNodes: hint('worker-1') }, { forNodes: hint('worker-2'), forZones: hint('a') }],
+      '1.5'
+    ],
+    [
+      'zone hints apply if no node hint matches',
       [
         { forNodes: hint('x'), forZones: hint('b') },
         { forNodes: hint('y'), forZones: hint('a') }
@@ -77,7 +81,12 @@ const cases: [name: string, service: Service, slices: EndpointSlice[], rules: Re
     ]
   ].map(([name, hints, found]) => [name, service({}), hinted(...hints), { 'TCP 127.9.0.10:80': found }]),
   ['internal Local', service({ internalTrafficPolicy: 'Local' }), [slice(two)], { 'TCP 127.9.0.10:80': '1.5' }],
-  ['internal Local, none here', service({ internalTrafficPolicy: 'Local' }), [slice(two.slice(1))], { 'TCP 127.9.0.10:80': '' }],
+  [
+    'internal policy Local without local endpoints',
+    service({ internalTrafficPolicy: 'Local' }),
+    [slice(two.slice(1))],
+    { 'TCP 127.9.0.10:80': '' }
+  ],
   [
     'NodePort',
     service(nodePort),
@@ -105,9 +114,9 @@ const cases: [name: string, service: Service, slices: EndpointSlice[], rules: Re
   ['SCTP', service({ ports: [{ port: 53, protocol: 'SCTP' }] }), [slice(two)], {}],
   ['headless', service({ clusterIP: 'None', clusterIPs: ['None'] }), [slice(two)], {}],
   ['ExternalName', service({ type: 'ExternalName', externalName: 'x' }), [slice(two)], {}],
-  ['of another proxy', service({}, { 'service.kubernetes.io/service-proxy-name': 'other' }), [slice(two)], {}],
+  ['a Service of another proxy has no rules', service({}, { 'service.kubernetes.io/service-proxy-name': 'other' }), [slice(two)], {}],
   [
-    'in two slices at once',
+    'an endpoint in two slices is listed once',
     service({}),
     [slice([['127.8.1.5', 'worker-1', { ready: false }]]), slice(two)],
     { 'TCP 127.9.0.10:80': '1.5 2.5' }
@@ -125,7 +134,7 @@ const cases: [name: string, service: Service, slices: EndpointSlice[], rules: Re
       'TCP 127.8.1.1:30080': '1.5 2.5'
     }
   ],
-  ['an external IP of a family that it has not', service({ externalIPs: ['fd00::b'] }), [slice(two)], { 'TCP 127.9.0.10:80': '1.5 2.5' }],
+  ['an external IP of another family is ignored', service({ externalIPs: ['fd00::b'] }), [slice(two)], { 'TCP 127.9.0.10:80': '1.5 2.5' }],
   [
     'named ports',
     service({
@@ -146,7 +155,7 @@ const cases: [name: string, service: Service, slices: EndpointSlice[], rules: Re
   ]
 ]
 
-t.test('rules', async t => {
+t.test("a Service's rules list the usable endpoints for each of its listeners", async t => {
   for (const [name, object, slices, expected] of cases) {
     const text = (endpoints: readonly { address: string }[]): string =>
       endpoints.map(({ address }) => address.slice('127.8.'.length)).join(' ')
@@ -158,15 +167,15 @@ t.test('rules', async t => {
   }
 })
 
-t.test('what a node tells load balancers', async t => {
+t.test('the health check node port reports whether the node has ready endpoints', async t => {
   const balanced: Partial<Service['spec']> = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: 30_001 }
   t.equal(healthPortOf(service(balanced)), 30_001)
   t.equal(healthPortOf(service({ ...balanced, externalTrafficPolicy: 'Cluster' })), undefined)
   const rows: [string, EndpointSlice[], string][] = [
-    ['one is here', [slice(two)], '200 OK'],
-    ['in two slices, for two ports', [slice(two), slice(two)], '200 OK'],
-    ['only elsewhere', [slice(two.slice(1))], '503 Service Unavailable'],
-    ['the one here ends', [slice([['127.8.1.5', 'worker-1', terminating]])], '503 Service Unavailable']
+    ['a local endpoint gives 200', [slice(two)], '200 OK'],
+    ['an endpoint in two slices counts once', [slice(two), slice(two)], '200 OK'],
+    ['only remote endpoints give 503', [slice(two.slice(1))], '503 Service Unavailable'],
+    ['a terminating local endpoint gives 503', [slice([['127.8.1.5', 'worker-1', terminating]])], '503 Service Unavailable']
   ]
   for (const [name, slices, status] of rows) {
     const [head = '', body = ''] = new TextDecoder().decode(healthAnswer('default/web', slices, 'worker-1').bytes).split('\r\n\r\n')
@@ -175,7 +184,7 @@ t.test('what a node tells load balancers', async t => {
   }
 })
 
-t.test('what a kube-proxy says of itself', async t => {
+t.test("kube-proxy serves its health, mode and metrics on upstream's paths", async t => {
   const isHealthy = { isEligible: true, nowMs: 0, mode: 'ipvs-rr', serviceChanges: 3, endpointChanges: 4 } as const
   const ask = (port: keyof typeof statusPorts, request: string, status: Partial<ProxyStatus> = {}): string => {
     const { bytes, hangsUp } = statusAnswer(port, pathOf(new TextEncoder().encode(request)), { ...isHealthy, ...status })
@@ -196,29 +205,32 @@ t.test('what a kube-proxy says of itself', async t => {
   for (const [port, request, answer, status] of rows) t.match(ask(port, request, status), answer, `${port}: ${request.slice(0, 20)}`)
   const node = (spec: Node['spec'], more = {}): Node => ({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n', ...more }, spec }) as Node
   t.ok(isEligible(node({ taints: [{ key: 'other', effect: 'NoSchedule' }] })))
-  t.notOk(isEligible(node({ taints: [{ key: 'ToBeDeletedByClusterAutoscaler', effect: 'NoSchedule' }] })), 'about to go')
-  t.notOk(isEligible(node({}, { deletionTimestamp: '2025-01-01T00:00:00Z' })), 'going')
+  t.notOk(
+    isEligible(node({ taints: [{ key: 'ToBeDeletedByClusterAutoscaler', effect: 'NoSchedule' }] })),
+    'a node that the autoscaler is about to delete is not eligible'
+  )
+  t.notOk(isEligible(node({}, { deletionTimestamp: '2025-01-01T00:00:00Z' })), 'a node that is being deleted is not eligible')
 })
 
-t.test('whose turn it is', async t => {
+t.test('userspace mode picks endpoints round-robin', async t => {
   const [rule] = rulesOf(service({}), [slice(two)], here)
-  if (rule === undefined) return t.fail('no rule')
+  if (rule === undefined) return t.fail('the Service should have a rule')
   const balancer = new Balancer('userspace', seededRandom(1))
   const first = (client = '127.8.1.7', at = 0) => balancer.choose(rule, client, true, at).endpoints[0]?.address
-  t.strictSame([first(), first(), first()], ['127.8.1.5', '127.8.2.5', '127.8.1.5'], 'round robin')
-  t.equal(balancer.choose(rule, '127.8.1.7', true, 0).endpoints.length, 2, 'another is there to be tried')
+  t.strictSame([first(), first(), first()], ['127.8.1.5', '127.8.2.5', '127.8.1.5'], 'endpoints are picked in turn')
+  t.equal(balancer.choose(rule, '127.8.1.7', true, 0).endpoints.length, 2, 'the other endpoint is offered as a fallback')
 })
 
-t.test('modes', async t => {
+t.test('each proxy mode distributes connections by its own algorithm', async t => {
   const [rule] = rulesOf(service({}), [slice([...two, ['127.8.3.5', 'worker-3']])], here)
-  if (rule === undefined) return t.fail('no rule')
+  if (rule === undefined) return t.fail('the Service should have a rule')
   const clients = Array.from({ length: 12 }, (_, index) => `127.8.1.${index}`)
-  // How many endpoints are tried; how many of the three a dozen clients get; how many one client does.
+  // The columns are the endpoints tried per connection, the distinct endpoints that twelve clients get, and those that one client gets.
   const rows: [mode: string, tries: number, byAll: number, byOne: number][] = [
     ['userspace', 3, 3, 3],
     ['iptables', 1, 3, 3],
     ['ipvs-rr', 1, 3, 3],
-    ['ipvs-lc', 3, 1, 1], // Who has the fewest connections is seen where they are.
+    ['ipvs-lc', 3, 1, 1], // The endpoint with the fewest connections is picked later, by the code that forwards them.
     ['ipvs-dh', 1, 1, 1],
     ['ipvs-sh', 1, 3, 1]
   ]
@@ -233,7 +245,7 @@ t.test('modes', async t => {
   }
 })
 
-t.test('who may come to a load balancer', async t => {
+t.test("loadBalancerSourceRanges restricts access to the load balancer's address", async t => {
   const spec = { ...nodePort, type: 'LoadBalancer', loadBalancerSourceRanges: ['10.0.0.0/8', '127.8.1.0/24'] }
   const object = { ...service(spec), status: { loadBalancer: { ingress: [{ ip: '127.8.255.2' }] } } }
   const rules = rulesOf(object, [slice(two)], here)
@@ -242,11 +254,11 @@ t.test('who may come to a load balancer', async t => {
     rules.filter(rule => balancer.choose(rule, client, true, 0).endpoints.length > 0).map(({ listener }) => listener.address)
   t.ok(reaches('127.8.1.5').includes('127.8.255.2'))
   const others = reaches('127.0.0.1')
-  t.notOk(others.includes('127.8.255.2'), 'whoever is in none of its ranges does not')
-  t.equal(others.length, rules.length - 1, 'other ways stay open, as upstream')
+  t.notOk(others.includes('127.8.255.2'), 'a client outside the ranges cannot reach the load balancer')
+  t.equal(others.length, rules.length - 1, "the Service's other addresses stay open, as in upstream")
 })
 
-t.test('services that have no rules, and why', async t => {
+t.test('headless, ExternalName and unallocated Services have no rules, and the reason is given', async t => {
   const rows: [spec: object, why: RegExp | undefined][] = [
     [{}, undefined],
     [{ clusterIP: 'None' }, /^is headless/],
@@ -261,7 +273,7 @@ t.test('services that have no rules, and why', async t => {
   }
 })
 
-t.test('session affinity', async t => {
+t.test('session affinity keeps a client on one endpoint until it times out', async t => {
   const sticky = { sessionAffinity: 'ClientIP', sessionAffinityConfig: { clientIP: { timeoutSeconds: 10 } } }
   const object = service({ ...sticky, ...nodePort })
   const many = slice([...two, ['127.8.2.6', 'worker-2']])
@@ -270,11 +282,11 @@ t.test('session affinity', async t => {
   const choose = (client: string, nowMs: number, at = 0) =>
     balancer.choose(rules[at] as (typeof rules)[0], client, true, nowMs).endpoints[0]?.address
   const one = choose('a', 0)
-  t.not(choose('b', 0), one, 'another client, another endpoint')
+  t.not(choose('b', 0), one, 'another client gets another endpoint')
   t.equal(choose('a', 9_000), one)
-  t.equal(choose('a', 18_000), one, 'each connection renews it')
-  t.equal(choose('a', 18_500, 1), one, 'the NodePort of the same port keeps it')
-  t.not(choose('a', 60_000), one, 'until the time is over')
+  t.equal(choose('a', 18_000), one, 'each connection renews the affinity')
+  t.equal(choose('a', 18_500, 1), one, 'the affinity also applies to the NodePort of the same port')
+  t.not(choose('a', 60_000), one, 'the affinity ends after its timeout')
   const held = choose('c', 60_000) as string
   const without = rulesOf(
     object,
@@ -287,7 +299,11 @@ t.test('session affinity', async t => {
     ],
     here
   )
-  t.not(balancer.choose(without[0] as (typeof rules)[0], 'c', true, 60_001).endpoints[0]?.address, held, 'or the endpoint is gone')
+  t.not(
+    balancer.choose(without[0] as (typeof rules)[0], 'c', true, 60_001).endpoints[0]?.address,
+    held,
+    'the affinity ends when the endpoint is removed'
+  )
   const ports = service({
     ...sticky,
     ports: [
@@ -310,16 +326,16 @@ t.test('session affinity', async t => {
   const fresh = new Balancer('userspace', seededRandom(1))
   const pick = (at: number) => fresh.choose(both[at] as (typeof both)[0], 'a', true, 0).endpoints[0]
   const [a, b] = [pick(0), pick(1)]
-  t.strictSame([pick(0), pick(1), pick(0)], [a, b, a], 'two ports of a service do not disturb each other')
+  t.strictSame([pick(0), pick(1), pick(0)], [a, b, a], 'each port of a Service has its own affinity')
 })
 
-/** Under the key it is known by. */
+/** Returns the object with its namespace, name and Service label set from `key`. */
 const named = <T extends { metadata: object }>(key: string, object: T): T => {
   const [namespace, name] = key.split('/')
   return { ...object, metadata: { ...object.metadata, namespace, name, labels: { 'kubernetes.io/service-name': name } } }
 }
 
-t.test('names of services', t => {
+t.test('cluster DNS resolves the names of Services, endpoints and pods', t => {
   const ports = [{ name: 'sql', port: 5432 }]
   const twin = (address: string) => slice([], { ports, endpoints: [{ addresses: [address], hostname: 'twin', conditions: {} }] })
   const objects = new Map<string, [Service, EndpointSlice[]]>([
@@ -403,7 +419,7 @@ t.test('names of services', t => {
     ['SRV', 'peer-0.peers.db.svc.cluster.local', 'NOERROR 8080 peer-0.peers.db.svc.cluster.local +127.8.1.7'],
     ['SRV', 'nobody.peers.db.svc.cluster.local', 'NXDOMAIN'],
     ['PTR', '5.2.8.127.in-addr.arpa', 'NOERROR 127-8-2-5.peers.db.svc.cluster.local'],
-    ['PTR', '6.1.8.127.in-addr.arpa', 'NXDOMAIN'], // It is not ready.
+    ['PTR', '6.1.8.127.in-addr.arpa', 'NXDOMAIN'], // This endpoint is not ready.
     ['PTR', '8.127.IN-ADDR.ARPA', 'NOERROR'],
     ['A', '10.0.9.127.in-addr.arpa', 'NOERROR'],
     ['A', 'cluster.local', 'NOERROR'],

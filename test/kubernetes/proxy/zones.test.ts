@@ -1,4 +1,4 @@
-// A kube-proxy learns its node's zone once a slice has hints for zones, and follows the label.
+// Tests that a kube-proxy looks up its node's zone once a slice has zone hints, and follows changes of the zone label.
 
 import t from 'tap'
 import { kubeProxy } from '../../../actors/kube-proxy.js'
@@ -7,7 +7,7 @@ import { ask } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import { fakeApiserver, History } from '../client/fake-api.js'
 
-t.test('endpoints meant for the zone of its node', async t => {
+t.test("kube-proxy uses the endpoints that are hinted for its node's zone", async t => {
   const world = new World({ seed: 5 })
   const apiservers = ['control-0/apiserver']
   world.start(apiservers[0], fakeApiserver(new History()))
@@ -41,5 +41,5 @@ t.test('endpoints meant for the zone of its node', async t => {
   t.equal(behind(), '127.8.0.5')
   call(client => client.patch(resources.nodes, { name: 'n1' }, { metadata: { labels: { 'topology.kubernetes.io/zone': 'b' } } }))
   world.run(world.nowMs + 2_000)
-  t.equal(behind(), '127.8.1.5', 'the node has moved')
+  t.equal(behind(), '127.8.1.5', "the endpoints change with the node's zone label")
 })

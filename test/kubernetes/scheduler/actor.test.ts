@@ -40,7 +40,7 @@ const messages = (store: FakeStore, reason: string): string[] =>
     .map(event => event.message)
 const seeds = [1, 2, 3]
 
-t.test('pods are bound, each once, and told of', async t => {
+t.test('the scheduler binds each pod once and records an event', async t => {
   for (const seed of seeds) {
     const { world, store, put } = stage(seed)
     for (let i = 0; i < 10; i++) put(node(`n${i}`))
@@ -53,10 +53,10 @@ t.test('pods are bound, each once, and told of', async t => {
     world.run(world.nowMs + 2000)
     t.equal(store.bindings.length, 200)
     t.equal(new Set(store.bindings.map(text => text.split(' ')[0])).size, 200)
-    t.equal(store.objects.get(podPath('foreign')).spec.nodeName, undefined, 'of another scheduler')
+    t.equal(store.objects.get(podPath('foreign')).spec.nodeName, undefined, 'a pod of another scheduler is not bound')
     const counts = new Map<string, number>()
     for (const { spec } of podsOf(store)) if (spec.nodeName) counts.set(spec.nodeName, (counts.get(spec.nodeName) ?? 0) + 1)
-    t.strictSame([...counts.values()], Array(10).fill(20), 'evenly')
+    t.strictSame([...counts.values()], Array(10).fill(20), 'pods are spread evenly')
     const scheduled = messages(store, 'Scheduled')
     t.equal(scheduled.length, 200)
     t.ok(scheduled.every(message => /^Successfully assigned default\/p\d+ to n\d$/.test(message)))
@@ -64,7 +64,7 @@ t.test('pods are bound, each once, and told of', async t => {
   }
 })
 
-t.test('a pod that nothing fits waits for a node, and is not polled for', async t => {
+t.test('an unschedulable pod is not retried until a suitable node appears', async t => {
   for (const seed of seeds) {
     const { world, store, put } = stage(seed)
     put(node('small', { allocatable: { cpu: '1' } }))
@@ -75,7 +75,7 @@ t.test('a pod that nothing fits waits for a node, and is not polled for', async 
       '0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.'
     t.hasStrict(condition(), { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message })
     world.run(world.nowMs + 60_000)
-    t.strictSame(messages(store, 'FailedScheduling'), [message], 'once')
+    t.strictSame(messages(store, 'FailedScheduling'), [message], 'the failure is reported only once')
     const beforeMs = world.nowMs
     put(node('large'))
     t.ok(world.runUntil(() => bound(store) === 1, beforeMs + 1000))
@@ -84,7 +84,7 @@ t.test('a pod that nothing fits waits for a node, and is not polled for', async 
   }
 })
 
-t.test('the condition is written when the message changes, not at every try', async t => {
+t.test('the PodScheduled condition is written only when its message changes', async t => {
   const { world, store, put, remove } = stage(9)
   put(node('x'))
   put(pod('p', { requests: { cpu: '4' }, spec: {} }))
@@ -93,7 +93,7 @@ t.test('the condition is written when the message changes, not at every try', as
   world.run(3000)
   const writes = (): number => store.changes.filter(({ path }) => path === podPath('r')).length
   const before = writes()
-  // Each deletion is worth a try, which comes to the same words.
+  // Each deletion triggers another attempt, which fails with the same message.
   for (let i = 0; i < 3; i++) {
     put(pod(`gone${i}`, { spec: { nodeName: 'x' }, requests: { cpu: '0' } }))
     world.run(world.nowMs + 5000)
@@ -104,7 +104,7 @@ t.test('the condition is written when the message changes, not at every try', as
   t.equal(eventsOf(store).find(event => event.reason === 'FailedScheduling' && event.involvedObject.name === 'r')?.count, 4)
 })
 
-t.test('a scheduler dies and another takes over: nothing is bound twice, nothing is forgotten', async t => {
+t.test('after the leader dies, another scheduler binds every remaining pod exactly once', async t => {
   for (const seed of seeds) {
     const { world, store, put } = stage(seed, [first, second])
     for (let i = 0; i < 10; i++) put(node(`n${i}`, { allocatable: { cpu: '10' } }))
@@ -115,7 +115,7 @@ t.test('a scheduler dies and another takes over: nothing is bound twice, nothing
     world.killActor(leader)
     const before = bound(store)
     world.run(world.nowMs + 5000)
-    t.ok(bound(store) < 300 && bound(store) - before <= 64, 'only what was on its way is bound before the lease has run out')
+    t.ok(bound(store) < 300 && bound(store) - before <= 64, 'only in-flight bindings complete before the lease expires')
     t.ok(
       world.runUntil(() => bound(store) === 300, world.nowMs + 40_000),
       `seed ${seed}: ${bound(store)} bound`
@@ -126,12 +126,12 @@ t.test('a scheduler dies and another takes over: nothing is bound twice, nothing
     for (const { spec } of podsOf(store)) counts.set(spec.nodeName, (counts.get(spec.nodeName) ?? 0) + 1)
     t.ok(
       [...counts.values()].every(count => count <= 33),
-      'no node holds more than it has'
+      'no node is overcommitted'
     )
   }
 })
 
-t.test('two schedulers: the one that does not lead binds nothing', async t => {
+t.test('a scheduler that is not the leader binds no pods', async t => {
   const { world, store, put } = stage(21, [first, second])
   world.runUntil(() => holder(store) !== '', 5000)
   const other = holder(store) === first ? second : first
@@ -145,7 +145,7 @@ t.test('two schedulers: the one that does not lead binds nothing', async t => {
   t.ok(world.runUntil(() => bound(store) === 1, world.nowMs + 30_000))
 })
 
-t.test('bindings that fail are made again; those that only seemed to, are not', async t => {
+t.test('a failed binding is retried, unless it actually took effect', async t => {
   for (const made of [false, true]) {
     for (const code of [403, 500]) {
       const { world, store, put } = stage(31)
@@ -154,18 +154,19 @@ t.test('bindings that fail are made again; those that only seemed to, are not', 
       put(pod('p', { requests: { cpu: '1' } }))
       t.ok(
         world.runUntil(() => bound(store) === 1, 10_000),
-        `${code} ${made}`
+        `the pod is bound after a ${code} response (binding applied: ${made})`
       )
       world.run(world.nowMs + 5000)
       t.strictSame(store.bindings, ['default/p x'])
       const failed = messages(store, 'FailedScheduling')
       if (!made) t.strictSame(failed, ['binding rejected: running Bind plugin "DefaultBinder": no'])
-      else if (code === 500) t.strictSame([failed, messages(store, 'Scheduled').length], [[], 1], 'it looked')
+      else if (code === 500)
+        t.strictSame([failed, messages(store, 'Scheduled').length], [[], 1], 'the scheduler finds out that the binding took effect')
     }
   }
 })
 
-t.test('preemption: victims are told why and deleted, and the pod gets their place', async t => {
+t.test('preemption marks and deletes the victims, and then binds the pod to their node', async t => {
   const { world, store, put } = stage(41)
   const important = (name: string, priority: number, parts: PodParts): ApiObject => {
     const object = pod(name, parts)
@@ -184,7 +185,7 @@ t.test('preemption: victims are told why and deleted, and the pod gets their pla
   t.ok(store.changes.some(({ line }) => new TextDecoder().decode(line).includes('"nominatedNodeName":"x"')))
 })
 
-t.test('a leader that is started again goes on at once, its lease still being its own', async t => {
+t.test('a restarted leader resumes immediately because it still holds the lease', async t => {
   const { world, store, put } = stage(61)
   put(node('x'))
   t.ok(world.runUntil(() => holder(store) === first, 5000))
@@ -195,7 +196,7 @@ t.test('a leader that is started again goes on at once, its lease still being it
   world.restart(() => true)
   t.ok(
     world.runUntil(() => bound(store) === 1, beforeMs + 1000),
-    `${world.nowMs - beforeMs} ms`
+    `the pod is bound within a second: ${world.nowMs - beforeMs} ms`
   )
 })
 
@@ -209,5 +210,5 @@ t.test('a graceful stop hands the lease over at once', async t => {
   world.stop(leader, 'update')
   put(pod('p'))
   t.ok(world.runUntil(() => bound(store) === 1, beforeMs + 10_000))
-  t.ok(world.nowMs - beforeMs < 3000, `${world.nowMs - beforeMs} ms`)
+  t.ok(world.nowMs - beforeMs < 3000, `the handover takes less than 3 s: ${world.nowMs - beforeMs} ms`)
 })

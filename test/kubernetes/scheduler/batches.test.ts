@@ -1,4 +1,4 @@
-// Batches: what nodes remember of equal pods changes no verdict and no score.
+// Tests that caching plugin results for equivalent pods changes no filter result and no score.
 
 import t from 'tap'
 import type { Taint } from '../../../lib/kubernetes/kinds/index.js'
@@ -35,7 +35,7 @@ function verdicts(name: string, parts: PodParts, cluster: Cluster, batch: number
   return [...rows, ...[...diagnosis().rejections].map(([its, { reasons }]) => `${its} ${reasons}`)].sort().join('\n')
 }
 
-/** It has the same nodes and pods, and has never been asked. */
+/** Returns a cluster with the same nodes and pods, but without cached results. */
 function copyOf(cluster: Cluster): Cluster {
   const copy = clusterOf(cluster.nodes.flatMap(one => one.node ?? []))
   for (const { name, pods } of cluster.nodes) for (const one of pods.values()) copy.setPod(one, name)
@@ -43,7 +43,7 @@ function copyOf(cluster: Cluster): Cluster {
   return copy
 }
 
-t.test('a cluster that remembers says what a new one says', async t => {
+t.test('cached batch results equal those of a fresh cluster', async t => {
   const differences: string[] = []
   for (let seed = 1; seed <= 10; seed++) {
     const random = seededRandom(seed)

@@ -12,7 +12,7 @@ function settingsOf(more: object) {
   return read.settings
 }
 
-t.test('what is wrong, not built or not known is refused with its path', async t => {
+t.test('an invalid, unsupported or unknown scheduler setting is rejected with its path', async t => {
   const profile = (more: object): object => ({ profiles: [more] })
   const one = (more: object): object => ({ urlPrefix: 'http://127.0.0.1:1', ...more })
   const extender = (more: object): object => ({ extenders: [one(more)] })
@@ -21,69 +21,97 @@ t.test('what is wrong, not built or not known is refused with its path', async t
   const notRead = 'is read only by the kabuki command: put it into caData'
   const args = (name: string, its: object): object => profile({ pluginConfig: [{ name, args: its }] })
   const rows: [string, unknown, string][] = [
-    ['no map', [], 'it: must be a map; apiVersion: must be kubescheduler.config.k8s.io/v1; kind: must be KubeSchedulerConfiguration'],
-    ['another version', { ...header, apiVersion: 'v1' }, 'apiVersion: must be kubescheduler.config.k8s.io/v1'],
-    ['a field', { profile: [] }, 'profile: is not known'],
-    ['an extender without a place', { extenders: [{ filterVerb: 'f' }] }, `extenders[0].urlPrefix: ${aUrl}`],
-    ['nor a weight', extender({ prioritizeVerb: 'p' }), 'extenders[0].weight: must have a positive weight applied to it'],
-    ['a resource of ours', extender({ managedResources: [{ name: 'cpu' }] }), `extenders[0].managedResources[0].name: ${notExtended}`],
-    ['two that bind', { extenders: [one({ bindVerb: 'b' }), one({ bindVerb: 'b' })] }, 'extenders: only one extender can implement bind'],
-    ['a file of theirs', extender({ tlsConfig: { caFile: 'ca' } }), `extenders[0].tlsConfig.caFile: ${notRead}`],
     [
-      'a connection',
+      'a configuration that is not a map',
+      [],
+      'it: must be a map; apiVersion: must be kubescheduler.config.k8s.io/v1; kind: must be KubeSchedulerConfiguration'
+    ],
+    ['a wrong apiVersion', { ...header, apiVersion: 'v1' }, 'apiVersion: must be kubescheduler.config.k8s.io/v1'],
+    ['an unknown field', { profile: [] }, 'profile: is not known'],
+    ['an extender without a URL', { extenders: [{ filterVerb: 'f' }] }, `extenders[0].urlPrefix: ${aUrl}`],
+    [
+      'a prioritizing extender without a weight',
+      extender({ prioritizeVerb: 'p' }),
+      'extenders[0].weight: must have a positive weight applied to it'
+    ],
+    [
+      'an extender that manages a built-in resource',
+      extender({ managedResources: [{ name: 'cpu' }] }),
+      `extenders[0].managedResources[0].name: ${notExtended}`
+    ],
+    [
+      'two extenders that bind',
+      { extenders: [one({ bindVerb: 'b' }), one({ bindVerb: 'b' })] },
+      'extenders: only one extender can implement bind'
+    ],
+    ['a TLS file path instead of data', extender({ tlsConfig: { caFile: 'ca' } }), `extenders[0].tlsConfig.caFile: ${notRead}`],
+    [
+      'a client connection setting',
       { clientConnection: { kubeconfig: '/k' } },
       'clientConnection.kubeconfig: the scheduler is a part of this cluster: leave it out'
     ],
-    ['no election', { leaderElection: { leaderElect: false } }, 'leaderElection.leaderElect: schedulers always elect a leader here'],
-    ['a lease', { leaderElection: { leaseDuration: '5s' } }, 'leaderElection.leaseDuration: must be greater than renewDeadline'],
-    ['a duration', { leaderElection: { retryPeriod: 'soon' } }, 'leaderElection.retryPeriod: must be a duration, such as 15s'],
     [
-      'a back-off',
+      'disabled leader election',
+      { leaderElection: { leaderElect: false } },
+      'leaderElection.leaderElect: schedulers always elect a leader here'
+    ],
+    [
+      'a lease shorter than the renew deadline',
+      { leaderElection: { leaseDuration: '5s' } },
+      'leaderElection.leaseDuration: must be greater than renewDeadline'
+    ],
+    ['an invalid duration', { leaderElection: { retryPeriod: 'soon' } }, 'leaderElection.retryPeriod: must be a duration, such as 15s'],
+    [
+      'a maximum back-off below the initial one',
       { podMaxBackoffSeconds: 2, podInitialBackoffSeconds: 3 },
       'podMaxBackoffSeconds: must not be less than podInitialBackoffSeconds'
     ],
     [
-      'a percentage',
+      'a percentage above 100',
       profile({ percentageOfNodesToScore: 101 }),
       'profiles[0].percentageOfNodesToScore: must be a whole number from 0 to 100'
     ],
-    ['two without a name', { profiles: [{}, { schedulerName: 'b' }] }, 'profiles[0].schedulerName: is missing'],
-    ['a name twice', { profiles: [{ schedulerName: 'b' }, { schedulerName: 'b' }] }, 'profiles[1].schedulerName: b has a profile already'],
+    ['an unnamed profile among several', { profiles: [{}, { schedulerName: 'b' }] }, 'profiles[0].schedulerName: is missing'],
     [
-      'a plugin',
+      'a duplicate profile name',
+      { profiles: [{ schedulerName: 'b' }, { schedulerName: 'b' }] },
+      'profiles[1].schedulerName: b has a profile already'
+    ],
+    [
+      'an unknown plugin',
       profile({ plugins: { score: { enabled: [{ name: 'Mine' }] } } }),
       'profiles[0].plugins.score.enabled[0].name: there is no plugin "Mine"'
     ],
     [
-      'a point it has no part in',
+      'a plugin at an extension point that it does not implement',
       profile({ plugins: { score: { enabled: [{ name: 'NodeName' }] } } }),
       'profiles[0].plugins.score.enabled[0].name: NodeName does not implement score'
     ],
-    ['a point', profile({ plugins: { filters: {} } }), 'profiles[0].plugins.filters: is not known'],
+    ['an unknown extension point', profile({ plugins: { filters: {} } }), 'profiles[0].plugins.filters: is not known'],
     [
-      'nobody binds',
+      'a profile without a bind plugin',
       profile({ plugins: { bind: { disabled: [{ name: '*' }] } } }),
       'profiles[0].plugins.bind: cannot do without DefaultBinder'
     ],
     [
-      'no preparation',
+      'a filter without its preFilter',
       profile({ plugins: { preFilter: { disabled: [{ name: 'NodePorts' }] } } }),
       'profiles[0].plugins.preFilter: NodePorts needs it for its filter: disable it there, too'
     ],
-    ['arguments of nobody', args('NodeName', {}), 'profiles[0].pluginConfig[0].name: NodeName takes no arguments'],
-    ['an argument', args('InterPodAffinity', { weight: 1 }), 'profiles[0].pluginConfig[0].args.weight: is not known'],
+    ['arguments for a plugin that takes none', args('NodeName', {}), 'profiles[0].pluginConfig[0].name: NodeName takes no arguments'],
+    ['an unknown plugin argument', args('InterPodAffinity', { weight: 1 }), 'profiles[0].pluginConfig[0].args.weight: is not known'],
     [
-      'a strategy',
+      'an unknown scoring strategy',
       args('NodeResourcesFit', { scoringStrategy: { type: 'Best' } }),
       'profiles[0].pluginConfig[0].args.scoringStrategy.type: must be LeastAllocated or MostAllocated or RequestedToCapacityRatio'
     ],
     [
-      'no shape',
+      'RequestedToCapacityRatio without a shape',
       args('NodeResourcesFit', { scoringStrategy: { type: 'RequestedToCapacityRatio' } }),
       'profiles[0].pluginConfig[0].args.scoringStrategy.requestedToCapacityRatio.shape: needs at least one point'
     ],
     [
-      'defaults of the system and a list',
+      'defaultConstraints with system defaulting',
       args('PodTopologySpread', { defaultConstraints: [{ topologyKey: 'zone', maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' }] }),
       'profiles[0].pluginConfig[0].args.defaultingType: must be List when there are defaultConstraints'
     ]
@@ -94,27 +122,31 @@ t.test('what is wrong, not built or not known is refused with its path', async t
   }
 })
 
-t.test('which plugins a profile has, with their parts and weights', async t => {
+t.test("a profile's configuration determines its plugins, their order and their weights", async t => {
   const off = (...names: string[]): object => ({ disabled: names.map(name => ({ name })) })
   const all =
     'NodeUnschedulable:f NodeName:f TaintToleration:f3 NodeAffinity:f2 NodePorts:f NodeResourcesFit:f1 VolumeRestrictions:f NodeVolumeLimits:f ' +
     'VolumeBinding:f VolumeZone:f PodTopologySpread:f2 InterPodAffinity:f2 DynamicResources:f NodeResourcesBalancedAllocation:1 ImageLocality:1'
   const rows: [string, object, string][] = [
-    ['nothing is said', {}, all],
-    ['no scores', { preScore: off('*'), score: off('*') }, all.replace(/:f\d/g, ':f').replace(/ \w+:\d/g, '')],
-    ['one less', { multiPoint: off('ImageLocality', 'NodeVolumeLimits') }, all.replace(/ (ImageLocality:1|NodeVolumeLimits:f)/g, '')],
+    ['the default plugins', {}, all],
+    ['all scoring is disabled', { preScore: off('*'), score: off('*') }, all.replace(/:f\d/g, ':f').replace(/ \w+:\d/g, '')],
     [
-      'another weight',
+      'plugins are disabled at all points',
+      { multiPoint: off('ImageLocality', 'NodeVolumeLimits') },
+      all.replace(/ (ImageLocality:1|NodeVolumeLimits:f)/g, '')
+    ],
+    [
+      'a score weight is overridden',
       { score: { enabled: [{ name: 'ImageLocality', weight: 9 }] } },
       all.replace(' ImageLocality:1', '').replace('NodeResourcesBal', 'ImageLocality:9 NodeResourcesBal')
     ],
     [
-      'at all points',
+      'a weight is set through multiPoint',
       { multiPoint: { enabled: [{ name: 'NodeAffinity', weight: 7 }] } },
       all.replace('Affinity:f2 NodeP', 'Affinity:f7 NodeP')
     ],
     [
-      'only these, in this order',
+      'only the listed plugins are enabled, in order',
       {
         multiPoint: {
           ...off('*'),
@@ -125,7 +157,11 @@ t.test('which plugins a profile has, with their parts and weights', async t => {
       },
       'NodeResourcesFit:f1 NodeName:f ImageLocality:1'
     ],
-    ['one is asked first', { filter: { enabled: [{ name: 'NodePorts' }] } }, `NodePorts:f ${all.replace(' NodePorts:f', '')}`]
+    [
+      'an explicitly enabled filter runs first',
+      { filter: { enabled: [{ name: 'NodePorts' }] } },
+      `NodePorts:f ${all.replace(' NodePorts:f', '')}`
+    ]
   ]
   for (const [what, plugins, want] of rows) {
     const [profile] = settingsOf({ profiles: [{ plugins }] }).profiles
@@ -134,7 +170,7 @@ t.test('which plugins a profile has, with their parts and weights', async t => {
   }
 })
 
-t.test('what the arguments of plugins change', async t => {
+t.test('plugin arguments change how nodes are filtered and scored', async t => {
   const zone = (name: string, value: string): Node => node(name, { labels: { 'topology.kubernetes.io/zone': value } })
   const busy = pod('busy', { requests: { cpu: '3', memory: '2Gi', 'example.com/gpu': '1' }, metadata: { labels: { app: 'a' } } })
   const nodes = [zone('x', 'a'), zone('y', 'b'), node('z', { allocatable: { 'example.com/gpu': '2' } })]
@@ -155,20 +191,38 @@ t.test('what the arguments of plugins change', async t => {
   ]
   const a = { metadata: { labels: { app: 'a' } } }
   const rows: [string, string, object, PodParts, string][] = [
-    ['the least taken', 'NodeResourcesFit', {}, half, '12 62 62'],
-    ['the most taken', 'NodeResourcesFit', strategy('MostAllocated'), half, '87 37 37'],
-    ['of CPU alone', 'NodeResourcesFit', strategy('MostAllocated', { resources: [{ name: 'cpu', weight: 5 }] }), half, '100 25 25'],
-    ['by a shape', 'NodeResourcesFit', strategy('RequestedToCapacityRatio', { requestedToCapacityRatio: { shape } }), half, '88 38 38'],
+    ['LeastAllocated scoring', 'NodeResourcesFit', {}, half, '12 62 62'],
+    ['MostAllocated scoring', 'NodeResourcesFit', strategy('MostAllocated'), half, '87 37 37'],
     [
-      'a resource of others',
+      'MostAllocated scoring by CPU only',
+      'NodeResourcesFit',
+      strategy('MostAllocated', { resources: [{ name: 'cpu', weight: 5 }] }),
+      half,
+      '100 25 25'
+    ],
+    [
+      'RequestedToCapacityRatio scoring',
+      'NodeResourcesFit',
+      strategy('RequestedToCapacityRatio', { requestedToCapacityRatio: { shape } }),
+      half,
+      '88 38 38'
+    ],
+    [
+      'an ignored resource group is not checked',
       'NodeResourcesFit',
       { ignoredResourceGroups: ['example.com'] },
       { requests: { 'example.com/gpu': '9' } },
       '47 97 97'
     ],
-    ['and of ours', 'NodeResourcesFit', {}, { requests: { 'example.com/gpu': '9' } }, 'Insufficient Insufficient Insufficient'],
     [
-      'nodes for everybody',
+      'other extended resources are checked',
+      'NodeResourcesFit',
+      {},
+      { requests: { 'example.com/gpu': '9' } },
+      'Insufficient Insufficient Insufficient'
+    ],
+    [
+      'addedAffinity applies to every pod',
       'NodeAffinity',
       {
         addedAffinity: {
@@ -181,7 +235,7 @@ t.test('what the arguments of plugins change', async t => {
       '  enforced'
     ],
     [
-      'copies are spread by rule',
+      'default constraints spread replicas',
       'PodTopologySpread',
       {
         defaultingType: 'List',
@@ -191,7 +245,7 @@ t.test('what the arguments of plugins change', async t => {
       'constraints  constraints'
     ],
     [
-      'three resources',
+      'balanced allocation over three resources',
       'NodeResourcesBalancedAllocation',
       { resources: ['cpu', 'memory', 'example.com/gpu'].map(name => ({ name })) },
       half,
@@ -201,7 +255,7 @@ t.test('what the arguments of plugins change', async t => {
   for (const [what, name, args, parts, want] of rows) t.equal(ask(name, args, parts), want, what)
 })
 
-t.test('every pod by the profile that it asks for', async t => {
+t.test('each pod is scheduled with the profile that it names', async t => {
   const { profiles, backOff } = settingsOf({
     podInitialBackoffSeconds: 3,
     profiles: [
@@ -222,7 +276,11 @@ t.test('every pod by the profile that it asks for', async t => {
   t.equal(decide('a', 'default-scheduler', '1'), 'y')
   t.equal(decide('b', 'packer', '1'), 'x')
   t.equal(decide('c', 'another', '1'), 'not ours')
-  t.equal(decide('d', 'polite', '4'), '0/2 nodes are available: 2 Insufficient cpu.', 'it sends nobody away')
+  t.equal(
+    decide('d', 'polite', '4'),
+    '0/2 nodes are available: 2 Insufficient cpu.',
+    'a profile without postFilter plugins does not preempt'
+  )
   scheduler.queue.wake(() => true, 0)
   t.strictSame([scheduler.queue.counts().backOff, scheduler.queue.counts().unschedulable], [1, 0])
 })

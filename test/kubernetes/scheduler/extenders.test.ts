@@ -11,7 +11,7 @@ import { node, type PodParts, pod } from './fixtures.js'
 
 type Answer = (question: any) => unknown
 
-/** Answers by path; a text is a failure, nothing is no answer. */
+/** A fake extender with one handler per path. It responds with 500 if there is no handler or the handler returns undefined. */
 const extender = (answers: Readonly<Record<string, Answer>>, asked: string[]): Actor<SimulatedServer, void, null> => ({
   name: 'extender',
   init: () => null,
@@ -65,34 +65,40 @@ function play(
   return { bound: store.bindings, said, asked }
 }
 
-t.test('an extender has its say', async t => {
+t.test('an extender filters and scores nodes, and its errors are reported', async t => {
   const filter = { filterVerb: 'filter' }
   const only = (...names: string[]) => ({ '/x/filter': () => ({ NodeNames: names, FailedNodes: { a: 'no luck', b: 'no luck' } }) })
   const gpu = { requests: { 'example.com/gpu': '1' } }
   const managed = { managedResources: [{ name: 'example.com/gpu', ignoredByScheduler: true }] }
   const rows: [string, object, Record<string, Answer>, PodParts, string, string?][] = [
-    ['it leaves one node', filter, only('c'), {}, 'default/p c'],
+    ['the extender accepts only one node', filter, only('c'), {}, 'default/p c'],
     [
-      'by whole nodes',
+      'the extender filters full node objects',
       { ...filter, nodeCacheCapable: false },
       { '/x/filter': ({ Nodes }) => ({ Nodes: { items: Nodes.items.filter(({ metadata }) => metadata.name === 'b') } }) },
       {},
       'default/p b'
     ],
-    ['it prefers one', { prioritizeVerb: 'rank', weight: 5 }, { '/x/rank': () => [{ Host: 'b', Score: 10 }] }, {}, 'default/p b'],
     [
-      'it leaves none',
+      'the extender prefers one node',
+      { prioritizeVerb: 'rank', weight: 5 },
+      { '/x/rank': () => [{ Host: 'b', Score: 10 }] },
+      {},
+      'default/p b'
+    ],
+    [
+      'the extender rejects all nodes',
       filter,
       { '/x/filter': () => ({ NodeNames: [], FailedNodes: { a: 'no luck', b: 'no luck' }, FailedAndUnresolvableNodes: { c: 'cursed' } }) },
       {},
       '',
       '0/3 nodes are available: 1 cursed, 2 no luck. no new claims to deallocate, preemption: 0/3 nodes are available: 1 Preemption is not helpful for scheduling, 2 No preemption victims found for incoming pod.'
     ],
-    ['it fails', filter, {}, {}, '', 'failed filter with extender at URL http://127.0.0.1:8888/x/filter, code 500'],
-    ['it says why', filter, { '/x/filter': () => ({ Error: 'tired' }) }, {}, '', 'tired'],
-    ['it fails, and may', { ...filter, ignorable: true }, {}, {}, 'default/p any'],
+    ['the extender responds with 500', filter, {}, {}, '', 'failed filter with extender at URL http://127.0.0.1:8888/x/filter, code 500'],
+    ['the extender returns an error message', filter, { '/x/filter': () => ({ Error: 'tired' }) }, {}, '', 'tired'],
+    ['an ignorable extender fails', { ...filter, ignorable: true }, {}, {}, 'default/p any'],
     [
-      'it is not there',
+      'the extender is unreachable',
       { ...filter, urlPrefix: 'http://127.0.0.1:9' },
       {},
       {},
@@ -100,24 +106,24 @@ t.test('an extender has its say', async t => {
       'Post "http://127.0.0.1:9/filter": dial tcp 127.0.0.1:9: connect: connection refused'
     ],
     ['it has no interest', { ...filter, ...managed }, {}, {}, 'default/p any'],
-    ['it keeps account of a resource', { ...filter, ...managed }, only('a'), gpu, 'default/p a']
+    ['the extender manages a resource', { ...filter, ...managed }, only('a'), gpu, 'default/p a']
   ]
   for (const [what, settings, answers, parts, want, message] of rows) {
     const { bound, said, asked } = play(settings, answers, parts)
     t.equal(bound.join().replace(/ [abc]$/, want.endsWith('any') ? ' any' : '$&'), want, what)
-    t.equal(said, message, `${what}: what is told`)
+    t.equal(said, message, `${what}: the FailedScheduling event matches`)
     if (what === 'it has no interest') t.strictSame(asked, [])
   }
 })
 
-t.test('an extender binds, and chooses victims', async t => {
+t.test('an extender can bind pods and choose preemption victims', async t => {
   const questions: any[] = []
   const keep = (question: any): object => {
     questions.push(question)
     return {}
   }
   const binds = play({ bindVerb: 'bind' }, { '/x/bind': keep })
-  t.strictSame([binds.bound, binds.said], [[], undefined], 'the scheduler leaves it to him')
+  t.strictSame([binds.bound, binds.said], [[], undefined], 'the scheduler leaves the binding to the extender')
   t.hasStrict(questions, [{ PodName: 'p', PodNamespace: 'default', PodUID: 'uid-p' }])
 
   const full = { requests: { cpu: '4' } }
@@ -125,14 +131,14 @@ t.test('an extender binds, and chooses victims', async t => {
   const spare = { '/x/preempt': ({ NodeNameToMetaVictims: { b } }) => ({ NodeNameToMetaVictims: { b } }) }
   const important = { ...full, spec: { priority: 9 } }
   const { bound } = play({ filterVerb: 'filter', preemptVerb: 'preempt' }, { ...cordon, ...spare }, important, full)
-  t.strictSame(bound, ['default/p b'], 'its victim went, and it came')
+  t.strictSame(bound, ['default/p b'], 'the pod is bound to the node whose victim the extender chose')
 })
 
-t.test('what happens while extenders think is not lost', async t => {
+t.test('a cluster event during an extender call requeues the pod', async t => {
   const result = { rejections: new Map([['a', { reasons: ['no'], resolvable: false }]]), scores: new Map(), rejectedBy: ['Luck'] }
   for (const [what, labels, place] of [
-    ['nothing', {}, 'unschedulable'],
-    ['a label', { luck: 'once' }, 'backOff']
+    ['the pod stays unschedulable if nothing changed', {}, 'unschedulable'],
+    ['the pod is requeued if a node label changed', { luck: 'once' }, 'backOff']
   ] as const) {
     const core = new Scheduler({ random: seededRandom(1), hasExtenders: () => true })
     core.nodeSet(node('a'), 0)

@@ -1,13 +1,13 @@
-// FakeApi: an apiserver of a few lines: objects by path, optimistic concurrency, watches, and bindings as upstream makes them: once.
+// A minimal fake API server with objects by path, optimistic concurrency and watches. As in upstream, a pod can be bound only once.
 
 import type { ApiProtocol, ApiRequest, ApiResponse } from '../../../lib/kubernetes/client/index.js'
 import { type ApiObject, applyMergePatch, type Condition, type Json } from '../../../lib/kubernetes/object/index.js'
 import type { Actor, Ref, Sink } from '../../../lib/runtime/actor/index.js'
 
 export interface FakeApiProtocol extends ApiProtocol {
-  /** What the test puts there or takes away. */
+  /** Lets a test store an object, or delete it if `object` is undefined. */
   put(change: { readonly path: string; readonly object: ApiObject | undefined }): void
-  /** How many bindings it answers with an error, and whether it makes them nevertheless. */
+  /** Makes the next `bindings` bindings respond with an error. If `made` is set, they take effect anyway. */
   fail(plan: { readonly bindings: number; readonly code: number; readonly made: boolean }): void
 }
 export type FakeApiRef = Ref<FakeApiProtocol>
@@ -18,10 +18,10 @@ interface Change {
   readonly line: Uint8Array
 }
 
-/** Outlives the actor and is the test's to read. */
+/** The server's data, which outlives the actor so that tests can read it. */
 export interface FakeStore {
   readonly objects: Map<string, any>
-  readonly bindings: string[] // `default/p n1`, in order.
+  readonly bindings: string[] // The bindings in order, in the form `default/p n1`.
   readonly changes: Change[]
 }
 
@@ -100,7 +100,7 @@ function pump(store: FakeStore, { watchers }: State): void {
   }
 }
 
-/** `/api/v1/pods` holds `/api/v1/namespaces/default/pods/p`. */
+/** The collection `/api/v1/pods` includes namespaced paths such as `/api/v1/namespaces/default/pods/p`. */
 function within(path: string, collection: string): boolean {
   return path.startsWith(`${collection}/`) || path.replace(/\/namespaces\/[^/]+\//, '/').startsWith(`${collection}/`)
 }

@@ -1,4 +1,4 @@
-// Fixtures: pods and nodes with what a test says of them and little else.
+// Builds minimal pods and nodes for scheduler tests.
 
 import type { Node, NodeSpec, Pod, PodSpec, PodStatus, ResourceList } from '../../../lib/kubernetes/kinds/index.js'
 import type { ObjectMeta } from '../../../lib/kubernetes/object/index.js'
@@ -43,7 +43,7 @@ export function node(name: string, { labels, spec, allocatable, images }: NodePa
   }
 }
 
-/** A cluster of these nodes, and of pods by the node they are on. */
+/** Builds a scheduler cache from nodes, and from pods keyed by node name. */
 export function clusterOf(nodes: readonly Node[], pods: Readonly<Record<string, readonly Pod[]>> = {}): Cluster {
   const cluster = new Cluster()
   for (const one of nodes) cluster.setNode(one)
@@ -53,7 +53,7 @@ export function clusterOf(nodes: readonly Node[], pods: Readonly<Record<string, 
 
 export const info = (object: Pod): PodInfo => podInfo(object)
 
-/** The node that the default plugins choose, and how many were looked at. */
+/** Returns the node that the default plugins choose, and the number of nodes examined. */
 export function schedule(wanted: PodInfo, cluster: Cluster, { random, start }: { random: () => number; start: number }) {
   const { visited, nodes } = findNodes(wanted, cluster, { start })
   return { visited, node: nodes.length <= 1 ? nodes[0] : highest(nodes, scoreNodes(wanted, cluster, nodes, defaultPlugins), random) }

@@ -1,4 +1,4 @@
-// Room that is kept for a pod, and who is tried again when it is kept no more.
+// Tests the capacity that a nomination reserves for a pod, and which pods are retried when it is released.
 
 import t from 'tap'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
@@ -21,7 +21,7 @@ const schedulerOf = (nodes: readonly string[], pods: readonly Pod[]): Scheduler 
   return scheduler
 }
 
-/** What is decided until nobody is left to try: who goes where, or is nominated at whose cost. */
+/** Schedules until no pod is ready, and returns a summary of each binding, preemption or failure. */
 function decisions(scheduler: Scheduler, nowMs: number): string[] {
   const told: string[] = []
   for (let next = scheduler.next(nowMs); next !== undefined; next = scheduler.next(nowMs)) told.push(wordsOf(next))
@@ -35,7 +35,7 @@ function wordsOf(decision: Decision): string {
   return victims.length === 0 ? `${name} waits` : `${name} instead of ${victims.join(' ')}`
 }
 
-t.test('whoever loses a nomination to a more important pod looks for another place at once', async t => {
+t.test('a pod that loses its nomination to a higher-priority pod is retried immediately', async t => {
   const scheduler = schedulerOf(['x'], [placed('low-1', 1, '2', 'x'), placed('low-2', 1, '2', 'x')])
   scheduler.podSet(waiting('medium', 5, '2'), 0)
   t.strictSame(decisions(scheduler, 0), ['medium instead of low-2'])
@@ -43,7 +43,7 @@ t.test('whoever loses a nomination to a more important pod looks for another pla
   t.strictSame(decisions(scheduler, 10), ['high instead of low-2', 'medium instead of low-1 low-2'])
 })
 
-t.test('a victim that cannot be deleted: whom it was to make room for is tried again after its back-off', async t => {
+t.test('a preempting pod is retried after its back-off if its victim cannot be deleted', async t => {
   const scheduler = schedulerOf(['x'], [placed('low', 1, '4', 'x'), waiting('high', 9, '4')])
   t.strictSame(decisions(scheduler, 0), ['high instead of low'])
   scheduler.spared('uid-low', 'uid-high', 10)
@@ -51,17 +51,25 @@ t.test('a victim that cannot be deleted: whom it was to make room for is tried a
   t.strictSame(decisions(scheduler, 1000), ['high instead of low'])
 })
 
-t.test('room that is kept no more is offered to those who counted it as taken', async t => {
-  // The holder is to have half of x once its victim is gone; the other one needs all of it.
+t.test('clearing a nomination requeues the pods that it blocked', async t => {
+  // The pod `holder` is nominated for half of node x once its victim is gone. The pod `other` needs the whole node.
   const holder = waiting('holder', 5, '2', 'x')
   const annotated = { ...holder, metadata: { ...holder.metadata, annotations: { a: 'b' } } }
   const rows: [string, (scheduler: Scheduler) => void, string[]][] = [
-    ['what does not change it', scheduler => scheduler.podSet(annotated, 1), []],
-    ['it is taken back', scheduler => scheduler.podSet(waiting('holder', 5, '2'), 1), ['holder instead of victim', 'other waits']],
-    ['the holder goes', scheduler => scheduler.podDeleted(holder, 1), ['other instead of victim']],
-    ['somebody else binds it', scheduler => scheduler.podSet(placed('holder', 5, '2', 'y'), 1), ['other instead of victim']],
+    ['an unrelated update keeps the nomination', scheduler => scheduler.podSet(annotated, 1), []],
     [
-      'a node that only the holder fits on',
+      'the nomination is removed from the status',
+      scheduler => scheduler.podSet(waiting('holder', 5, '2'), 1),
+      ['holder instead of victim', 'other waits']
+    ],
+    ['the nominated pod is deleted', scheduler => scheduler.podDeleted(holder, 1), ['other instead of victim']],
+    [
+      'another client binds the nominated pod elsewhere',
+      scheduler => scheduler.podSet(placed('holder', 5, '2', 'y'), 1),
+      ['other instead of victim']
+    ],
+    [
+      'a node is added on which only the nominated pod fits',
       scheduler => scheduler.nodeSet(node('z', { allocatable: { cpu: '2' } }), 1),
       ['holder on z', 'other instead of victim']
     ]
@@ -77,7 +85,7 @@ t.test('room that is kept no more is offered to those who counted it as taken', 
   }
 })
 
-t.test('late news of a nomination does not undo what was decided since', async t => {
+t.test('a stale nomination from the informer does not override a newer decision', async t => {
   const scheduler = schedulerOf(['x'], [placed('low-1', 1, '2', 'x'), placed('low-2', 1, '2', 'x'), waiting('medium', 5, '2')])
   decisions(scheduler, 0)
   scheduler.podSet(waiting('high', 9, '4'), 10)

@@ -16,7 +16,10 @@ const plugin = (name: string): Plugin => {
   return found
 }
 
-/** What one plugin says of each node: its reasons, `!` after those that preemption cannot help; '' where it has nothing against it. */
+/**
+ * Returns one plugin's rejection reasons for each node, or '' if it accepts the node. A trailing `!` means that
+ * preemption cannot help.
+ */
 function verdicts(name: string, object: Pod, cluster: Cluster): Record<string, string> {
   const found: Record<string, string> = {}
   for (const one of cluster.nodes) {
@@ -26,7 +29,7 @@ function verdicts(name: string, object: Pod, cluster: Cluster): Record<string, s
   return found
 }
 
-/** What one plugin scores each node, normalized. */
+/** Returns one plugin's normalized score for each node. */
 function scores(name: string, object: Pod, cluster: Cluster): Record<string, number> | undefined {
   const scorer = plugin(name).score?.(info(object), cluster, cluster.nodes)
   if (scorer === undefined) return undefined
@@ -93,7 +96,7 @@ const rows: readonly Row[] = [
     want: { x: "node(s) didn't match the requested node name!", y: '' }
   },
   {
-    what: 'taints: none is named; PreferNoSchedule keeps nobody away',
+    what: 'untolerated taints reject a node without being named, except PreferNoSchedule',
     plugin: 'TaintToleration',
     pod: { spec: { tolerations: [{ key: 'k', value: 'v', effect: 'NoSchedule' }] } },
     nodes: [
@@ -133,7 +136,7 @@ const rows: readonly Row[] = [
     want: { x: '', y: podsNotMatch, z: '' }
   },
   {
-    what: 'NotIn and DoesNotExist match what lacks the label',
+    what: 'NotIn and DoesNotExist match nodes without the label',
     plugin: 'NodeAffinity',
     pod: {
       spec: required({
@@ -154,7 +157,7 @@ const rows: readonly Row[] = [
     want: { x: podsNotMatch, y: '' }
   },
   {
-    what: 'host ports: by protocol and address',
+    what: 'host ports conflict by protocol and address',
     plugin: 'NodePorts',
     pod: port(80),
     nodes: ['x', 'y', 'z', 'w'].map(name => node(name)),
@@ -162,7 +165,7 @@ const rows: readonly Row[] = [
     want: { x: noPorts, y: '', z: noPorts, w: '' }
   },
   {
-    what: 'host ports of two addresses do not meet',
+    what: 'host ports on different addresses do not conflict',
     plugin: 'NodePorts',
     pod: port(80, 'TCP', '127.0.0.2'),
     nodes: [node('x')],
@@ -170,7 +173,7 @@ const rows: readonly Row[] = [
     want: { x: '' }
   },
   {
-    what: 'resources: all that is short is named, and what the node never has is beyond preemption',
+    what: 'an insufficient resource is named, and preemption cannot help if the node lacks it entirely',
     plugin: 'NodeResourcesFit',
     pod: { requests: { cpu: '3', memory: '6Gi', 'example.com/gpu': '1' } },
     nodes: [
@@ -182,7 +185,7 @@ const rows: readonly Row[] = [
     want: { x: 'Insufficient example.com/gpu!', y: 'Insufficient cpu', z: 'Too many pods' }
   },
   {
-    what: 'a pod that asks for nothing needs a place only',
+    what: 'a pod without requests needs only a free pod slot',
     plugin: 'NodeResourcesFit',
     pod: {},
     nodes: [node('x', { allocatable: { cpu: '0', memory: '0', pods: '1' } }), node('y', { allocatable: { pods: '1' } })],
@@ -190,7 +193,7 @@ const rows: readonly Row[] = [
     want: { x: '', y: 'Too many pods' }
   },
   {
-    what: 'spread: the skew counts from the emptiest domain, those without pods too',
+    what: 'skew is measured against the emptiest domain, including domains without pods',
     plugin: 'PodTopologySpread',
     pod: { metadata: a, spec: spread('zone', 1) },
     nodes: [zone('x', '1'), zone('y', '1'), zone('z', '2'), node('w')],
@@ -198,7 +201,7 @@ const rows: readonly Row[] = [
     want: { x: skewed, y: skewed, z: '', w: `${skewed} (missing required label)!` }
   },
   {
-    what: 'spread: minDomains makes the emptiest zero; terminating and foreign pods do not count',
+    what: 'too few domains make the minimum zero, and terminating pods and other namespaces do not count',
     plugin: 'PodTopologySpread',
     pod: { metadata: a, spec: spread('zone', 1, { minDomains: 3 }) },
     nodes: [zone('x', '1'), zone('y', '2'), zone('z', '2')],
@@ -212,7 +215,7 @@ const rows: readonly Row[] = [
     want: { x: '', y: skewed, z: skewed }
   },
   {
-    what: 'spread: nodes the pod cannot go to by affinity are no domains; taints count only if asked',
+    what: 'nodes excluded by affinity or by honored taints are not domains',
     plugin: 'PodTopologySpread',
     pod: { metadata: a, spec: { nodeSelector: { ok: 'yes' }, ...spread('zone', 1, { nodeTaintsPolicy: 'Honor' }) } },
     nodes: [
@@ -232,7 +235,7 @@ const rows: readonly Row[] = [
     want: { x: '', y: '' }
   },
   {
-    what: 'affinity: near what matches, by topology',
+    what: 'affinity requires a matching pod in the same topology domain',
     plugin: 'InterPodAffinity',
     pod: { spec: near('podAffinity', 'db', 'zone') },
     nodes: [zone('x', '1'), zone('y', '1'), zone('z', '2'), node('w')],
@@ -240,14 +243,14 @@ const rows: readonly Row[] = [
     want: { x: '', y: '', z: "node(s) didn't match pod affinity rules!", w: "node(s) didn't match pod affinity rules!" }
   },
   {
-    what: 'affinity: the first of its kind goes anywhere that has the label',
+    what: 'the first pod with affinity to itself may use any node that has the topology label',
     plugin: 'InterPodAffinity',
     pod: { metadata: a, spec: near('podAffinity', 'a', 'zone') },
     nodes: [zone('x', '1'), node('w')],
     want: { x: '', w: "node(s) didn't match pod affinity rules!" }
   },
   {
-    what: 'anti-affinity: far from what matches, in its namespace only',
+    what: 'anti-affinity avoids matching pods in the same namespace only',
     plugin: 'InterPodAffinity',
     pod: { spec: near('podAntiAffinity', 'db', 'kubernetes.io/hostname') },
     nodes: [node('x'), node('y')],
@@ -255,7 +258,7 @@ const rows: readonly Row[] = [
     want: { x: "node(s) didn't match pod anti-affinity rules", y: '' }
   },
   {
-    what: 'anti-affinity: of all namespaces by an empty selector',
+    what: 'an empty namespace selector applies anti-affinity to all namespaces',
     plugin: 'InterPodAffinity',
     pod: { spec: near('podAntiAffinity', 'db', 'kubernetes.io/hostname', { namespaceSelector: {} }) },
     nodes: [node('y')],
@@ -263,7 +266,7 @@ const rows: readonly Row[] = [
     want: { y: "node(s) didn't match pod anti-affinity rules" }
   },
   {
-    what: 'anti-affinity of those that are there',
+    what: 'the anti-affinity of existing pods also applies',
     plugin: 'InterPodAffinity',
     pod: { metadata: a },
     nodes: [zone('x', '1'), zone('y', '1'), zone('z', '2')],
@@ -276,7 +279,7 @@ const rows: readonly Row[] = [
   }
 ]
 
-t.test('filters say what upstream says', async t => {
+t.test("filter plugins reject nodes with upstream's reasons", async t => {
   for (const row of rows) {
     t.strictSame(verdicts(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.want, `${row.plugin}: ${row.what}`)
   }
@@ -300,8 +303,8 @@ interface ScoreRow extends Omit<Row, 'want'> {
 
 const scoreRows: readonly ScoreRow[] = [
   {
-    // Upstream's balanced and least allocated tables: (4000-3000)/4000 and (10000-5000)/10000 of cpu and memory.
-    what: 'what is free after it, as a mean of CPU and memory',
+    // The numbers come from upstream's tests. On node x, (4000-3000)/4000 of the CPU and (10000-5000)/10000 of the memory remain free.
+    what: 'the score is the mean share of CPU and memory that remains free',
     plugin: 'NodeResourcesFit',
     pod: { requests: { cpu: '3', memory: '5000' } },
     nodes: [node('x', { allocatable: { cpu: '4', memory: '10000' } }), node('y', { allocatable: { cpu: '6', memory: '10000' } })],
@@ -316,13 +319,13 @@ const scoreRows: readonly ScoreRow[] = [
     want: { x: 70, y: 40 }
   },
   {
-    what: 'balance of shares',
+    what: 'balanced CPU and memory shares score higher',
     plugin: 'NodeResourcesBalancedAllocation',
     pod: { requests: { cpu: '3', memory: '5000' } },
     nodes: [node('x', { allocatable: { cpu: '4', memory: '10000' } }), node('y', { allocatable: { cpu: '6', memory: '10000' } })],
     want: { x: 87, y: 100 }
   },
-  { what: 'not for pods that ask for nothing', plugin: 'NodeResourcesBalancedAllocation', pod: {}, nodes: [node('x')], want: undefined },
+  { what: 'pods without requests are not scored', plugin: 'NodeResourcesBalancedAllocation', pod: {}, nodes: [node('x')], want: undefined },
   {
     what: 'fewer untolerated PreferNoSchedule taints',
     plugin: 'TaintToleration',
@@ -335,22 +338,22 @@ const scoreRows: readonly ScoreRow[] = [
     want: { x: 100, y: 50, z: 0 }
   },
   {
-    what: 'weights of preferred terms, as shares of the best',
+    what: 'the weights of preferred terms are scaled to the best node',
     plugin: 'NodeAffinity',
     pod: { spec: preferring([2, 'zone', '1'], [5, 'disk', 'ssd']) },
     nodes: [zone('x', '1'), node('y', { labels: { zone: '1', disk: 'ssd' } }), node('z')],
     want: { x: 28, y: 100, z: 0 }
   },
   {
-    // Upstream: 250 MiB on one of two nodes counts half; (125-23)/(1000-23) is 10.4 %.
-    what: 'images there, the more the fewer nodes lack them',
+    // As in upstream, a 250 MiB image on one of two nodes counts as 125 MiB, and (125-23)/(1000-23) is 10.4%.
+    what: 'a node with the image scores higher, scaled by how many nodes have it',
     plugin: 'ImageLocality',
     pod: { spec: { containers: [{ name: 'c', image: 'gcr.io/250' }] } },
     nodes: [node('x', { images: [{ names: ['gcr.io/250:latest'], sizeBytes: mebibytes(250) }] }), node('y')],
     want: { x: 10, y: 0 }
   },
   {
-    what: 'spread by preference: the emptier, the better',
+    what: 'nodes with fewer matching pods score higher',
     plugin: 'PodTopologySpread',
     pod: { metadata: a, spec: spread('kubernetes.io/hostname', 1, { whenUnsatisfiable: 'ScheduleAnyway' }) },
     nodes: [node('x'), node('y'), node('z')],
@@ -358,7 +361,7 @@ const scoreRows: readonly ScoreRow[] = [
     want: { x: 0, y: 33, z: 100 }
   },
   {
-    what: 'preferred affinity less preferred anti-affinity, between least and most',
+    what: 'preferred affinity minus anti-affinity is scaled between the minimum and maximum',
     plugin: 'InterPodAffinity',
     pod: {
       spec: {
@@ -382,49 +385,53 @@ const scoreRows: readonly ScoreRow[] = [
   }
 ]
 
-t.test('scores are what upstream would give', async t => {
+t.test('score plugins give the same scores as upstream', async t => {
   for (const row of scoreRows) {
     t.strictSame(scores(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.want, `${row.plugin}: ${row.what}`)
   }
 })
 
-t.test('copies of a ReplicaSet are spread by default over nodes and zones', async t => {
+t.test('the replicas of a ReplicaSet are spread over nodes and zones by default', async t => {
   const copy = (name: string): Pod =>
     pod(name, {
       metadata: { ...a, ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: 'u', controller: true }] }
     })
   const zoned = (name: string, value: string): Node => node(name, { labels: { 'topology.kubernetes.io/zone': value } })
   const cluster = clusterOf([zoned('x', '1'), zoned('y', '1'), zoned('z', '2')], { x: [copy('p')] })
-  t.equal(scores('PodTopologySpread', copy('new'), cluster), undefined, 'nobody knows the ReplicaSet')
+  t.equal(scores('PodTopologySpread', copy('new'), cluster), undefined, 'pods are not spread while their ReplicaSet is unknown')
   cluster.workloads.setOwner('ReplicaSet', 'default', 'web', { matchLabels: { app: 'a' } })
   const found = scores('PodTopologySpread', copy('new'), cluster)
   t.ok(found !== undefined && (found.z as number) > (found.y as number) && (found.y as number) > (found.x as number), JSON.stringify(found))
   t.equal(scores('PodTopologySpread', pod('alone'), cluster), undefined)
   cluster.workloads.setService('default', 'svc', { app: 'lone' })
-  t.not(scores('PodTopologySpread', labelled('served', { app: 'lone' }), cluster), undefined, 'a Service makes copies too')
+  t.not(scores('PodTopologySpread', labelled('served', { app: 'lone' }), cluster), undefined, 'pods that a Service selects are spread too')
 })
 
-t.test('what a pod requests', async t => {
+t.test("a pod's requests combine its containers, init containers, sidecars and overhead", async t => {
   const container = (cpu: string, more: object = {}) => ({ name: cpu, resources: { requests: { cpu } }, ...more })
   const rows: [string, Partial<Pod['spec']>, number][] = [
     ['containers add up', { containers: [container('1'), container('500m')] }, 1500],
-    ['the greatest init container', { containers: [container('1')], initContainers: [container('3'), container('2')] }, 3000],
-    ['a sidecar stays', { containers: [container('1')], initContainers: [container('2', { restartPolicy: 'Always' })] }, 3000],
+    ['the largest init container counts', { containers: [container('1')], initContainers: [container('3'), container('2')] }, 3000],
+    [
+      'a sidecar adds to the containers',
+      { containers: [container('1')], initContainers: [container('2', { restartPolicy: 'Always' })] },
+      3000
+    ],
     [
       'an init container runs beside the sidecars before it',
       { containers: [container('1')], initContainers: [container('2', { restartPolicy: 'Always' }), container('4')] },
       6000
     ],
     ['overhead', { containers: [container('1')], overhead: { cpu: '250m' } }, 1250],
-    ['the pod’s own instead', { containers: [container('1')], resources: { requests: { cpu: '5' } } }, 5000],
-    ['finer than a thousandth counts as one', { containers: [container('100u')] }, 1]
+    ['pod-level requests replace those of the containers', { containers: [container('1')], resources: { requests: { cpu: '5' } } }, 5000],
+    ['a request below one millicore is rounded up', { containers: [container('100u')] }, 1]
   ]
   for (const [what, spec, want] of rows) t.equal(podRequests(pod('p', { spec }).spec).requests.milliCpu, want, what)
   const { requests } = podRequests(pod('p', { requests: { memory: '1Ki', 'ephemeral-storage': '1k', 'hugepages-2Mi': '2Mi' } }).spec)
   t.strictSame([requests.memory, requests.ephemeralStorage, requests.scalars.get('hugepages-2Mi')], [1024, 1000, 2097152])
 })
 
-t.test('a node takes no more volumes of a driver than it says', async t => {
+t.test("a node accepts no more volumes than its CSI driver's limit", async t => {
   const cluster = clusterOf([node('x'), node('y')])
   const { claims, volumes, attachments } = cluster.storage
   const volumeOf = (name: string) => ({ name, persistentVolumeClaim: { claimName: name } })
@@ -454,11 +461,11 @@ t.test('a node takes no more volumes of a driver than it says', async t => {
       { x: '', y: '' },
       { x: '', y: '' }
     ],
-    'one is still attached'
+    'a volume that is still attached counts towards the limit'
   )
 })
 
-t.test('events that help, and those that do not', async t => {
+t.test('each plugin requeues a pod only for events that may help it', async t => {
   const cluster = clusterOf([node('x', { allocatable: { cpu: '1' } }), node('big')])
   const at = (name: string) => cluster.node(name) as NonNullable<ReturnType<Cluster['node']>>
   const added = (name: string): ClusterEvent => ({ type: 'nodeAdded', node: at(name) })

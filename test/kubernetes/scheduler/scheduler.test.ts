@@ -26,7 +26,7 @@ function fit(decision: Decision | undefined): BindDecision {
   return decision
 }
 
-/** What is said of a pod that no node takes. */
+/** Returns the FailedScheduling message for a pod that fits no node. */
 function messageOf(parts: PodParts, nodes: readonly Node[], on: Readonly<Record<string, readonly Pod[]>> = {}): string {
   const scheduler = newScheduler()
   for (const one of nodes) scheduler.nodeSet(one, 0)
@@ -37,7 +37,7 @@ function messageOf(parts: PodParts, nodes: readonly Node[], on: Readonly<Record<
   return unfit(scheduler.next(0)).message
 }
 
-t.test('the words of FailedScheduling', async t => {
+t.test('FailedScheduling messages match upstream', async t => {
   const big = pod('big', { requests: { cpu: '4' } })
   const afterwards = (counts: string): string => `no new claims to deallocate, preemption: 0/3 nodes are available: ${counts}.`
   const nodes = ['x', 'y', 'z'].map(name => node(name))
@@ -66,7 +66,7 @@ t.test('the words of FailedScheduling', async t => {
       )}`
     ],
     [
-      'what no node has, no preemption can give',
+      "preemption does not help if the request exceeds every node's capacity",
       messageOf({ requests: { cpu: '5' } }, nodes),
       `0/3 nodes are available: 3 Insufficient cpu. ${afterwards('3 Preemption is not helpful for scheduling')}`
     ],
@@ -80,14 +80,14 @@ t.test('the words of FailedScheduling', async t => {
       '0/3 nodes are available: 2 Insufficient cpu, 2 Insufficient memory'
     ],
     [
-      'nodes that were ruled out beforehand',
+      'a PreFilter excludes some nodes',
       messageOf({ requests: { cpu: '1' }, spec: daemon }, nodes, { x: [big] }),
       `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) didn't satisfy plugin(s) [NodeAffinity]. ${afterwards(
         '1 No preemption victims found for incoming pod, 2 Preemption is not helpful for scheduling'
       )}`
     ],
     [
-      'all of them',
+      'a PreFilter rejects all nodes',
       messageOf({ spec: impossible }, nodes),
       `0/3 nodes are available: pod affinity terms conflict. ${afterwards('3 Preemption is not helpful for scheduling')}`
     ],
@@ -100,7 +100,7 @@ t.test('the words of FailedScheduling', async t => {
   for (const [what, found, want] of rows) t.equal(found, want, what)
 })
 
-t.test('the queue: priority, then time; back-off; events; gates', async t => {
+t.test('the queue orders pods by priority and age, and handles back-off, events and gates', async t => {
   const queue = new SchedulingQueue()
   const names = (nowMs: number): string[] => {
     const found: string[] = []
@@ -116,16 +116,16 @@ t.test('the queue: priority, then time; back-off; events; gates', async t => {
 
   queue.unschedulable('uid-a', fitPlugin, 100)
   queue.wake(() => false, 150)
-  t.strictSame(names(150), [], 'an event that does not help it')
+  t.strictSame(names(150), [], 'an irrelevant event does not requeue the pod')
   queue.set(info(pod('a')), 160)
-  t.strictSame(names(160), [], 'nor does what did not change')
+  t.strictSame(names(160), [], 'an update without changes does not requeue the pod')
   queue.wake(() => true, 200)
-  t.equal(queue.counts().backOff, 1, 'back-off of 1 s')
+  t.equal(queue.counts().backOff, 1, 'a relevant event moves the pod into back-off')
   queue.set(info(pod('d')), 200)
-  t.strictSame(names(200), ['d', 'a'], 'who backs off is taken when nobody is ready')
+  t.strictSame(names(200), ['d', 'a'], 'a pod in back-off is popped when no other pod is ready')
 
   queue.failed('uid-b', 1000)
-  t.strictSame(names(1999), [], 'an error is waited out')
+  t.strictSame(names(1999), [], 'the back-off after an error is never cut short')
   t.equal(queue.dueMs(), 2000)
   t.ok(queue.hasNext(2000))
   t.strictSame(names(2000), ['b'])
@@ -135,20 +135,20 @@ t.test('the queue: priority, then time; back-off; events; gates', async t => {
     queue.failed('uid-b', nowMs)
     dues.push(queue.dueMs() - nowMs)
   }
-  t.strictSame(dues, [2000, 4000, 8000, 10_000, 10_000], 'doubling up to 10 s')
+  t.strictSame(dues, [2000, 4000, 8000, 10_000, 10_000], 'the back-off doubles up to 10 s')
 
   queue.delete('uid-b')
   queue.unschedulable('uid-c', fitPlugin, 1_000_000)
   t.equal(queue.dueMs(), 1_300_000)
   t.strictSame(names(1_299_999), [])
-  t.strictSame(names(1_300_000), ['c'], 'tried again after five minutes')
+  t.strictSame(names(1_300_000), ['c'], 'an unschedulable pod is retried after five minutes')
 
   queue.unschedulable('uid-c', fitPlugin, 1_300_000)
   queue.set(info(owned(pod('c', { spec: { tolerations: [{ operator: 'Exists' }] } }), 10)), 1_300_001)
-  t.strictSame(names(1_310_000), ['c'], 'what changed of the pod itself may help')
+  t.strictSame(names(1_310_000), ['c'], "a change of the pod's tolerations requeues it")
   queue.unschedulable('uid-c', new Set(), 1_310_000)
   queue.wake(() => false, 1_310_000)
-  t.strictSame(names(1_310_000), ['c'], 'nothing is known of why: any event is worth a try')
+  t.strictSame(names(1_310_000), ['c'], 'any event requeues a pod that no plugin rejected')
 
   queue.set(info(pod('g', { spec: { schedulingGates: [{ name: 'wait' }] } })), 2_000_000)
   queue.wake(() => true, 2_000_000)
@@ -158,7 +158,7 @@ t.test('the queue: priority, then time; back-off; events; gates', async t => {
   t.strictSame(names(2_000_001), ['g'])
 })
 
-t.test('a pod is assumed to be where it is being bound, until that fails', async t => {
+t.test('a pod is assumed to be on its node while it is being bound, until the binding fails', async t => {
   const scheduler = newScheduler()
   scheduler.nodeSet(node('x', { allocatable: { cpu: '1' } }), 0)
   const [first, second] = [pod('p', { requests: { cpu: '1' } }), pod('q', { requests: { cpu: '1' } })]
@@ -167,20 +167,20 @@ t.test('a pod is assumed to be where it is being bound, until that fails', async
   t.equal(fit(scheduler.next(2)).pod.key, 'default/p')
   t.match(unfit(scheduler.next(2)).message, /1 Insufficient cpu/)
   scheduler.podSet(first, 3)
-  t.equal(scheduler.next(3), undefined, 'it is not given out twice')
+  t.equal(scheduler.next(3), undefined, 'a pod that is being bound is not scheduled again')
   scheduler.bindFailed('uid-p', 10)
   t.equal(scheduler.cluster.podCount, 0)
-  t.equal(fit(scheduler.next(10)).pod.key, 'default/q', 'its place is free at once')
+  t.equal(fit(scheduler.next(10)).pod.key, 'default/q', "a failed binding frees the node's capacity immediately")
   scheduler.bound('uid-q')
   scheduler.podSet(second, 11)
-  t.equal(scheduler.next(11), undefined, 'old news of one that is bound')
+  t.equal(scheduler.next(11), undefined, 'a stale update of a bound pod is ignored')
   scheduler.podSet({ ...second, spec: { ...second.spec, nodeName: 'x' } }, 20)
   t.equal(scheduler.cluster.placement('uid-q')?.assumed, false)
-  t.match(unfit(scheduler.next(1010)).message, /1 Insufficient cpu/, 'the one that failed comes back after its back-off')
+  t.match(unfit(scheduler.next(1010)).message, /1 Insufficient cpu/, 'the pod whose binding failed is retried after its back-off')
   scheduler.podDeleted(second, 2000)
   t.equal(fit(scheduler.next(2000)).pod.key, 'default/p')
   scheduler.podSet({ ...first, spec: { ...first.spec, nodeName: 'x' }, status: { phase: 'Succeeded' } }, 3000)
-  t.equal(scheduler.cluster.podCount, 0, 'what is finished needs nothing')
+  t.equal(scheduler.cluster.podCount, 0, 'a finished pod uses no resources')
   t.equal(scheduler.queue.size, 0)
 })
 
@@ -195,7 +195,7 @@ t.test('a pod deleted while it is being bound is not tried again', async t => {
   t.equal(scheduler.queue.size, 0)
 })
 
-t.test('what was promised to a pod that is not bound is offered to others', async t => {
+t.test('a volume that was reserved for a failed binding becomes available to other pods', async t => {
   const scheduler = newScheduler()
   const { storage } = scheduler.cluster
   const as = (name: string, kind: string) => ({ apiVersion: 'v1', kind, metadata: { name, namespace: 'default', uid: `uid-${name}` } })
@@ -226,7 +226,7 @@ t.test('what was promised to a pod that is not bound is offered to others', asyn
   t.equal(fit(scheduler.next(2)).pod.key, 'default/q')
 })
 
-t.test('pods that are not its business', async t => {
+t.test('the scheduler skips pods that are terminating, gated, assigned or meant for another scheduler', async t => {
   const scheduler = newScheduler()
   scheduler.nodeSet(node('x'), 0)
   scheduler.podSet(pod('other', { spec: { schedulerName: 'mine' } }), 0)
@@ -236,16 +236,17 @@ t.test('pods that are not its business', async t => {
   t.equal(scheduler.next(0), undefined)
 })
 
-t.test('a pod whose claims are not made yet is not tried, and nothing is said of it', async t => {
+t.test('a pod is not scheduled or reported as failed until its ResourceClaims exist', async t => {
   const scheduler = newScheduler()
   const claim = { name: 'c', resourceClaimTemplateName: 'x' }
   const waiting = pod('p', { spec: { resourceClaims: [claim, { name: 'd', resourceClaimName: 'shared' }] } })
-  const made = { ...waiting, status: { resourceClaimStatuses: [{ name: 'c' }] } } // None was needed.
+  // A status entry without a claim name means that no claim was needed.
+  const made = { ...waiting, status: { resourceClaimStatuses: [{ name: 'c' }] } }
   scheduler.nodeSet(node('x'), 0)
   scheduler.podSet(waiting, 0)
   t.equal(scheduler.next(0), undefined)
   scheduler.podSet(made, 1)
-  t.equal(scheduler.next(1), undefined, 'the other one is missing still')
+  t.equal(scheduler.next(1), undefined, 'the pod stays gated while the shared claim is missing')
   t.equal(scheduler.queue.counts().gated, 1)
   const shared = {
     apiVersion: 'resource.k8s.io/v1',
@@ -258,7 +259,7 @@ t.test('a pod whose claims are not made yet is not tried, and nothing is said of
   t.equal(fit(scheduler.next(2)).nodeName, 'x')
 })
 
-t.test('a node that appears is tried at once; a heartbeat is not news', async t => {
+t.test('a new node triggers a retry immediately, but a node heartbeat does not', async t => {
   const scheduler = newScheduler()
   scheduler.podSet(pod('p', { requests: { cpu: '6' } }), 0)
   unfit(scheduler.next(0))
@@ -274,7 +275,7 @@ t.test('a node that appears is tried at once; a heartbeat is not news', async t 
   t.equal(fit(scheduler.next(2000)).nodeName, 'large')
 })
 
-t.test('preemption: the cheapest victims, and room kept for whom it was made', async t => {
+t.test('preemption picks the least important victims and reserves the freed capacity for the preemptor', async t => {
   const scheduler = newScheduler()
   const on = (name: string, nodeName: string, priority: number, cpu: string, startTime: string): Pod => ({
     ...owned(pod(name, { requests: { cpu }, status: { startTime } }), priority),
@@ -291,9 +292,13 @@ t.test('preemption: the cheapest victims, and room kept for whom it was made', a
   for (const one of victims) scheduler.podSet(one, 0)
   scheduler.podSet(owned(pod('vip', { requests: { cpu: '2' } }), 100), 0)
   const decision = unfit(scheduler.next(0))
-  t.strictSame([decision.nominatedNodeName, decision.victims.map(({ key }) => key)], ['y', ['default/y2']], 'the least important victim')
-  t.equal(decision.message, '0/3 nodes are available: 3 Insufficient cpu.', 'preemption that helps says nothing')
-  t.equal(scheduler.cluster.podCount, 5, 'nothing is removed before it is gone')
+  t.strictSame(
+    [decision.nominatedNodeName, decision.victims.map(({ key }) => key)],
+    ['y', ['default/y2']],
+    'the victim with the lowest priority is chosen'
+  )
+  t.equal(decision.message, '0/3 nodes are available: 3 Insufficient cpu.', 'a successful preemption adds nothing to the message')
+  t.equal(scheduler.cluster.podCount, 5, 'victims stay in the cache until they are deleted')
 
   scheduler.podDeleted(victims[2] as Pod, 1)
   scheduler.podSet(owned(pod('thief', { requests: { cpu: '2' } }), 0), 1)
@@ -303,7 +308,7 @@ t.test('preemption: the cheapest victims, and room kept for whom it was made', a
   }
   t.strictSame(order, ['default/vip y', 'default/thief 0/3 nodes are available: 3 Insufficient cpu'])
 
-  // The thief comes while the room is still empty and whom it was made for still backs off.
+  // A low-priority pod arrives after the victim is gone, while the preemptor is still backing off.
   const again = newScheduler()
   again.nodeSet(node('x'), 0)
   again.podSet(on('x1', 'x', 1, '4', '2026-01-01T00:00:00Z'), 0)
@@ -311,11 +316,11 @@ t.test('preemption: the cheapest victims, and room kept for whom it was made', a
   unfit(again.next(0))
   again.podSet(pod('thief', { requests: { cpu: '4' } }), 0)
   again.podDeleted(on('x1', 'x', 1, '4', ''), 1)
-  t.match(unfit(again.next(1)).message, /1 Insufficient cpu/, 'nominated room is taken')
+  t.match(unfit(again.next(1)).message, /1 Insufficient cpu/, 'nominated capacity counts as used')
   t.equal(fit(again.next(1)).pod.key, 'default/vip')
 })
 
-t.test('preemption keeps disruption budgets as far as it can', async t => {
+t.test('preemption respects PodDisruptionBudgets where possible', async t => {
   const budget = (
     name: string,
     app: string,
@@ -328,18 +333,24 @@ t.test('preemption keeps disruption budgets as far as it can', async t => {
     spec: { selector: { matchLabels: app === '' ? {} : { app } } },
     status: { disruptionsAllowed, disruptedPods, currentHealthy: 0, desiredHealthy: 0, expectedPods: 0 }
   })
-  // By node: pods as `app priority cpu`.
+  // Each row lists the pods on each node in the form `app priority cpu`.
   const rows: [string, Record<string, string[]>, PodDisruptionBudget[], string, string][] = [
-    ['without budgets, who matters least', { x: ['a 1 4'], y: ['b 2 4'] }, [], '4', 'x: x0'],
-    ['a budget that has nothing to spare', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', 'a', 0)], '4', 'y: y0'],
-    ['one that has', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', 'a', 1)], '4', 'x: x0'],
-    ['one too many', { x: ['a 1 2', 'a 1 2'], y: ['b 2 4'] }, [budget('a', 'a', 1)], '4', 'y: y0'],
-    ['its eviction was granted before', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', 'a', 0, { x0: '' })], '4', 'x: x0'],
+    ['without budgets, the lowest priority is preempted', { x: ['a 1 4'], y: ['b 2 4'] }, [], '4', 'x: x0'],
+    ['a budget that allows no disruption protects its pod', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', 'a', 0)], '4', 'y: y0'],
+    ['a budget that allows a disruption does not protect its pod', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', 'a', 1)], '4', 'x: x0'],
+    ['a node whose victims exceed the budget is avoided', { x: ['a 1 2', 'a 1 2'], y: ['b 2 4'] }, [budget('a', 'a', 1)], '4', 'y: y0'],
+    [
+      'a pod whose eviction was already granted is not protected',
+      { x: ['a 1 4'], y: ['b 2 4'] },
+      [budget('a', 'a', 0, { x0: '' })],
+      '4',
+      'x: x0'
+    ],
     ['an empty selector selects none', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', '', 0)], '4', 'x: x0'],
-    ['no other way: it is broken', { x: ['a 1 4'] }, [budget('a', 'a', 0)], '4', 'x: x0'],
-    ['the others of the node first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '2', 'x: x1'],
-    ['the fewest breaches', { x: ['a 1 2', 'a 1 2'], y: ['a 5 4'] }, [budget('a', 'a', 0)], '4', 'y: y0'],
-    ['the most important victim is told first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '4', 'x: x1 x0']
+    ['a budget is violated if there is no alternative', { x: ['a 1 4'] }, [budget('a', 'a', 0)], '4', 'x: x0'],
+    ['unprotected pods on the node are preempted first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '2', 'x: x1'],
+    ['the node with the fewest violations is chosen', { x: ['a 1 2', 'a 1 2'], y: ['a 5 4'] }, [budget('a', 'a', 0)], '4', 'y: y0'],
+    ['the most important victim is listed first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '4', 'x: x1 x0']
   ]
   for (const [what, nodes, budgets, cpu, want] of rows) {
     const scheduler = newScheduler()
@@ -360,11 +371,15 @@ t.test('preemption keeps disruption budgets as far as it can', async t => {
     t.equal(`${nominatedNodeName}: ${victims.map(victim => victim.pod.metadata.name).join(' ')}`, want, what)
     scheduler.queue.wake(() => true, 5000)
     const again = unfit(scheduler.next(5000))
-    t.strictSame([again.victims, /terminating pod on the nominated node/.test(again.message)], [[], true], 'while they go, no others do')
+    t.strictSame(
+      [again.victims, /terminating pod on the nominated node/.test(again.message)],
+      [[], true],
+      'no more pods are preempted while the victims terminate'
+    )
   }
 })
 
-t.test('large clusters: enough nodes, from where the last search ended', async t => {
+t.test('in a large cluster the search stops at enough nodes and resumes where it ended', async t => {
   const rows: [number, number, number][] = [
     [10, 0, 10],
     [99, 0, 99],
@@ -383,14 +398,14 @@ t.test('large clusters: enough nodes, from where the last search ended', async t
     const { visited, node: chosen } = schedule(info(pod(`p${i}`)), cluster, { random, start })
     t.equal(visited, 420)
     const place = (chosen?.index as number) - start
-    t.ok((place + 1000) % 1000 < 420, 'chosen among those it looked at')
+    t.ok((place + 1000) % 1000 < 420, 'the chosen node is among those examined')
     start = (start + visited) % 1000
     seen.add(chosen?.name as string)
   }
   t.equal(seen.size, 3)
 })
 
-t.test('nodes are offered zone by turns', async t => {
+t.test('the node list alternates between zones', async t => {
   const zoned = (name: string, zone: string): Node => node(name, { labels: { 'topology.kubernetes.io/zone': zone } })
   const cluster = clusterOf([zoned('a1', 'a'), zoned('a2', 'a'), zoned('a3', 'a'), zoned('b1', 'b')])
   t.strictSame(
@@ -408,7 +423,7 @@ t.test('nodes are offered zone by turns', async t => {
   )
 })
 
-t.test('chance decides among equals, and evenly', async t => {
+t.test('ties between nodes are broken uniformly at random', async t => {
   const cluster = clusterOf(['x', 'y', 'z', 'w'].map(name => node(name)))
   const random = seededRandom(3)
   const counts = new Map<string, number>()
@@ -420,7 +435,7 @@ t.test('chance decides among equals, and evenly', async t => {
   for (const [name, count] of counts) t.ok(count > 400 && count < 600, `${name}: ${count}`)
 })
 
-t.test('whatever comes and goes, the books agree with a count from nothing', async t => {
+t.test("after any sequence of changes, the cache's totals match a full recount", async t => {
   const names = fc.integer({ min: 0, max: 5 })
   const step = fc.oneof(
     fc.record({ kind: fc.constant('assume' as const), pod: names, node: names, cpu: fc.integer({ min: 0, max: 3 }) }),
@@ -436,7 +451,7 @@ t.test('whatever comes and goes, the books agree with a count from nothing', asy
       const model = new Map<string, { node: string; cpu: number; assumed: boolean }>()
       const nodes = new Set<string>()
       for (const one of steps) {
-        // Asked for in between, so that it is kept up to date from then on.
+        // Querying the counts here makes the cache maintain them incrementally from now on.
         for (const group of cluster.groups.all()) cluster.groups.countsBy(group, 'zone')
         if (one.kind === 'assume' || one.kind === 'set') {
           const object = info(pod(`p${one.pod}`, { requests: { cpu: String(one.cpu) }, metadata: { labels: { l: String(one.cpu) } } }))

@@ -1,4 +1,4 @@
-// What the scheduler's plugins do otherwise since 1.35 to 1.37.
+// Tests the changes to scheduler plugins in Kubernetes 1.35 to 1.37.
 
 import t from 'tap'
 import { gatesOf, type KubernetesVersion } from '../../../lib/kubernetes/gates/index.js'
@@ -30,7 +30,7 @@ function clusterOf(kubernetesVersion: KubernetesVersion): Cluster {
   return cluster
 }
 
-t.test('scores, and nodes without the driver', async t => {
+t.test('balance and storage scores, and the check for a missing CSI driver, depend on the version', async t => {
   const rows = [
     ['1.35', '75,75', '0,0', ','],
     ['1.36', '62,62', '0,0', ','],
@@ -50,7 +50,7 @@ t.test('scores, and nodes without the driver', async t => {
   }
 })
 
-t.test('arguments need their gates', async t => {
+t.test('a plugin argument is rejected unless its feature gate is enabled', async t => {
   const pluginConfig = [
     { name: 'DynamicResources', args: { bindingTimeout: '5s' } },
     { name: 'VolumeBinding', args: { shape: [{ utilization: 0, score: 0 }] } }
@@ -63,7 +63,7 @@ t.test('arguments need their gates', async t => {
   )
 })
 
-t.test('binding conditions time out', async t => {
+t.test("waiting for a device's binding conditions times out", async t => {
   const allocation = { allocationTimestamp: '1970-01-01T00:00:05Z', devices: { results: [{ bindingConditions: ['Ready'] }] } }
   const claim = { metadata: { name: 'c' }, status: { allocation } } as never
   t.strictSame([readinessOf(claim, 5000), readinessOf(claim, 5001)], [false, 'device binding timeout: claim=c'])

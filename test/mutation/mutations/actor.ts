@@ -4,7 +4,7 @@ import type { Animal } from '../animal.js'
 
 export const actorAnimals: readonly Animal[] = [
   {
-    name: 'an answer to an earlier life is taken',
+    name: 'an actor accepts a reply addressed to an earlier incarnation',
     modelledOn:
       '[RFC 9293](https://www.rfc-editor.org/rfc/rfc9293#section-3.4.1) §3.4.1: segments of an earlier incarnation of a connection',
     file: 'lib/runtime/actor/cell.ts',

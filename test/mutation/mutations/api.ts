@@ -4,7 +4,7 @@ import type { Animal } from '../animal.js'
 
 export const apiAnimals: readonly Animal[] = [
   {
-    name: 'the cache takes the store’s revision for its own',
+    name: 'the watch cache advances to the store’s revision before it receives the events',
     modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), which breaks consistent reads from the watch cache',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
     replace: [
@@ -36,7 +36,7 @@ export const apiAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a deletion is told at the revision of the change before it',
+    name: 'a delete event carries the revision of the previous change',
     modelledOn:
       'Kubernetes [#58545](https://github.com/kubernetes/kubernetes/issues/58545), delete notifications carried an old resource version',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
@@ -51,7 +51,7 @@ export const apiAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a watch begins at the newest revision, not the one asked for',
+    name: 'a watch starts at the latest revision instead of the requested one',
     modelledOn:
       'Kubernetes [#49956](https://github.com/kubernetes/kubernetes/issues/49956), events between a list and its watch were missed',
     file: 'lib/kubernetes/apiserver/verbs/watching.ts',
@@ -71,7 +71,7 @@ export const apiAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a watch that comes too late is not told',
+    name: 'a watch from an expired revision gets no error',
     modelledOn: 'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), events lost between a watch and the next',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
     replace: [
@@ -100,7 +100,7 @@ export const apiAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a write in doubt is refused to the user',
+    name: 'the API server reports an indeterminate write as a definite failure',
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
     file: 'lib/kubernetes/apiserver/storage/store-client.ts',
     replace: [['uncertain ||= !outcome.error.definite', 'uncertain ||= false']],
@@ -113,7 +113,7 @@ export const apiAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a read of the newest state asks only the cache',
+    name: 'a consistent read is served from the cache without checking the store’s revision',
     modelledOn: 'Kubernetes [#97294](https://github.com/kubernetes/kubernetes/issues/97294), a watch cache out of date for long',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
     replace: [
@@ -131,7 +131,7 @@ export const apiAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a cache that is connected anew serves the past',
+    name: 'the watch cache serves stale reads after it reconnects',
     modelledOn:
       'Kubernetes [#60478](https://github.com/kubernetes/kubernetes/pull/60478), a watch cache that is behind after its member of etcd failed',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
@@ -166,11 +166,11 @@ export const apiAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a page of a list is of a newer revision than the first',
+    name: 'a later page of a list uses a newer revision than the first page',
     modelledOn:
       'Kubernetes [KEP-365](https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/365-paginated-lists): all pages of a list are of one revision',
     file: 'lib/kubernetes/apiserver/verbs/page.ts',
-    // Whether the cache is still of that revision is asked twice: before the store is asked, and after.
+    // The code checks that the cache is still at that revision both before and after it queries the store, so we remove both checks.
     replace: [
       ['if (revision <= cache.revision && revision >= cacher.lastRevision) {', 'if (revision <= cache.revision) {'],
       ['if (cacher.lastRevision <= revision) return fromCache(', 'return fromCache(']
@@ -184,7 +184,7 @@ export const apiAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'an update of an older state overwrites the newer',
+    name: 'an update with a stale resourceVersion overwrites the newer object',
     modelledOn: '[Sieve](https://github.com/sieve-project/sieve/blob/main/docs/bugs.md): stale states written back',
     file: 'lib/kubernetes/apiserver/verbs/update.ts',
     replace: [
@@ -203,9 +203,9 @@ export const apiAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a deletion of one object takes its namesake',
+    name: 'a delete ignores its UID precondition',
     modelledOn:
-      '[Sieve](https://github.com/sieve-project/sieve/blob/main/docs/bugs.md): time traveling, an object deleted for its former self',
+      '[Sieve](https://github.com/sieve-project/sieve/blob/main/docs/bugs.md): time traveling, where an object is deleted in place of an earlier one with the same name',
     file: 'lib/kubernetes/apiserver/resources/deletion-rules.ts',
     replace: [['if (uid !== undefined && uid !== found) {', "if (uid !== undefined && uid === '' && uid !== found) {"]],
     habitat: 'sharers',
@@ -214,9 +214,9 @@ export const apiAnimals: readonly Animal[] = [
     caughtBy: ['a write that names a uid succeeds only on the object of that uid']
   },
   {
-    name: 'a deletion takes an object that was changed meanwhile',
+    name: 'a delete succeeds despite a stale resourceVersion precondition',
     modelledOn:
-      'Kubernetes [#73648](https://github.com/kubernetes/kubernetes/issues/73648), a deletion that loses the change of another who would have prevented it',
+      'Kubernetes [#73648](https://github.com/kubernetes/kubernetes/issues/73648), a deletion misses a concurrent update that should have prevented it',
     file: 'lib/kubernetes/apiserver/resources/deletion-rules.ts',
     replace: [
       [

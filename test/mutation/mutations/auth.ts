@@ -13,7 +13,7 @@ const allowed = 'who has the permission all the while is not denied it'
 
 export const authAnimals: readonly Animal[] = [
   {
-    name: 'a write is judged only by the member that is asked',
+    name: 'a write is authorized when it is proposed instead of when it is applied',
     modelledOn:
       'etcd [authApplierV3](https://github.com/etcd-io/etcd/blob/release-3.5/server/etcdserver/apply_auth.go): permissions are checked again when an entry is applied, since they may have changed since it was proposed',
     file: 'lib/store/mvcc/mvcc.ts',
@@ -39,7 +39,7 @@ export const authAnimals: readonly Animal[] = [
     caughtBy: [write, allowed, token, nobody]
   },
   {
-    name: 'a snapshot forgets that auth is on',
+    name: 'restoring a snapshot disables auth',
     modelledOn:
       'etcd [#11651](https://github.com/etcd-io/etcd/issues/11651), members whose auth stores differ after a restart: what was applied and what was kept did not agree',
     file: 'lib/store/mvcc/snapshot.ts',
@@ -50,9 +50,9 @@ export const authAnimals: readonly Animal[] = [
     caughtBy: [revision, told, same, nobody, write, read]
   },
   {
-    name: 'rights that were looked up once outlive their revocation',
+    name: 'cached permissions remain valid after they are revoked',
     modelledOn:
-      'etcd [range_perm_cache](https://github.com/etcd-io/etcd/blob/release-3.5/server/auth/range_perm_cache.go): each change of users and roles makes what is remembered of them void',
+      'etcd [range_perm_cache](https://github.com/etcd-io/etcd/blob/release-3.5/server/auth/range_perm_cache.go): each change to users or roles invalidates the permission cache',
     file: 'lib/store/auth/auth.ts',
     replace: [['    this.#permitted.clear()\n', '']],
     habitat: 'rights',
@@ -61,9 +61,9 @@ export const authAnimals: readonly Animal[] = [
     caughtBy: [write, read, allowed, 'a serializable read tells only what its caller may have read at some time before']
   },
   {
-    name: 'a token survives another password',
+    name: 'a token remains valid after a password change',
     modelledOn:
-      'etcd [authStore.UserChangePassword](https://github.com/etcd-io/etcd/blob/release-3.5/server/auth/store.go): the tokens of a user end with its password',
+      'etcd [authStore.UserChangePassword](https://github.com/etcd-io/etcd/blob/release-3.5/server/auth/store.go): a password change invalidates the user’s tokens',
     file: 'lib/store/member/auth/tokens.ts',
     replace: [["change.type === 'deleteUser' || change.type === 'changePassword'", "change.type === 'deleteUser'"]],
     habitat: 'rights',
@@ -72,9 +72,9 @@ export const authAnimals: readonly Animal[] = [
     caughtBy: [token]
   },
   {
-    name: 'a linearizable read is judged before it is confirmed',
+    name: 'a linearizable read is authorized before its read index is confirmed',
     modelledOn:
-      'etcd [doSerialize](https://github.com/etcd-io/etcd/blob/release-3.5/server/etcdserver/v3_server.go): who asks is looked up after the read was confirmed, and once more after it was done',
+      'etcd [doSerialize](https://github.com/etcd-io/etcd/blob/release-3.5/server/etcdserver/v3_server.go): the caller is checked after the read is confirmed, and again after it completes',
     file: 'lib/store/member/kv/key-value-service.ts',
     replace: [
       [

@@ -4,9 +4,9 @@ import type { Animal } from '../animal.js'
 
 export const controllerAnimals: readonly Animal[] = [
   {
-    name: 'a controller writes its status over what a user wrote meanwhile',
+    name: 'a controller’s status update overwrites a concurrent write by a user',
     modelledOn:
-      'Kubernetes [API conventions](https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#concurrency-control-and-consistency): who writes back an object says at which resourceVersion it was read',
+      'Kubernetes [API conventions](https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#concurrency-control-and-consistency): an update includes the resourceVersion at which the object was read',
     file: 'lib/kubernetes/controllers/deployment/deployment-rollout.ts',
     replace: [
       [
@@ -20,7 +20,7 @@ export const controllerAnimals: readonly Animal[] = [
     caughtBy: ['a write takes effect at most once']
   },
   {
-    name: 'a relist does not notice what was deleted',
+    name: 'an informer misses deletions when it relists',
     modelledOn:
       'Kubernetes [#115658](https://github.com/kubernetes/kubernetes/issues/115658), an informer that misses deletions on a relist',
     file: 'lib/kubernetes/client/informer.ts',
@@ -39,7 +39,7 @@ export const controllerAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'an informer tells again what a list repeats',
+    name: 'an informer repeats notifications for unchanged objects when it relists',
     modelledOn:
       'client-go’s [informers](https://pkg.go.dev/k8s.io/client-go/tools/cache#SharedInformer): a client’s handlers are notified of the states of an object in order',
     file: 'lib/kubernetes/client/informer.ts',
@@ -50,7 +50,7 @@ export const controllerAnimals: readonly Animal[] = [
     caughtBy: ['an informer tells its handlers of the changes of an object in their order, each once']
   },
   {
-    name: 'a controller forgets what it has just created',
+    name: 'a controller does not wait for its own writes to reach its cache',
     modelledOn: 'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), more pods than asked for, from a cache that was behind',
     file: 'lib/kubernetes/client/own-writes.ts',
     replace: [['first.number <= mark', 'first.number < 0']],
@@ -70,9 +70,9 @@ export const controllerAnimals: readonly Animal[] = [
     caughtBy: ['a pod is bound to one node, once']
   },
   {
-    name: 'an owner that is missed by one reference is gone for all',
+    name: 'one wrong owner reference makes the garbage collector treat the owner as deleted for all dependents',
     modelledOn:
-      'Kubernetes [#65200](https://github.com/kubernetes/kubernetes/issues/65200) and [#88097](https://github.com/kubernetes/kubernetes/issues/88097), objects deleted whose owner lives, since another one named it wrongly',
+      'Kubernetes [#65200](https://github.com/kubernetes/kubernetes/issues/65200) and [#88097](https://github.com/kubernetes/kubernetes/issues/88097), dependents of an existing owner were deleted because another object had a wrong reference to it',
     file: 'lib/kubernetes/controllers/garbage-collector/garbage-collector.ts',
     replace: [['JSON.stringify([apiVersion, kind, namespace, name, uid])', 'JSON.stringify([uid])']],
     habitat: 'owners',
@@ -83,7 +83,7 @@ export const controllerAnimals: readonly Animal[] = [
   {
     name: 'the garbage collector waits until it has listed every kind',
     modelledOn:
-      'kabuki’s own, which a definition that it could not list stopped for good; [upstream’s](https://github.com/kubernetes/kubernetes/blob/v1.34.3/pkg/controller/garbagecollector/garbagecollector.go) goes on without such kinds',
+      'a kabuki bug in which a custom resource that could not be listed blocked the garbage collector forever; [upstream](https://github.com/kubernetes/kubernetes/blob/v1.34.3/pkg/controller/garbagecollector/garbagecollector.go) continues without such kinds',
     file: 'lib/kubernetes/controllers/garbage-collector/garbage-collector.ts',
     replace: [['this.#scope.optionalInformer(', 'this.#scope.informer(']],
     habitat: 'definitions',

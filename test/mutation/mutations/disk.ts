@@ -5,7 +5,7 @@ import type { Animal } from '../animal.js'
 const alice =
   '[Pillai et al., OSDI 2014](https://www.usenix.org/conference/osdi14/technical-sessions/presentation/pillai): a file is named before its bytes are durable'
 const decay =
-  '[Alagappan et al., FAST 2018](https://www.usenix.org/conference/fast18/presentation/alagappan): a decayed snapshot is taken for a good one'
+  '[Alagappan et al., FAST 2018](https://www.usenix.org/conference/fast18/presentation/alagappan): a corrupt snapshot is accepted as valid'
 const fsync =
   '[Rebello et al., ATC 2020](https://www.usenix.org/conference/atc20/presentation/rebello): what could not be written is acknowledged'
 const quota =
@@ -16,7 +16,7 @@ const alarm =
 
 export const diskAnimals: readonly Animal[] = [
   {
-    name: 'a snapshot is marked in the log before its file is durable',
+    name: 'a snapshot is recorded in the log before its file is durable',
     modelledOn: alice,
     file: 'lib/store/member/snapshots/snapshotter.ts',
     replace: [
@@ -31,7 +31,7 @@ export const diskAnimals: readonly Animal[] = [
     caughtBy: ['a log is found damaged only where its disk decayed']
   },
   {
-    name: 'the bytes of a snapshot are not checked',
+    name: 'snapshot checksums are not verified',
     modelledOn: decay,
     file: 'lib/store/member/snapshots/file-format.ts',
     replace: [["assert(crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk", "assert(true, 'a chunk"]],
@@ -41,7 +41,7 @@ export const diskAnimals: readonly Animal[] = [
     caughtBy: ['members that caught up hold equal states', 'no member fails by a fault of its own']
   },
   {
-    name: 'a full disk acknowledges what it does not save',
+    name: 'a member with a full disk acknowledges entries that it has not saved',
     modelledOn: fsync,
     file: 'lib/store/member/consensus/raft-inbox.ts',
     replace: [
@@ -54,7 +54,7 @@ export const diskAnimals: readonly Animal[] = [
     caughtBy: ['a log is found damaged only where its disk decayed', 'no member fails by a fault of its own']
   },
   {
-    name: 'room is not counted as it is used',
+    name: 'writes are not deducted from the disk reserve',
     modelledOn: quota,
     file: 'lib/store/member/disk/disk-reserve.ts',
     replace: [['    this.#availableBytes -= bytes\n', '']],
@@ -64,7 +64,7 @@ export const diskAnimals: readonly Animal[] = [
     caughtBy: ['no member fails by a fault of its own']
   },
   {
-    name: 'a disk that was full is held to be so for ever',
+    name: 'a member’s full-disk status is never cleared',
     modelledOn: alarm,
     file: 'lib/store/member/disk/full-disks.ts',
     replace: [

@@ -7,8 +7,7 @@ const unconfirmed = '((serve, reply = ctx.defer()) => (serve(reply), reply))('
 export const leaseAnimals: readonly Animal[] = [
   {
     name: 'a deposed leader renews leases',
-    modelledOn:
-      'etcd [#12528](https://github.com/etcd-io/etcd/issues/12528), a leader that was deposed and does not know goes on with its leases',
+    modelledOn: 'etcd [#12528](https://github.com/etcd-io/etcd/issues/12528), a stale leader keeps managing leases',
     file: 'lib/store/member/leases/lease-service.ts',
     replace: [['reads.confirm(ctx, reply => {', `${unconfirmed}reply => {`]],
     habitat: 'deposedLeases',
@@ -20,8 +19,8 @@ export const leaseAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a deposed leader tells what is left of leases',
-    modelledOn: 'etcd [#17642](https://github.com/etcd-io/etcd/pull/17642), a remaining time told while the leader changed was wrong',
+    name: 'a deposed leader reports the remaining TTL of leases',
+    modelledOn: 'etcd [#17642](https://github.com/etcd-io/etcd/pull/17642), the remaining TTL was wrong during a leader change',
     file: 'lib/store/member/leases/lease-service.ts',
     replace: [
       ['reads.confirm(ctx, reply => ctx.answer(reply, this.#readLease(', `${unconfirmed}reply => ctx.answer(reply, this.#readLease(`]
@@ -36,9 +35,9 @@ export const leaseAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a renewal leaves the checkpoint as it was',
+    name: 'a lease renewal does not clear the checkpoint',
     modelledOn:
-      'etcd [#9924](https://github.com/etcd-io/etcd/pull/9924): a renewal takes the checkpoint back in the log, or a new leader starts from it',
+      'etcd [#9924](https://github.com/etcd-io/etcd/pull/9924): a renewal must clear the checkpoint through the log, or a new leader starts from it',
     file: 'lib/store/member/leases/lessor.ts',
     replace: [['if (checkpoint === 0) return', 'if (checkpoint >= 0) return']],
     habitat: 'checkpoints',
@@ -47,8 +46,9 @@ export const leaseAnimals: readonly Animal[] = [
     caughtBy: ['a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked']
   },
   {
-    name: 'a lease is told gone before it is',
-    modelledOn: 'etcd [#15247](https://github.com/etcd-io/etcd/issues/15247): what a leader holds to be over need not be so for the next',
+    name: 'a lease is reported as expired before its revocation is committed',
+    modelledOn:
+      'etcd [#15247](https://github.com/etcd-io/etcd/issues/15247): a lease that one leader considers expired may be valid for the next',
     file: 'lib/store/member/leases/lessor.ts',
     replace: [
       [
@@ -62,15 +62,15 @@ export const leaseAnimals: readonly Animal[] = [
     caughtBy: ['a lease that was told gone is never there again', 'the keys of a lease are gone once it is']
   },
   {
-    name: 'a renewal is accepted after the end',
+    name: 'an expired lease can be renewed',
     modelledOn:
-      'etcd [#9888](https://github.com/etcd-io/etcd/issues/9888) and its lessor: a lease that expired is renewed by nobody, since its revocation is on its way',
+      'etcd [#9888](https://github.com/etcd-io/etcd/issues/9888) and its lessor: an expired lease cannot be renewed, because its revocation is pending',
     file: 'lib/store/mvcc/lease-clock.ts',
     replace: [
       ['deadline === undefined || deadline.overdue || deadline.atMs <= nowMs', 'deadline === undefined || (deadline.overdue = false)'],
-      // A renewal that first takes a checkpoint back in the log comes behind the revocation there, and is refused after all.
+      // Checkpoints would hide the bug. A renewal that clears a checkpoint enters the log after the revocation, and is still rejected.
       ['const checkpointMsMin = 1_000', 'const checkpointMsMin = 1e9'],
-      // Leases of a second end often enough.
+      // Allow one-second leases, so that enough leases expire during a run.
       ['const ttlSecondsMinDefault = 2', 'const ttlSecondsMinDefault = 1', 'lib/store/member/leases/lessor.ts']
     ],
     habitat: 'leases',

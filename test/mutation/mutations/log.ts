@@ -22,7 +22,7 @@ export const logAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a decayed record counts as torn',
+    name: 'a corrupt record is treated as a torn write',
     modelledOn:
       'etcd [#6191](https://github.com/etcd-io/etcd/issues/6191), a checksum that does not fit: data was lost, and cutting it off would lose acknowledged entries',
     file: 'lib/store/wal/recover.ts',
@@ -33,7 +33,7 @@ export const logAnimals: readonly Animal[] = [
     caughtBy: ['no member fails by a fault of its own']
   },
   {
-    name: 'a log that is cut or gone counts as whole',
+    name: 'a truncated or missing log is accepted as complete',
     modelledOn:
       '[Raft thesis](https://github.com/ongardie/dissertation) §3.8: a server that lost its persistent state may not rejoin as it was',
     file: 'lib/store/wal/recover.ts',
@@ -44,7 +44,7 @@ export const logAnimals: readonly Animal[] = [
     caughtBy: ['no member fails by a fault of its own', 'a term has at most one leader']
   },
   {
-    name: 'the log is released before the snapshot is marked in it',
+    name: 'log segments are released before the snapshot is recorded in the log',
     modelledOn:
       'etcd [#10219](https://github.com/etcd-io/etcd/issues/10219), a crash between the log and its snapshot; [#11888](https://github.com/etcd-io/etcd/pull/11888) releases last',
     file: 'lib/store/member/snapshots/snapshotter.ts',

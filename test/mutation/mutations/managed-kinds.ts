@@ -4,7 +4,7 @@ import type { Animal } from '../animal.js'
 
 export const managedKindAnimals: readonly Animal[] = [
   {
-    name: 'a budget forgets evictions that it does not see yet',
+    name: 'the disruption controller ignores evictions that have not reached its cache',
     modelledOn:
       'Kubernetes [disruptedPods](https://pkg.go.dev/k8s.io/api/policy/v1#PodDisruptionBudgetStatus): pods whose eviction was processed and not yet observed by the controller',
     file: 'lib/kubernetes/controllers/disruption/budget-plan.ts',
@@ -15,7 +15,7 @@ export const managedKindAnimals: readonly Animal[] = [
     caughtBy: ['evictions leave as many healthy pods as their budget asks for']
   },
   {
-    name: 'an eviction is free',
+    name: 'an eviction does not decrement disruptionsAllowed',
     modelledOn:
       'Kubernetes [disruptionsAllowed](https://pkg.go.dev/k8s.io/api/policy/v1#PodDisruptionBudgetStatus): the number of disruptions that are currently allowed',
     file: 'lib/kubernetes/apiserver/subresources/eviction.ts',
@@ -26,7 +26,7 @@ export const managedKindAnimals: readonly Animal[] = [
     caughtBy: ['evictions leave as many healthy pods as their budget asks for']
   },
   {
-    name: 'a job notes a pod twice',
+    name: 'a Job counts a succeeded pod twice',
     modelledOn:
       'Kubernetes [KEP-2307](https://github.com/kubernetes/enhancements/tree/master/keps/sig-apps/2307-job-tracking-without-lingering-pods): a pod is noted by its uid, and counted once',
     file: 'lib/kubernetes/controllers/job/job-count.ts',
@@ -37,7 +37,7 @@ export const managedKindAnimals: readonly Animal[] = [
     caughtBy: ['a job counts each pod that succeeded once, and is complete when enough have']
   },
   {
-    name: 'a job that is over goes at once',
+    name: 'a finished Job is deleted before its TTL expires',
     modelledOn:
       'Kubernetes [TTL-after-finished](https://kubernetes.io/docs/concepts/workloads/controllers/ttlafterfinished/): a Job is eligible to be cleaned up some seconds after it finishes',
     file: 'lib/kubernetes/controllers/job/ttl-after-finished.ts',
@@ -48,7 +48,7 @@ export const managedKindAnimals: readonly Animal[] = [
     caughtBy: ['a job that is over stays for as long as it says']
   },
   {
-    name: 'a job does not wait for the pods it has made',
+    name: 'the Job controller does not wait for created pods to reach its cache',
     modelledOn:
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), as a Job: more pods than asked for, from a cache that was behind',
     file: 'lib/kubernetes/controllers/pods/owned-pods.ts',
@@ -59,7 +59,7 @@ export const managedKindAnimals: readonly Animal[] = [
     caughtBy: ['a job never has more pods at once than it may, creations in doubt aside']
   },
   {
-    name: 'a daemon set does not wait for the pods it has made',
+    name: 'the DaemonSet controller does not wait for created pods to reach its cache',
     modelledOn:
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), as a DaemonSet: two pods on a node, from a cache that was behind',
     file: 'lib/kubernetes/controllers/controller.ts',
@@ -70,7 +70,7 @@ export const managedKindAnimals: readonly Animal[] = [
     caughtBy: ['a daemon set never has two pods on a node, creations in doubt aside']
   },
   {
-    name: 'pods of a node that is silent are deleted by force',
+    name: 'pods on an unreachable node are force-deleted',
     modelledOn:
       'Kubernetes [force deletion](https://kubernetes.io/docs/tasks/run-application/force-delete-stateful-set-pod/) of StatefulSet pods: at most one pod with a given identity runs at any time',
     file: 'lib/kubernetes/controllers/nodes/taint-eviction.ts',
@@ -83,7 +83,7 @@ export const managedKindAnimals: readonly Animal[] = [
     caughtBy: ['a pod of a stateful set is gone only once its containers have ended, or its node is gone']
   },
   {
-    name: 'pods of nodes that are there are collected',
+    name: 'pods on existing nodes are garbage-collected as orphans',
     modelledOn:
       'Kubernetes [pod garbage collection](https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-garbage-collection): orphans are those bound to a node which no longer exists',
     file: 'lib/kubernetes/controllers/pod-gc/pod-gc.ts',
@@ -94,7 +94,7 @@ export const managedKindAnimals: readonly Animal[] = [
     caughtBy: ['a pod is collected as an orphan only if its node is gone']
   },
   {
-    name: 'a volume is promised to whoever asked last',
+    name: 'a later claim overwrites a volume’s claimRef',
     modelledOn:
       'Kubernetes [binding](https://kubernetes.io/docs/concepts/storage/persistent-volumes/#binding): a PVC to PV binding is a one-to-one mapping',
     file: 'lib/kubernetes/controllers/storage/binder.ts',
@@ -110,7 +110,7 @@ export const managedKindAnimals: readonly Animal[] = [
     caughtBy: ['a claim is bound to one volume, and a volume to one claim']
   },
   {
-    name: 'an address is taken on the word of a cache',
+    name: 'a Service IP is allocated from the cache without a check in the store',
     modelledOn:
       'Kubernetes [KEP-1880](https://github.com/kubernetes/enhancements/tree/master/keps/sig-network/1880-multiple-service-cidrs): the IPAddress object makes that no two Services have one address',
     file: 'lib/kubernetes/apiserver/admission/services/allocation.ts',

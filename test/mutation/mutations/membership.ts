@@ -15,7 +15,7 @@ export const membershipAnimals: readonly Animal[] = [
     caughtBy: ['Durability: what is applied is on the disks of a majority']
   },
   {
-    name: 'two changes of members are pending at once',
+    name: 'two membership changes are pending at once',
     modelledOn:
       '[raft-dev](https://groups.google.com/g/raft-dev/c/t4xj6dJTP6E), the bug in single-server membership changes: a leader that changes members before the change before is committed',
     file: 'lib/store/raft/changing.ts',
@@ -30,7 +30,7 @@ export const membershipAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'joint members decide by the voters to come alone',
+    name: 'a joint configuration commits with a majority of only the incoming voters',
     modelledOn:
       '[Raft](https://raft.github.io/raft.pdf) §6: agreement requires separate majorities from both the old and new configurations',
     file: 'lib/store/raft/leader.ts',
@@ -46,7 +46,7 @@ export const membershipAnimals: readonly Animal[] = [
     caughtBy: ['Durability: what is applied is on the disks of a majority']
   },
   {
-    name: 'joint members elect by a majority of all of them',
+    name: 'a joint configuration elects a leader with one majority of the combined voters',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §6: separate majorities, not one of the union, also for elections',
     file: 'lib/store/raft/election.ts',
     replace: [
@@ -58,7 +58,7 @@ export const membershipAnimals: readonly Animal[] = [
     caughtBy: ['Leader completeness: a new leader has all that was committed', 'Election safety: one leader a term']
   },
   {
-    name: 'joint members commit by a majority of all of them',
+    name: 'a joint configuration commits with one majority of the combined voters',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §6: separate majorities, not one of the union',
     file: 'lib/store/raft/leader.ts',
     replace: [
@@ -73,7 +73,7 @@ export const membershipAnimals: readonly Animal[] = [
     caughtBy: ['Durability: what is applied is on the disks of a majority']
   },
   {
-    name: 'a joint membership is left before it is committed',
+    name: 'the leader leaves a joint configuration before it is committed',
     modelledOn:
       '[Raft](https://raft.github.io/raft.pdf) §6: once the joint configuration has been committed it is safe for the leader to create an entry that describes the new one',
     file: 'lib/store/raft/changing.ts',
@@ -93,7 +93,7 @@ export const membershipAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a snapshot file forgets the voters before',
+    name: 'a snapshot file omits the outgoing voters',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §7: a snapshot includes the latest configuration, be it a joint one',
     file: 'lib/store/member/snapshots/file-format.ts',
     replace: [['[voters, learners, removed, returning, outgoing, learnersNext]', '[voters, learners, removed, returning, [], []]']],
@@ -103,7 +103,7 @@ export const membershipAnimals: readonly Animal[] = [
     caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
   },
   {
-    name: 'a snapshot forgets the latest membership',
+    name: 'a restarted member ignores the membership in its snapshot',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §7: a snapshot includes the latest configuration',
     file: 'lib/store/raft/core.ts',
     replace: [['    this.membership = snapshot?.membership ?? config.membership\n', '    this.membership = config.membership\n']],
@@ -113,7 +113,7 @@ export const membershipAnimals: readonly Animal[] = [
     caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
   },
   {
-    name: 'a member that was removed goes on, and is not told',
+    name: 'a removed member is not notified and keeps running',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §6, third issue: removed servers go on asking for votes',
     file: 'actors/store.ts',
     replace: [
@@ -127,8 +127,9 @@ export const membershipAnimals: readonly Animal[] = [
     caughtBy: ['a member that was removed hears of it, stops, and leads no more']
   },
   {
-    name: 'a lease to read lasts until its leader steps down',
-    modelledOn: '[Raft thesis](https://github.com/ongardie/dissertation) §6.4.1: a lease ends, for it rests on what others promised',
+    name: 'a leader’s read lease does not expire until it steps down',
+    modelledOn:
+      '[Raft thesis](https://github.com/ongardie/dissertation) §6.4.1: a read lease must expire, because it depends on the followers’ election timeout',
     file: 'lib/store/raft/leader.ts',
     replace: [['leaseReads.nowMs() < core.leaseUntilMs', 'core.leaseUntilMs > 0']],
     habitat: 'leaseReads',

@@ -18,7 +18,7 @@ export const mvccAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a compare sees the state before',
+    name: 'a transaction compares against the previous version of a key',
     modelledOn: '[Jepsen: Redis-Raft](https://jepsen.io/analyses/redis-raft-1b3fbf6): updates lost',
     file: 'lib/store/mvcc/txn.ts',
     replace: [
@@ -33,7 +33,7 @@ export const mvccAnimals: readonly Animal[] = [
     caughtBy: ['an answer is what the writes up to its revision, in their order, give', 'whatever is seen was written by somebody']
   },
   {
-    name: 'a range in a transaction does not see what came before it',
+    name: 'a range in a transaction misses the transaction’s earlier writes',
     modelledOn: 'etcd [API](https://etcd.io/docs/v3.6/learning/api_guarantees/): a transaction is atomic, its operations in order',
     file: 'lib/store/mvcc/mvcc.ts',
     replace: [['this.#revision + (this.#changes > 0 ? 1 : 0)', 'this.#revision']],
@@ -43,7 +43,7 @@ export const mvccAnimals: readonly Animal[] = [
     caughtBy: ['an answer is what the writes up to its revision, in their order, give']
   },
   {
-    name: 'a refused command costs a revision',
+    name: 'a rejected command increments the revision',
     modelledOn: 'etcd [#18667](https://github.com/etcd-io/etcd/issues/18667), a transaction that fails leaves traces',
     file: 'lib/store/mvcc/mvcc.ts',
     replace: [['if (this.#changes > 0) this.#revision++', "if (this.#changes > 0 || result.type === 'failed') this.#revision++"]],
@@ -72,7 +72,7 @@ export const mvccAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a read of what was compacted is answered',
+    name: 'a read at a compacted revision succeeds',
     modelledOn: 'etcd [#18667](https://github.com/etcd-io/etcd/issues/18667), reads of compacted revisions',
     file: 'lib/store/mvcc/mvcc.ts',
     replace: [["    return revision !== 0 && revision < this.#compactRevision ? failed('compacted') : undefined", '    return undefined']],
@@ -82,7 +82,7 @@ export const mvccAnimals: readonly Animal[] = [
     caughtBy: ['an answer is what the writes up to its revision, in their order, give']
   },
   {
-    name: 'a compaction drops the version that a read at it needs',
+    name: 'a compaction drops a version that is still visible at the compacted revision',
     modelledOn: 'etcd [#22376](https://github.com/etcd-io/etcd/issues/22376), compaction deleted a value that was still read',
     file: 'lib/store/mvcc/keyspace.ts',
     replace: [
@@ -97,7 +97,7 @@ export const mvccAnimals: readonly Animal[] = [
     caughtBy: ['an answer is what the writes up to its revision, in their order, give', 'an acknowledged write is never lost or changed']
   },
   {
-    name: 'a nested transaction compares with what came before it',
+    name: 'the comparisons of a nested transaction see the outer transaction’s writes',
     modelledOn:
       'etcd [website #682](https://github.com/etcd-io/website/issues/682): the compares of nested transactions are decided before anything of the outermost is done',
     file: 'lib/store/mvcc/mvcc.ts',
@@ -110,7 +110,7 @@ export const mvccAnimals: readonly Animal[] = [
     caughtBy: ['an answer is what the writes up to its revision, in their order, give']
   },
   {
-    name: 'a limit comes before the order',
+    name: 'a range applies its limit before sorting',
     modelledOn:
       'etcd [#20746](https://github.com/etcd-io/etcd/pull/20746): only for keys in their own order may a limit come before the sorting',
     file: 'lib/store/mvcc/range-query.ts',
@@ -121,7 +121,7 @@ export const mvccAnimals: readonly Animal[] = [
     caughtBy: ['an answer is what the writes up to its revision, in their order, give']
   },
   {
-    name: 'an alarm is forgotten by a snapshot',
+    name: 'a snapshot omits the alarms',
     modelledOn: 'etcd [#14382](https://github.com/etcd-io/etcd/issues/14382): an alarm was applied, and what was saved did not know of it',
     file: 'lib/store/mvcc/snapshot.ts',
     replace: [['alarms: store.alarms.list()', 'alarms: []']],

@@ -4,7 +4,7 @@ import type { Animal } from '../animal.js'
 
 export const raftAnimals: readonly Animal[] = [
   {
-    name: 'commits entries of older terms by counting',
+    name: 'a leader commits entries from older terms by counting replicas',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §5.4.2, figure 8',
     file: 'lib/store/raft/leader.ts',
     replace: [['if (index <= commit || core.log.termAt(index) !== core.term) return', 'if (index <= commit) return']],
@@ -14,7 +14,7 @@ export const raftAnimals: readonly Animal[] = [
     caughtBy: ['Leader completeness: a new leader has all that was committed']
   },
   {
-    name: 'a vote is told before it is saved',
+    name: 'a vote is sent before it is saved',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) figure 2: persistent state is on stable storage before a response leaves',
     file: 'lib/store/raft/core.ts',
     replace: [
@@ -46,7 +46,7 @@ export const raftAnimals: readonly Animal[] = [
     caughtBy: ['A member votes once a term']
   },
   {
-    name: 'commits with a minority',
+    name: 'a leader commits with a minority',
     modelledOn: '[Jepsen: Redis-Raft](https://jepsen.io/analyses/redis-raft-1b3fbf6): split brain, and updates lost',
     file: 'lib/store/raft/quorum.ts',
     replace: [['return values[majority(values.length) - 1] ?? 0', 'return values[Math.max(0, majority(values.length) - 2)] ?? 0']],
@@ -60,7 +60,7 @@ export const raftAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'the longer log wins, whatever its terms',
+    name: 'a voter compares logs by length and ignores their terms',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §5.4.1: the later last term is more up to date',
     file: 'lib/store/raft/log.ts',
     replace: [
@@ -75,7 +75,7 @@ export const raftAnimals: readonly Animal[] = [
     caughtBy: ['Leader completeness: a new leader has all that was committed']
   },
   {
-    name: 'an append cuts off what follows it, conflict or not',
+    name: 'an append truncates later entries even without a conflict',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) figure 2, AppendEntries step 3: only what conflicts is deleted',
     file: 'lib/store/raft/log.ts',
     replace: [['      if (mine === entry.term) continue\n', '']],
@@ -85,7 +85,7 @@ export const raftAnimals: readonly Animal[] = [
     caughtBy: ['Durability: what is applied is on the disks of a majority', 'only what is in the log is committed']
   },
   {
-    name: 'a follower cuts off what is committed',
+    name: 'a follower truncates committed entries',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) figure 3, state machine safety',
     file: 'lib/store/raft/log.ts',
     replace: [
@@ -113,7 +113,7 @@ export const raftAnimals: readonly Animal[] = [
     caughtBy: ['Log matching: one entry per index and term, one history before it']
   },
   {
-    name: 'a follower commits beyond what the append agrees on',
+    name: 'a follower commits beyond the last entry of an append',
     modelledOn:
       '[Raft](https://raft.github.io/raft.pdf) figure 2, AppendEntries step 5: the index of the last new entry bounds the commit index',
     file: 'lib/store/raft/follower.ts',
@@ -124,7 +124,7 @@ export const raftAnimals: readonly Animal[] = [
     caughtBy: ['State machine safety: one entry an index']
   },
   {
-    name: 'a heartbeat commits what its follower may not have',
+    name: 'a heartbeat carries a commit index beyond the follower’s match index',
     modelledOn: 'TiKV [#994](https://github.com/tikv/tikv/issues/994), a heartbeat’s commit index beyond the log of a follower',
     file: 'lib/store/raft/leader.ts',
     replace: [['const commit = Math.min(progress.match, core.log.commit)', 'const commit = core.log.commit']],
@@ -134,7 +134,7 @@ export const raftAnimals: readonly Animal[] = [
     caughtBy: ['only what is in the log is committed']
   },
   {
-    name: 'a leader reads without asking whether it still leads',
+    name: 'a leader serves reads without confirming its leadership',
     modelledOn: 'd-engine [#381](https://github.com/deventlab/d-engine/issues/381), stale reads of a leader in the minority',
     file: 'lib/store/raft/leader.ts',
     replace: [['  const confirmed = reachedByQuorum(core, roundOf)', '  const confirmed = core.reads.round']],
@@ -144,7 +144,7 @@ export const raftAnimals: readonly Animal[] = [
     caughtBy: ['an answer is at least as new as every answer given before it was asked']
   },
   {
-    name: 'a follower that asks counts for everybody',
+    name: 'a leader treats one follower’s read request as confirmation by a quorum',
     modelledOn: '[Raft thesis](https://github.com/ongardie/dissertation) §6.4: a majority is heard before a read is answered',
     file: 'lib/store/raft/leader.ts',
     replace: [
@@ -159,7 +159,7 @@ export const raftAnimals: readonly Animal[] = [
     caughtBy: ['an answer is at least as new as every answer given before it was asked']
   },
   {
-    name: 'a new leader reads before it knows what is committed',
+    name: 'a new leader serves reads before it commits an entry in its term',
     modelledOn:
       'etcd [#7331](https://github.com/etcd-io/etcd/issues/7331), ReadIndex may read a stale value; [Jepsen: Redis-Raft](https://jepsen.io/analyses/redis-raft-1b3fbf6): stale reads of a new leader',
     file: 'lib/store/raft/core.ts',

@@ -4,7 +4,7 @@ import type { Animal } from '../animal.js'
 
 export const storeAnimals: readonly Animal[] = [
   {
-    name: 'every read is of the state at hand',
+    name: 'linearizable reads are served from local state without a read index',
     modelledOn: '[Jepsen: etcd and Consul](https://aphyr.com/posts/316-call-me-maybe-etcd-and-consul), reads were not linearizable',
     file: 'lib/store/member/kv/key-value-service.ts',
     replace: [['if (query.serializable === true && reads.hasCaughtUp) return', "if (query.key !== '') return"]],
@@ -18,7 +18,7 @@ export const storeAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a read is answered before its index is applied',
+    name: 'a read is served before its read index is applied',
     modelledOn: '[Raft thesis](https://github.com/ongardie/dissertation) §6.4: a read waits until the state machine has reached its index',
     file: 'lib/store/member/consensus/linearizable-reads.ts',
     replace: [
@@ -46,7 +46,7 @@ export const storeAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'an acknowledgement leaves before the save',
+    name: 'a member acknowledges entries before it saves them',
     modelledOn: 'TiKV [#994](https://github.com/tikv/tikv/issues/994), a follower acknowledged what it then lost',
     file: 'lib/store/member/raft-loop.ts',
     replace: [
@@ -81,7 +81,7 @@ export const storeAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a write in doubt is passed on again',
+    name: 'an indeterminate write is forwarded to the leader again',
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction that was retried took effect twice',
     file: 'lib/store/member/consensus/forwarding.ts',
     replace: [
@@ -96,7 +96,7 @@ export const storeAnimals: readonly Animal[] = [
     caughtBy: ['what is refused definitely takes no effect, ever', 'a write takes effect at most once']
   },
   {
-    name: 'a write in doubt is told to have failed',
+    name: 'the store reports an indeterminate write as a definite failure',
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
     file: 'lib/store/member/consensus/proposals.ts',
     replace: [["doubt('leader lost',", "refuse('leader lost',"]],

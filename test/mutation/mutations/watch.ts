@@ -19,7 +19,7 @@ export const watchAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a delivery without room is forgotten',
+    name: 'watch events are dropped when the stream is full',
     modelledOn: 'etcd [#17529](https://github.com/etcd-io/etcd/issues/17529), watch events lost while a stream was starved',
     file: 'lib/store/member/kv/watches.ts',
     replace: [['this.#hub.pause(id, events[0]?.kv.modRevision)', 'this.#hub.pause(id)']],
@@ -29,7 +29,7 @@ export const watchAnimals: readonly Animal[] = [
     caughtBy: ['reliable: a watch that sees an event has seen every event of its range between it and the one before']
   },
   {
-    name: 'an event is repeated when there is room again',
+    name: 'a watch event is repeated after a full stream drains',
     modelledOn: 'etcd [#17247](https://github.com/etcd-io/etcd/issues/17247), a watch event twice',
     file: 'lib/store/member/kv/watches.ts',
     replace: [['this.#hub.pause(id, events[0]?.kv.modRevision)', 'this.#hub.pause(id, Math.max(1, (events[0]?.kv.modRevision ?? 1) - 1))']],
@@ -52,7 +52,7 @@ export const watchAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'a watch loses what its member was sent as a snapshot',
+    name: 'a watch misses the changes that its member received in a snapshot',
     modelledOn: 'etcd [#15271](https://github.com/etcd-io/etcd/issues/15271), its opposite: watchers of a member that was behind',
     file: 'lib/store/mvcc/watch-hub.ts',
     replace: [
@@ -70,7 +70,7 @@ export const watchAnimals: readonly Animal[] = [
     ]
   },
   {
-    name: 'progress is told before the events',
+    name: 'a watch reports progress ahead of its events',
     modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), progress notifications that overtook events',
     file: 'lib/store/mvcc/watch-hub.ts',
     replace: [
@@ -102,7 +102,7 @@ export const watchAnimals: readonly Animal[] = [
     caughtBy: ['atomic: a watch sees all events of a revision together', 'unique: a watch sees an event once']
   },
   {
-    name: 'a watch from a future revision begins with the past',
+    name: 'a watch from a future revision receives earlier events',
     modelledOn: 'etcd [#20221](https://github.com/etcd-io/etcd/issues/20221), a watch on a future revision returned old events',
     file: 'lib/store/mvcc/watch-hub.ts',
     replace: [

@@ -1,4 +1,5 @@
-// API: requests to the cluster of $KUBECONFIG, which must be JSON. A client library would take a second to load, in every plan.
+// A minimal API client for the cluster in $KUBECONFIG, which must be a JSON file. A client library would add a second
+// of load time to every plan.
 
 import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
@@ -51,12 +52,12 @@ export class ApiError extends Error {
   }
 }
 
-/** For `catch`: what is not there is no error. */
+/** A `catch` handler that ignores 404 errors. */
 export function unlessMissing(error: unknown): undefined {
   if (!(error instanceof ApiError && error.code === 404)) throw error
 }
 
-/** With `--in-cluster`, it logs in only as it does in a pod. */
+/** Reads the pod's service account. With `--in-cluster`, these are the only credentials used. */
 function configInPod() {
   const read = (name: string): Buffer => readFileSync(`/var/run/secrets/kubernetes.io/serviceaccount/${name}`)
   const server = `https://${process.env.KUBERNETES_SERVICE_HOST}:${process.env.KUBERNETES_SERVICE_PORT}`
@@ -97,7 +98,10 @@ export async function ask<T = Stored>(method: string, path: string, body?: objec
   return JSON.parse(await text(await send(method, path, body, type)))
 }
 
-/** Returns when the server ends the watch or `signal` aborts, and throws when it breaks or has expired. */
+/**
+ * Yields watch events until the server ends the watch or `signal` aborts. Throws if the connection breaks or the
+ * resource version has expired.
+ */
 export async function* watch(resource: Resource, version: string, signal?: AbortSignal): AsyncGenerator<{ type: string; object: Stored }> {
   const response = await send('GET', `${pathOf(resource)}?watch=true&resourceVersion=${version}`)
   try {

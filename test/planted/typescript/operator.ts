@@ -1,4 +1,4 @@
-// Operator: what the patterns in TypeScript share, and what is right in all of them: caches, a queue, and writes to children.
+// The code that all TypeScript test operators share: caches, a work queue and writes to child objects. It has no planted bugs.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ask, type List, pathOf, type Resource, type Stored, unlessMissing, watch } from './api.js'
@@ -12,14 +12,14 @@ export type Database = Stored<{
 }>
 
 export interface Pattern {
-  /** The kinds of its children, which it watches. */
+  /** The kinds of child objects that the operator watches. */
   readonly owns: readonly Resource[]
   reconcile(database: Database): Promise<void>
-  /** Before the first list. */
+  /** Runs before the first list request. */
   start?(): Promise<void>
   /** Whether to list again after a watch has failed. The default is yes. */
   listsAgain?(error: unknown): boolean
-  /** By default, a watch is opened again after ten minutes. */
+  /** If set, watches never time out. By default, a watch is reopened after ten minutes. */
   readonly hasEndlessWatches?: boolean
 }
 
@@ -28,7 +28,7 @@ export interface Child {
   readonly [field: string]: unknown
 }
 
-/** Whether this is the twin that lacks the mistake. */
+/** Whether to run the fixed version of the operator, without the planted bug. */
 export const isMended = process.argv.includes('--mended')
 
 const retryMinMs = 20
@@ -72,7 +72,7 @@ function enqueue(key: string): void {
   wake()
 }
 
-/** As `RequeueAfter` in controller-runtime. */
+/** Schedules another reconcile, like `RequeueAfter` in controller-runtime. */
 export function requeue(database: Database, afterMs: number): void {
   const key = keyOf(database)
   clearTimeout(requeues.get(key))
@@ -84,7 +84,7 @@ async function inform(pattern: Pattern, resource: Resource, listed: () => void):
     if (resource === 'databases') enqueue(keyOf(object))
     for (const owner of object.metadata.ownerReferences ?? []) enqueue(`${object.metadata.namespace}/${owner.name}`)
   }
-  // As client-go: any state will do for the first list, and later ones are consistent.
+  // As in client-go, the first list may be stale, and later ones are consistent reads.
   for (let query = '?resourceVersion=0'; ; query = '') {
     try {
       const { items, metadata } = await ask<List>('GET', pathOf(resource) + query)
@@ -114,7 +114,7 @@ async function inform(pattern: Pattern, resource: Resource, listed: () => void):
 const isOwned = (child: Stored, { metadata }: Database): boolean =>
   child.metadata.ownerReferences?.some(owner => owner.uid === metadata.uid) ?? false
 
-/** The child as the cache has it. Throws while one of that name is on its way out. */
+/** Returns the child from the cache. Throws if the object with that name is terminating or belongs to another owner. */
 export function cached<Spec>(database: Database, resource: Resource, name: string): Stored<Spec> | undefined {
   const child = caches.get(resource)?.get(`${database.metadata.namespace}/${name}`)
   if (child && (child.metadata.deletionTimestamp || !isOwned(child, database))) throw new Error(`waiting for the old ${resource}/${name}`)
@@ -124,13 +124,13 @@ export function cached<Spec>(database: Database, resource: Resource, name: strin
 export const cachedChildren = (database: Database, resource: Resource): Stored[] =>
   [...(caches.get(resource)?.values() ?? [])].filter(child => isOwned(child, database) && !child.metadata.deletionTimestamp)
 
-/** Its children of a kind, from the server and not from the cache. */
+/** Lists the database's children of one kind from the server, bypassing the cache. */
 export async function listChildren(database: Database, resource: Resource): Promise<Stored[]> {
   const { items } = await ask<List>('GET', pathOf(resource, database.metadata.namespace))
   return items.filter(child => isOwned(child, database) && !child.metadata.deletionTimestamp)
 }
 
-/** Throws if the cache shows a wish that the server no longer has. */
+/** Throws if the cached database has a different UID or generation than the one on the server. */
 export async function confirm({ metadata }: Database): Promise<void> {
   const now = (await ask('GET', pathOf('databases', metadata.namespace, metadata.name))).metadata
   if (now.uid !== metadata.uid || now.generation !== metadata.generation) throw new Error('the cache is behind')
@@ -148,7 +148,7 @@ export function create(database: Database, resource: Resource, child: Child): Pr
 const has = (actual: any, wanted: unknown): boolean =>
   typeof wanted === 'object' && wanted !== null ? Object.entries(wanted).every(([key, one]) => has(actual?.[key], one)) : actual === wanted
 
-/** Puts back the fields of `wanted` that differ. */
+/** Patches the child if it differs from `wanted`. */
 export async function repair(resource: Resource, child: Stored, wanted: Child): Promise<Stored> {
   if (has(child, wanted)) return child
   const { namespace, name, resourceVersion } = child.metadata
@@ -165,7 +165,7 @@ export async function remove(resource: Resource, { metadata: { namespace, name, 
   await ask('DELETE', pathOf(resource, namespace, name), { preconditions: { uid } }).catch(unlessMissing)
 }
 
-/** Resolves to the database as it is afterwards. A field that is undefined is removed. */
+/** Updates the status and returns the updated database. A field that is undefined is removed. */
 export async function setStatus(database: Database, fields: Readonly<Record<string, unknown>>): Promise<Database> {
   if (has(database.status, fields)) return database
   const { namespace, name } = database.metadata

@@ -1,4 +1,4 @@
-// Cast: the actors that the semantics suite plays with. They take scripts, and log what they see.
+// The actors for the runtime's semantics tests. A puppet is an actor that performs a script of actions and logs what it observes.
 
 import {
   type Actor,
@@ -21,7 +21,7 @@ import {
   type Turn
 } from '../../../lib/runtime/actor/index.js'
 
-/** What a puppet does in a turn, in order. */
+/** One action in a puppet's script. The actions of a script run in order within one turn. */
 export type Act =
   | { readonly do: 'tell'; readonly to: string; readonly text: string; readonly times?: number }
   | {
@@ -39,7 +39,7 @@ export type Act =
       readonly body: Feed
       readonly window: number
       readonly tag: string
-      /** How many batches to read; then `close`, or hold it and read no more. All, if absent. */
+      /** The number of batches to read, or all if absent. `after` says whether the stream is then closed or left open. */
       readonly batches?: number
       readonly after?: 'close' | 'hold'
       readonly idleMs?: number
@@ -55,14 +55,14 @@ export type Act =
   | { readonly do: 'log'; readonly text: string }
   | { readonly do: 'random' }
   | { readonly do: 'throw'; readonly text: string }
-  | { readonly do: 'release'; readonly text: string } // Answers what is held, and still holds it.
-  | { readonly do: 'push'; readonly items: number } // Into every stream it has opened.
-  | { readonly do: 'end' } // Every such stream.
+  | { readonly do: 'release'; readonly text: string } // Replies to the held requests without removing them from the list.
+  | { readonly do: 'push'; readonly items: number } // Pushes items into every stream that the puppet serves.
+  | { readonly do: 'end' } // Ends every stream that the puppet serves.
   | { readonly do: 'stop'; readonly reason: string }
 
 export interface Feed {
-  readonly items: number // Infinity is spelled -1.
-  /** `push`: as many as there is credit for in one turn; `flow`: waits for credit and goes on. */
+  readonly items: number // -1 means unlimited.
+  /** 'push' sends as many items as the credit allows in one turn. 'flow' waits for more credit and continues. */
   readonly how: 'push' | 'flow' | 'late' | 'refuse'
   readonly finish?: 'end' | 'fail' | 'open'
 }
@@ -72,12 +72,12 @@ export interface PuppetProtocol {
   note(note: { readonly text: string }): void
   echo(text: string): string
   decline(): string
-  /** Answered from a later turn, after that much real time. */
+  /** Replies in a later turn, after `delayMs` of real time. */
   later(wait: { readonly delayMs: number; readonly text: string }): string
-  /** Deferred, and answered by `release`. */
+  /** Defers its reply until `release` is called. */
   hold(): string
   release(text: string): number
-  /** A flow that logs how it ends. */
+  /** Sleeps in a flow, and logs whether the flow finished or was cancelled. */
   linger(wait: { readonly delayMs: number; readonly tag: string }): string
   blow(acts: readonly Act[]): string
   left(): number
@@ -219,7 +219,7 @@ function* pushFlow(ctx: Turn<PuppetProtocol, 'a' | 'b', Stream<number>>, { items
   }
 }
 
-/** Waits before its stream is open, and then for something else than its consumer. */
+/** Opens its stream after a delay, and then blocks on a timer instead of on its consumer. */
 function* lateFlow(ctx: Turn<PuppetProtocol, 'a' | 'b', Stream<number>>): Flow<void> {
   yield* sleep('real', 1)
   ctx.stream().push(0)
@@ -307,13 +307,13 @@ export const puppet: PuppetActor = {
   stopping: (ctx, _state, reason) => ctx.log('stopping', { reason })
 }
 
-/** Lives through a throw. */
+/** A puppet that survives exceptions in its handlers. */
 export const guardedPuppet: PuppetActor = { ...puppet, name: 'guarded-puppet', guarded: true }
 
-/** Takes few messages at once. */
+/** A puppet with a small mailbox. */
 export const smallPuppet: PuppetActor = { ...puppet, name: 'small-puppet', mailboxMax: 4 }
 
-/** A port that logs when it begins and when it is closed; each host has to offer it as kind `jar`. */
+/** A test port that logs when it is opened and closed. Each host must provide it under the name "jar". */
 export const jarPort = (owner: string): AnyActor => ({
   name: 'jar',
   init: (ctx: Context<unknown>) => ctx.log('jar opened', { owner }),

@@ -1,4 +1,4 @@
-// Faults of links and of clocks: they mean the same on both hosts.
+// Test cases for link and clock faults, which must behave the same in worker threads and in the simulator.
 
 import { type Case, type Harness, linesOf, play, playThrough, texts } from './harness.js'
 
@@ -8,21 +8,21 @@ const hourMs = 3_600_000
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, index) => `n${index}`)
 const fired = (h: Harness, address: string, timer: string) => linesOf(h, address, 'fired').filter(line => line.fields.timer === timer)
 
-/** What both clocks of that actor show. */
+/** Reads the real clock and the cluster clock of an actor. */
 export async function clocksOf(h: Harness, address: string): Promise<{ nowMs: number; clusterMs: number }> {
   const before = fired(h, address, 'b').length
   await play(h, address, { do: 'timer', name: 'b', clock: 'real', delayMs: 0 })
-  await h.until('the time', () => fired(h, address, 'b').length > before)
+  await h.until('the clocks are reported', () => fired(h, address, 'b').length > before)
   return fired(h, address, 'b').at(-1)?.fields as { nowMs: number; clusterMs: number }
 }
 
-/** By how many whole hours the time of day of one is ahead of the other's. */
+/** Returns how many hours the first actor's cluster clock is ahead of the second's, rounded. */
 export const hoursAhead = async (h: Harness, one: string, other: string): Promise<number> =>
   Math.round(((await clocksOf(h, one)).clusterMs - (await clocksOf(h, other)).clusterMs) / hourMs) + 0
 
 export const faults: readonly Case[] = [
   {
-    name: 'a link loses, doubles and reorders messages; jitter alone keeps their order',
+    name: 'a faulty link can lose, duplicate and reorder messages, but jitter alone preserves their order',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
@@ -37,7 +37,7 @@ export const faults: readonly Case[] = [
         return texts(h, b).slice(before)
       }
       const left = await arriving({ loss: 0.5 })
-      t.ok(left.length > 10 && left.length < 90, `${left.length} of 100 arrive`)
+      t.ok(left.length > 10 && left.length < 90, `about half of the 100 messages arrive (got ${left.length})`)
       t.strictSame(
         await arriving({ duplicate: 1 }),
         numbered(100).flatMap(text => [text, text])
@@ -49,7 +49,7 @@ export const faults: readonly Case[] = [
     }
   },
   {
-    name: 'a notice of death is not lost, and waits for a cut to heal',
+    name: 'an exit notification survives message loss, and is delayed until a partition heals',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
@@ -59,18 +59,18 @@ export const faults: readonly Case[] = [
       const dead = (): unknown[] => linesOf(h, a, 'down').map(line => line.fields.actor)
       await h.setLinks({ 'm2>m1': { loss: 1 } })
       await h.kill({ actor: b })
-      await h.until('the first death is told', () => dead().length > 0)
+      await h.until('the first exit is reported', () => dead().length > 0)
       await h.setLinks({ 'm2>m1': { cut: true } })
       await h.kill({ actor: 'm2/c' })
       await h.pass(30)
       t.strictSame(dead(), [b])
       await h.setLinks({})
-      await h.until('the second death is told', () => dead().length > 1)
+      await h.until('the second exit is reported', () => dead().length > 1)
       t.strictSame(dead(), [b, 'm2/c'])
     }
   },
   {
-    name: 'a skew changes the time of day of one machine and no timer; a jump fires timers; a drift changes their pace',
+    name: 'a clock skew changes only the time of day, a jump fires timers, and a drift changes their rate',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
@@ -89,16 +89,23 @@ export const faults: readonly Case[] = [
       t.equal(await hoursAhead(h, a, b), 2)
       await h.setClocks({})
       t.equal(await hoursAhead(h, a, b), 0)
-      t.equal(Math.round(((await clocksOf(h, a)).nowMs - before.nowMs) / hourMs), 2, 'the real clock keeps what it gained')
+      t.equal(
+        Math.round(((await clocksOf(h, a)).nowMs - before.nowMs) / hourMs),
+        2,
+        'the real clock does not go back when the fault is healed'
+      )
 
       await play(h, a, { do: 'timer', name: 'a', clock: 'real', delayMs: hourMs })
       const armed = await clocksOf(h, a)
       await h.setClocks({ m1: { rate: 100_000 } })
-      await h.until('its hour is over', () => fired(h, a, 'a').length === 2)
-      t.ok((fired(h, a, 'a')[1]?.fields.nowMs as number) - armed.nowMs > hourMs - 60_000, 'by its own clock it was not early')
+      await h.until('the one-hour timer fires', () => fired(h, a, 'a').length === 2)
+      t.ok(
+        (fired(h, a, 'a')[1]?.fields.nowMs as number) - armed.nowMs > hourMs - 60_000,
+        'the timer is not early by the clock of its machine'
+      )
       t.ok((await hoursAhead(h, a, b)) >= 1)
       await h.setClocks({ m1: { rate: 2 } })
-      t.ok((await hoursAhead(h, a, b)) >= 1, 'what it has gained stays while any drift lasts')
+      t.ok((await hoursAhead(h, a, b)) >= 1, 'the accumulated offset remains while any drift is active')
       await h.setClocks({})
       t.equal(await hoursAhead(h, a, b), 0)
     }

@@ -1,4 +1,4 @@
-// Harness: what the semantics suite needs of a host. All of it is asynchronous, so that real threads fit.
+// The interface through which the semantics tests control a host. It is asynchronous, so that real threads can implement it.
 
 import type { Test } from 'tap'
 import type { ClockCondition, LinkCondition, Outcome } from '../../../lib/runtime/actor/index.js'
@@ -13,7 +13,7 @@ export interface Line {
 export type Target = { readonly actor: string } | { readonly thread: string } | { readonly machine: string }
 
 export interface Harness {
-  /** Starts an actor of the cast, by name, in that thread (default: one of its own); resolves once its `init` has run. */
+  /** Starts the named test actor in `thread`, or by default in its own thread. Resolves once its `init` has run. */
   start(address: string, actor?: string, args?: PuppetArgs, thread?: string): Promise<void>
   ask<K extends keyof PuppetProtocol>(
     to: string,
@@ -21,42 +21,42 @@ export interface Harness {
     body?: Parameters<PuppetProtocol[K]>[0],
     timeoutMs?: number
   ): Promise<Outcome<ReturnType<PuppetProtocol[K]>>>
-  /** Kills at once. */
+  /** Kills the target immediately. */
   kill(target: Target): Promise<void>
   cutPower(machine: string): Promise<void>
   restorePower(machine: string): Promise<void>
   pause(target: Target): Promise<void>
   resume(target: Target): Promise<void>
-  /** Everything logged so far, in the order of its thread. */
+  /** Returns all log lines so far. Lines from the same thread are in order. */
   lines(): readonly Line[]
   /** Waits until the predicate holds; rejects, naming `what`, if it does not within a generous limit. */
   until(what: string, predicate: () => boolean | Promise<boolean>): Promise<void>
   /** Lets real time pass. Use it only to show that something does not happen. */
   pass(ms: number): Promise<void>
   advanceCluster(ms: number): Promise<void>
-  /** Messages to that thread's actors that nobody took. */
+  /** Returns the counts of messages to the thread's actors that were never handled. */
   counters(thread: string): Promise<{ readonly deadLetters: number; readonly refused: number; readonly expired: number }>
-  /** By `from>to`; all other links are whole. */
+  /** Sets the link conditions, keyed by `from>to`. All other links are healed. */
   setLinks(links: Readonly<Record<string, LinkCondition>>): Promise<void>
-  /** By machine; all other clocks are right. */
+  /** Sets the clock conditions, keyed by machine. All other clocks are reset. */
   setClocks(clocks: Readonly<Record<string, ClockCondition>>): Promise<void>
-  /** Its time is virtual, so waiting costs nothing. */
+  /** Set if the host uses virtual time, so that waiting costs nothing. */
   readonly skipTime?: true
   /** Makes saves of a machine fail, or succeed again. */
   readonly fillDisk?: (machine: string, full: boolean) => Promise<void>
-  /** Makes saves of a machine slow, to see what leaves before they are done. */
+  /** Slows down a machine's saves, so that a test can see which messages are sent before they finish. */
   readonly slowDisk?: (machine: string, ms: number) => Promise<void>
   close(): Promise<void>
 }
 
 export interface Case {
   readonly name: string
-  /** What of a harness it cannot do without; skipped, with that reason, where it is absent. */
+  /** The harness capability that the case requires. The case is skipped on hosts that lack it. */
   readonly needs?: 'skipTime' | 'fillDisk' | 'slowDisk'
   readonly run: (t: Test, h: Harness) => Promise<void>
 }
 
-/** Has a puppet do something, and insists that it did. */
+/** Makes a puppet perform the actions, and throws if the request fails. */
 export async function play(h: Harness, puppet: string, ...acts: Act[]): Promise<void> {
   const outcome = await h.ask(puppet, 'play', acts)
   if (!outcome.ok) throw new Error(`${puppet} did not play: ${JSON.stringify(outcome.error)}`)
@@ -77,7 +77,10 @@ export async function outcome(h: Harness, tag: string): Promise<Line['fields']> 
 
 let probes = 0
 
-/** Has a puppet do that, and waits until what it sent to `to` has been handled there: an echo came back on the same way. */
+/**
+ * Makes a puppet perform the actions, and waits until `to` has handled the messages sent to it. An echo request on the
+ * same route confirms this.
+ */
 export async function playThrough(h: Harness, puppet: string, to: string, ...acts: Act[]): Promise<void> {
   const tag = `probe ${++probes}`
   await play(h, puppet, ...acts, { do: 'ask', to, type: 'echo', body: tag, timeoutMs: 60_000, tag })

@@ -1,4 +1,4 @@
-// The cast as a roster of worker threads: what the tests of the real host start.
+// The actor catalog from which worker threads load the test actors in the tests of the real host.
 
 import type { RosterModule } from '../../../lib/cluster/index.js'
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'

@@ -1,4 +1,4 @@
-// Messages: order, asks and their failures, mailboxes, turns that throw.
+// Test cases for message order, asks and their failures, mailboxes, and turns that throw.
 
 import { type Case, linesOf, outcome, outcomeOf, play, playThrough, texts } from './harness.js'
 
@@ -8,7 +8,7 @@ const numbered = (count: number): string[] => Array.from({ length: count }, (_, 
 
 export const messages: readonly Case[] = [
   {
-    name: 'one sender and one receiver: in order, across machines, threads and within a thread',
+    name: 'messages from one sender arrive in order across machines, across threads and within a thread',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
@@ -17,13 +17,13 @@ export const messages: readonly Case[] = [
       for (const to of [b, 'm1/c', 'm1/d']) {
         await play(h, a, { do: 'tell', to, text: 'n#', times: 300 })
         await play(h, a, { do: 'tell', to, text: 'last' })
-        await h.until(`${to} has all`, () => texts(h, to).length === 301)
+        await h.until(`${to} has received all messages`, () => texts(h, to).length === 301)
         t.strictSame(texts(h, to), [...numbered(300), 'last'], to)
       }
     }
   },
   {
-    name: 'an ask is answered, declined (definite), unknown (definite), unreachable (definite)',
+    name: 'an ask gets its reply, or fails definitely if it is rejected, unknown or undeliverable',
     async run(t, h) {
       await h.start(a)
       t.strictSame(await h.ask(a, 'echo', 'x'), { ok: true, value: 'x' })
@@ -34,7 +34,7 @@ export const messages: readonly Case[] = [
     }
   },
   {
-    name: 'an ask that is not answered in time fails, indefinitely; its late answer is nobody’s',
+    name: 'an ask that times out fails indefinitely, and its late reply is discarded',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
@@ -43,24 +43,24 @@ export const messages: readonly Case[] = [
       await h.pass(550)
       t.equal(h.lines().filter(line => line.event === 'outcome').length, 1)
       const left = await h.ask(a, 'left', undefined, 60_000)
-      t.ok(left.ok && left.value > 0 && left.value <= 60_000, 'leftMs is what the caller still waits')
+      t.ok(left.ok && left.value > 0 && left.value <= 60_000, 'the handler sees the remaining timeout of the caller')
     }
   },
   {
-    name: 'a deferred answer comes from a later turn, once',
+    name: 'a deferred reply is sent from a later turn, exactly once',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
       t.strictSame(await h.ask(a, 'later', { delayMs: 5, text: 'done' }), { ok: true, value: 'done' })
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'held' })
-      await h.until('b holds', () => linesOf(h, b, 'held').length === 1)
+      await h.until('b has deferred the request', () => linesOf(h, b, 'held').length === 1)
       t.equal(outcomeOf(h, 'held'), undefined)
       t.strictSame(await h.ask(b, 'release', 'free'), { ok: true, value: 1 })
       t.hasStrict(await outcome(h, 'held'), { value: 'free' })
     }
   },
   {
-    name: 'a caller that gives up ends the callee’s flow by return(); so does the deadline, and the caller’s death',
+    name: 'the flow of a handler is cancelled when the caller cancels, times out or dies',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
@@ -79,11 +79,11 @@ export const messages: readonly Case[] = [
       t.hasStrict(lingers('given up'), [{ fields: { ended: 'returned' } }])
       t.hasStrict(lingers('timed out'), [{ fields: { ended: 'returned' } }])
       t.hasStrict(lingers('orphaned'), [{ fields: { ended: 'returned' } }])
-      t.equal(outcomeOf(h, 'given up'), undefined, 'a flow that was given up hears of nothing')
+      t.equal(outcomeOf(h, 'given up'), undefined, 'a cancelled caller receives no outcome')
     }
   },
   {
-    name: 'an ask past its time is dropped unhandled',
+    name: 'an expired ask is dropped without being handled',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
@@ -98,7 +98,7 @@ export const messages: readonly Case[] = [
     }
   },
   {
-    name: 'a full mailbox refuses asks at once and definitely, and counts the tells it drops',
+    name: 'a full mailbox rejects asks immediately and definitely, and counts the tells that it drops',
     async run(t, h) {
       await h.start(a)
       await h.start(b, 'small-puppet')
@@ -107,7 +107,7 @@ export const messages: readonly Case[] = [
       await play(h, a, { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 60_000, tag: 'refused' })
       t.hasStrict(await outcome(h, 'refused'), { code: 'overloaded', definite: true })
       await h.resume({ actor: b })
-      await h.until('b has four', () => texts(h, b).length === 4)
+      await h.until('b has received four messages', () => texts(h, b).length === 4)
       t.strictSame(texts(h, b), numbered(4))
       t.hasStrict(await h.counters(b), { deadLetters: 6, refused: 1 })
     }
@@ -124,7 +124,7 @@ export const messages: readonly Case[] = [
         { do: 'spawn', name: 'child', actor: 'puppet' }
       ])
       t.hasStrict(outcome, { ok: false, error: { code: 'down', definite: false } })
-      await h.until('a knows', () => linesOf(h, a, 'down').length === 1)
+      await h.until('the monitor is notified', () => linesOf(h, a, 'down').length === 1)
       t.hasStrict(linesOf(h, a, 'down'), [{ fields: { actor: b, reason: 'failed: blown' } }])
       t.strictSame(texts(h, a), [])
       t.strictSame(texts(h, b), [])
@@ -132,37 +132,38 @@ export const messages: readonly Case[] = [
     }
   },
   {
-    name: 'an actor that stops in a turn still performs that turn, its answer included',
+    name: 'an actor that stops itself still completes the turn, including its reply',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      await h.start('m2/c', 'puppet', {}, b) // Keeps the thread: else nobody is there to say that the last ask was not handled.
+      // This actor keeps the thread alive, so that it can report that the last ask was not handled.
+      await h.start('m2/c', 'puppet', {}, b)
       const acts = [
         { do: 'stop', reason: 'one' },
         { do: 'stop', reason: 'two' },
         { do: 'tell', to: a, text: 'last words' }
       ] as const
       t.strictSame(await h.ask(b, 'play', acts), { ok: true, value: 'played' })
-      await h.until('a has them', () => texts(h, a).length === 1)
+      await h.until('a has received the message', () => texts(h, a).length === 1)
       t.hasStrict(await h.ask(b, 'echo', 'x'), { ok: false, error: { definite: true } })
     }
   },
   {
-    name: 'a guarded handler that throws answers internal (indefinite), sends nothing, and the actor lives',
+    name: 'a guarded handler that throws sends nothing and returns an indefinite internal error, and the actor survives',
     async run(t, h) {
       await h.start(a)
       await h.start(b, 'guarded-puppet')
       const before = await h.ask(b, 'life')
       const outcome = await h.ask(b, 'blow', [{ do: 'tell', to: a, text: 'never' }])
       t.hasStrict(outcome, { ok: false, error: { code: 'internal', definite: false } })
-      t.strictSame(await h.ask(b, 'life'), before, 'the same life')
+      t.strictSame(await h.ask(b, 'life'), before, 'the actor has not restarted')
       t.strictSame(texts(h, a), [])
-      await h.until('it is logged', () => linesOf(h, b, 'guarded handler threw').length > 0)
+      await h.until('the error is logged', () => linesOf(h, b, 'guarded handler threw').length > 0)
       t.equal(linesOf(h, b, 'guarded handler threw').length, 1)
     }
   },
   {
-    name: 'a guarded turn that throws leaves timers, deferred requests and streams as they were, and begins no flow',
+    name: 'a guarded turn that throws leaves timers, deferred requests and streams unchanged, and starts no flow',
     async run(t, h) {
       await h.start(a)
       await h.start(b, 'guarded-puppet')
@@ -173,7 +174,7 @@ export const messages: readonly Case[] = [
         { do: 'open', to: b, body: { items: 2, how: 'push', finish: 'open' }, window: 8, tag: 's' }
       )
       const items = () => linesOf(h, a, 'items').flatMap(line => line.fields.items)
-      await h.until('both are there', () => linesOf(h, b, 'held').length === 1 && items().length === 2)
+      await h.until('the request is deferred and the items have arrived', () => linesOf(h, b, 'held').length === 1 && items().length === 2)
       await play(h, b, { do: 'timer', name: 'a', clock: 'real', delayMs: 40 })
       const outcomeOfBlow = await h.ask(b, 'blow', [
         { do: 'cancel', name: 'a' },
@@ -195,27 +196,27 @@ export const messages: readonly Case[] = [
       )
       await play(h, b, { do: 'release', text: 'free' }, { do: 'push', items: 1 }, { do: 'end' })
       t.hasStrict(await outcome(h, 'held'), { value: 'free' })
-      await h.until('the end', () => linesOf(h, a, 'end').length === 1)
+      await h.until('the stream ends', () => linesOf(h, a, 'end').length === 1)
       t.strictSame(items(), [0, 1, 0])
     }
   },
   {
-    name: 'a request answered in a turn that throws fails with its actor',
+    name: 'a reply from a turn that throws is discarded, and the request fails',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'held' })
-      await h.until('b holds', () => linesOf(h, b, 'held').length === 1)
+      await h.until('b has deferred the request', () => linesOf(h, b, 'held').length === 1)
       t.hasStrict(await h.ask(b, 'blow', [{ do: 'release', text: 'never' }]), { ok: false, error: { code: 'down', definite: false } })
       t.hasStrict(await outcome(h, 'held'), { code: 'down', definite: false })
     }
   },
   {
-    name: 'a restart loses the mailbox and the state, and requests in it fail definitely',
+    name: 'a restart discards the mailbox and the state, and queued requests fail definitely',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      await h.start('m2/c', 'puppet', {}, b) // Keeps the thread.
+      await h.start('m2/c', 'puppet', {}, b) // This actor keeps the thread alive.
       await h.ask(b, 'echo', 'x')
       const before = await h.ask(b, 'life')
       await h.pause({ actor: b })
@@ -232,18 +233,18 @@ export const messages: readonly Case[] = [
     }
   },
   {
-    name: 'an answer to an old life never reaches a new one',
+    name: 'a reply to an old incarnation never reaches a new one',
     async run(t, h) {
       const thread = 'm1/t'
       await h.start(a, 'puppet', {}, thread)
       await h.start('m1/c', 'puppet', {}, thread)
       await h.start(b)
-      const held = (count: number) => h.until('it has the question', () => linesOf(h, b, 'held').length === count)
+      const held = (count: number) => h.until('b has deferred the request', () => linesOf(h, b, 'held').length === count)
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'old' })
       await held(1)
       await h.kill({ actor: a })
       await h.start(a, 'puppet', {}, thread)
-      // The new life's first question has the same number as the old one's. Both are answered, the old one first.
+      // The first request of the new incarnation has the same id as that of the old one. Both get a reply, the old one first.
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'new' })
       await held(2)
       await h.ask(b, 'release', 'answer')
@@ -252,7 +253,7 @@ export const messages: readonly Case[] = [
     }
   },
   {
-    name: 'settled is called once after a batch, not once for a message',
+    name: 'the settled hook is called once per batch, not once per message',
     async run(t, h) {
       await h.start(a)
       await h.start(b, 'puppet', { settles: true })
@@ -264,16 +265,16 @@ export const messages: readonly Case[] = [
       await h.until('b has settled', () => linesOf(h, b, 'settled').at(-1)?.fields.handled === 20)
       t.equal(linesOf(h, b, 'settled').length, before + 1)
       const order = h.lines().filter(line => line.address === b && (line.event === 'note' || line.event === 'settled'))
-      t.equal(order.at(-1)?.event, 'settled', 'and after the last of them')
+      t.equal(order.at(-1)?.event, 'settled', 'the hook runs after the last message')
     }
   },
   {
-    name: 'chance is seeded for each life',
+    name: 'each incarnation gets its own sequence of random numbers',
     async run(t, h) {
       await h.start(a, 'puppet', { init: [{ do: 'random' }, { do: 'random' }] })
       await h.start(b, 'puppet', { init: [{ do: 'random' }] })
       const numbers = (): number[] => h.lines().flatMap(line => (line.event === 'random' ? [line.fields.number as number] : []))
-      await h.until('all are told', () => numbers().length === 3)
+      await h.until('all numbers are logged', () => numbers().length === 3)
       t.equal(new Set(numbers()).size, 3)
       t.ok(numbers().every(number => number >= 0 && number < 1))
     }

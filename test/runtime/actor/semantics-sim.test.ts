@@ -9,7 +9,10 @@ const limitMs = 60_000
 const packr = new Packr({ sequential: true })
 const unpackr = new Unpackr({ sequential: true, structures: [] })
 
-/** A world behind the face of the suite; every case has a seed of its own, and half of them copy as the wire does. */
+/**
+ * Runs the semantics tests in the simulator. Each case has its own seed, and half of them serialize their messages as
+ * real threads do.
+ */
 class SimHarness implements Harness {
   readonly skipTime = true
   readonly #world: World
@@ -96,7 +99,8 @@ class SimHarness implements Harness {
   }
 
   async slowDisk(machine: string, ms: number): Promise<void> {
-    inject(this.#world, { fault: 'slowDisk', machine, factor: ms * 10 }) // A sync takes at least half of 200 µs times that.
+    // A sync takes at least 100 µs times the factor, so this makes it take at least `ms`.
+    inject(this.#world, { fault: 'slowDisk', machine, factor: ms * 10 })
   }
 
   async close(): Promise<void> {}

@@ -1,4 +1,4 @@
-// Semantics: what docs/internals/actor-model.md promises, as one suite for every host.
+// Tests the guarantees in docs/internals/actor-model.md with one suite that runs on every host.
 
 import t from 'tap'
 import { death } from './death.js'
@@ -10,7 +10,7 @@ import { time } from './time.js'
 
 const subjects: Readonly<Record<string, readonly Case[]>> = { messages, streams, time, death, faults }
 
-/** Runs the suite: each case on a host of its own. */
+/** Runs each case on a fresh host. */
 export function semantics(name: string, harness: () => Promise<Harness>): void {
   for (const [subject, cases] of Object.entries(subjects)) {
     t.test(`${name}: ${subject}`, async t => {

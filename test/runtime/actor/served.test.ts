@@ -17,7 +17,7 @@ const ask = (from: string, life: number, id: number): Envelope => ({
 })
 const nameOf = ({ from, life, id }: RequestName): string => `${id} ${life} ${from}`
 
-/** Requests of several lives, of which some have the same number in the table of Served. */
+/** Builds requests from several incarnations, some of which have the same hash in `Served`. */
 function colliding(): Envelope[] {
   const spread = (life: number): number => Math.imul(life, 0x9e3779b1)
   const all: Envelope[] = []
@@ -31,7 +31,7 @@ function colliding(): Envelope[] {
   return all
 }
 
-t.test('requests are told apart, whatever place they share: against a table by name', async t => {
+t.test('the request table behaves like a Map even when hashes collide', async t => {
   const requests = colliding()
   const random = seededRandom(5)
   const served = new Served()
@@ -51,7 +51,7 @@ t.test('requests are told apart, whatever place they share: against a table by n
     if (served.size !== known.size || served.get(request)?.request !== known.get(name)) wrong.push(`step ${step}: ${name}`)
   }
   t.strictSame(wrong, [])
-  t.ok(shared > 100, `${shared} shared a place`)
+  t.ok(shared > 100, `more than 100 collisions occurred (got ${shared})`)
   t.strictSame(
     served
       .all()
@@ -61,7 +61,7 @@ t.test('requests are told apart, whatever place they share: against a table by n
   )
 })
 
-t.test('a mailbox keeps the order through every growing and emptying, and counts what is in it', async t => {
+t.test('a mailbox keeps its order and size as it grows and empties', async t => {
   const random = seededRandom(6)
   const mailbox = new Mailbox(3_000)
   const expected: Envelope[] = []
@@ -75,23 +75,23 @@ t.test('a mailbox keeps the order through every growing and emptying, and counts
     }
     fullest = Math.max(fullest, mailbox.size)
     for (let take = integerBelow(random, round % 41 === 0 ? 4_000 : 40); take > 0; take--)
-      if (mailbox.shift(0, () => t.fail('nothing expires')) !== expected.shift()) {
-        t.fail(`out of order in round ${round}`)
+      if (mailbox.shift(0, () => t.fail('no message should expire')) !== expected.shift()) {
+        t.fail(`messages are out of order in round ${round}`)
         return
       }
     if (mailbox.size !== expected.length) {
-      t.fail(`${mailbox.size} of ${expected.length} in round ${round}`)
+      t.fail(`the size is ${mailbox.size} instead of ${expected.length} in round ${round}`)
       return
     }
   }
-  t.ok(fullest > 2_000, `${fullest} at once`)
+  t.ok(fullest > 2_000, `the mailbox held more than 2,000 messages (peak ${fullest})`)
   t.strictSame(mailbox.drain(), expected)
   t.equal(mailbox.size, 0)
 })
 
-// A thread with two actors has each class twice, one of each bundle: `instanceof` knows its own only, and a refusal would pass for an
-// answer.
-t.test('a refusal is one, though it was made by another copy of this code: each bundle of a thread brings its own', async t => {
+// A thread with two actor bundles has two copies of each class. A plain `instanceof` would recognize only its own copy,
+// and mistake a rejection for a reply.
+t.test('a rejection is recognized even if another bundle’s copy of the class created it', async t => {
   const copy = new URL('../../../lib/runtime/actor/contract.js?another', import.meta.url).href
   const { Refusal: Other }: { Refusal: typeof Refusal } = await import(copy)
   t.not(Other, Refusal)

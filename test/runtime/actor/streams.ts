@@ -1,4 +1,4 @@
-// Streams: credit, bounds, ends, failures, and the death of either side.
+// Test cases for streams: credit, buffer limits, completion, failures, and the death of either side.
 
 import { type Case, type Harness, linesOf, play } from './harness.js'
 
@@ -15,7 +15,7 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) =
 
 export const streams: readonly Case[] = [
   {
-    name: 'push is refused at zero credit; the items before it arrive in order, then the end',
+    name: 'a push fails at zero credit, and the earlier items arrive in order before the end',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 20, how: 'push' }, window: 8, tag: 's' })
@@ -25,7 +25,7 @@ export const streams: readonly Case[] = [
     }
   },
   {
-    name: 'a flow that waits for credit delivers everything, through a small window',
+    name: 'a flow that waits for credit delivers all items through a small window',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 500, how: 'flow' }, window: 4, tag: 's' })
@@ -35,7 +35,7 @@ export const streams: readonly Case[] = [
     }
   },
   {
-    name: 'a consumer that never reads costs no more than its window',
+    name: 'a consumer that never reads receives no more than its window',
     async run(t, h) {
       await both(h)
       await play(h, a, {
@@ -47,14 +47,14 @@ export const streams: readonly Case[] = [
         batches: 0,
         after: 'hold'
       })
-      await h.until('it pushed', () => linesOf(h, b, 'pushed').length === 1)
+      await h.until('the producer has pushed its items', () => linesOf(h, b, 'pushed').length === 1)
       await h.pass(20)
       t.hasStrict(linesOf(h, b, 'pushed'), [{ fields: { count: 16, credit: 0 } }])
-      t.strictSame(linesOf(h, b, 'sink'), [], 'no credit came')
+      t.strictSame(linesOf(h, b, 'sink'), [], 'the producer received no more credit')
     }
   },
   {
-    name: 'taking items is told to the producer as credit',
+    name: 'reading items returns credit to the producer',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: forever, how: 'push', finish: 'open' }, window: 16, tag: 's' })
@@ -63,7 +63,7 @@ export const streams: readonly Case[] = [
     }
   },
   {
-    name: 'a producer’s failure comes after its items; a refusal instead of a stream',
+    name: 'a stream failure arrives after the items, and a rejected open fails definitely',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 3, how: 'push', finish: 'fail' }, window: 8, tag: 's' })
@@ -73,15 +73,15 @@ export const streams: readonly Case[] = [
       await play(h, a, { do: 'open', to: b, body: { items: 3, how: 'flow', finish: 'fail' }, window: 8, tag: 'f' })
       await h.until('the failure', () => linesOf(h, a, 'failed').length === 2)
       await play(h, a, { do: 'open', to: b, body: { items: 3, how: 'refuse' }, window: 8, tag: 'r' })
-      await h.until('the refusal', () => linesOf(h, a, 'stream failed').length === 1)
+      await h.until('the rejection', () => linesOf(h, a, 'stream failed').length === 1)
       t.hasStrict(linesOf(h, a, 'stream failed'), [{ fields: { tag: 'r', code: 'not today', definite: true } }])
       await play(h, a, { do: 'open', to: 'm2/nobody', body: { items: 3, how: 'push' }, window: 8, tag: 'n' })
-      await h.until('the refusal', () => linesOf(h, a, 'stream failed').length === 2)
+      await h.until('the rejection', () => linesOf(h, a, 'stream failed').length === 2)
       t.hasStrict(linesOf(h, a, 'stream failed')[1], { fields: { tag: 'n', code: 'unreachable', definite: true } })
     }
   },
   {
-    name: 'a consumer that closes ends the producer: a flow, and a sink',
+    name: 'closing a stream stops its producer, whether that is a flow or a sink',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: forever, how: 'flow' }, window: 4, tag: 'f', batches: 3, after: 'close' })
@@ -101,7 +101,7 @@ export const streams: readonly Case[] = [
     }
   },
   {
-    name: 'a consumer that closes ends a flow that waits for something else, and waited before it opened the stream',
+    name: 'closing a stream cancels a producer flow that opened it late and is waiting on a timer',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 1, how: 'late' }, window: 4, tag: 'l', batches: 1, after: 'close' })
@@ -111,7 +111,7 @@ export const streams: readonly Case[] = [
   },
   ...(['actor', 'thread', 'machine'] as const).flatMap((kind): Case[] => [
     {
-      name: `the death of a consumer’s ${kind} ends the producer`,
+      name: `killing the consumer’s ${kind} stops the producer`,
       async run(t, h) {
         await both(h)
         await play(h, a, { do: 'open', to: b, body: { items: forever, how: 'flow' }, window: 4, tag: 'f', batches: 1, after: 'hold' })
@@ -122,7 +122,7 @@ export const streams: readonly Case[] = [
       }
     },
     {
-      name: `the death of a producer’s ${kind} fails the consumer, after what arrived`,
+      name: `killing the producer’s ${kind} fails the stream after the items that have arrived`,
       async run(t, h) {
         await both(h)
         await play(h, a, { do: 'open', to: b, body: { items: 4, how: 'push', finish: 'open' }, window: 8, tag: 's' })
@@ -135,7 +135,7 @@ export const streams: readonly Case[] = [
     }
   ]),
   {
-    name: 'items lost in silence leave the consumer waiting, and nothing is skipped',
+    name: 'silently lost items stall the consumer, and no item is skipped',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: forever, how: 'flow' }, window: 4, tag: 'f' })
@@ -144,14 +144,14 @@ export const streams: readonly Case[] = [
       await h.pass(20)
       await h.setLinks({})
       const before = read(h).length
-      t.equal(linesOf(h, a, 'failed').length, 0, 'it waits: nobody can know yet')
+      t.equal(linesOf(h, a, 'failed').length, 0, 'the consumer keeps waiting, because the loss is not detectable yet')
       await play(h, a, { do: 'giveUp' })
       await h.until('the producer ended', () => linesOf(h, b, 'feed over').length === 1)
       t.strictSame(read(h), upTo(before), 'nothing was skipped')
     }
   },
   {
-    name: 'an idle consumer learns that the last items were lost, although no more follow',
+    name: 'an idle consumer detects that the last items were lost, even if no more follow',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: forever, how: 'flow' }, window: 4, tag: 'f', idleMs: 10 })
@@ -165,7 +165,7 @@ export const streams: readonly Case[] = [
     }
   },
   {
-    name: 'whatever is lost, no stream goes on or ends as if it were whole',
+    name: 'a stream that has lost items never continues or ends as if it were complete',
     needs: 'skipTime', // Each stream whose acceptance is lost waits five seconds.
     async run(t, h) {
       await both(h)
@@ -179,9 +179,9 @@ export const streams: readonly Case[] = [
         await h.until(`${tag} is over`, () => of('end', 'failed', 'stream failed').length > 0 || of('idle').length > 3)
         await play(h, a, { do: 'giveUp' })
         const items = of('items').flatMap(line => line.fields.items as number[])
-        t.strictSame(items, upTo(items.length), 'a prefix')
+        t.strictSame(items, upTo(items.length), 'the received items are a prefix of those sent')
         const kind = of('end').length > 0 ? 'end' : of('failed').length > 0 ? 'failed' : 'other'
-        if (kind === 'end') t.equal(items.length, 12, 'the whole')
+        if (kind === 'end') t.equal(items.length, 12, 'a stream that ended has all its items')
         if (kind === 'failed') t.match(of('failed')[0]?.fields.code, /^(gap|down)$/)
         seen[kind]++
       }
@@ -189,7 +189,7 @@ export const streams: readonly Case[] = [
     }
   },
   {
-    name: 'a consumer that waits with a time sees idleness, and the loss of a stream behind it',
+    name: 'a consumer with an idle timeout reports idleness, and detects that its producer has restarted',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 4, how: 'push', finish: 'open' }, window: 8, tag: 's', idleMs: 10 })

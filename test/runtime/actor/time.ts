@@ -1,4 +1,4 @@
-// Time and durability: timers on either clock, pauses, and the order of a save.
+// Test cases for timers on both clocks, pauses, and the order of messages around a save.
 
 import { type Case, linesOf, outcome, play, playThrough, texts } from './harness.js'
 
@@ -7,19 +7,19 @@ const b = 'm2/b'
 
 export const time: readonly Case[] = [
   {
-    name: 'a timer fires once, not before its time, on its clock',
+    name: 'a timer fires exactly once, and no earlier than its delay on its own clock',
     async run(t, h) {
       await h.start(a)
       const nowMs = async (): Promise<number> => {
         await play(h, a, { do: 'timer', name: 'b', clock: 'real', delayMs: 0 })
         const fired = (): number => linesOf(h, a, 'fired').filter(line => line.fields.timer === 'b').length
-        await h.until('the time', () => fired() > 0)
+        await h.until('the time is reported', () => fired() > 0)
         return linesOf(h, a, 'fired').at(-1)?.fields.nowMs as number
       }
       const before = await nowMs()
       await play(h, a, { do: 'timer', name: 'a', clock: 'real', delayMs: 30 })
       const fired = () => linesOf(h, a, 'fired').filter(line => line.fields.timer === 'a')
-      await h.until('it fired', () => fired().length === 1)
+      await h.until('the timer fires', () => fired().length === 1)
       t.ok((fired()[0]?.fields.nowMs as number) >= before + 30)
       await h.pass(40)
       t.equal(fired().length, 1)
@@ -27,11 +27,11 @@ export const time: readonly Case[] = [
       await h.advanceCluster(3_600_000)
       await h.until('the cluster’s hour passed', () => fired().length === 2)
       t.ok((fired()[1]?.fields.clusterMs as number) - (fired()[0]?.fields.clusterMs as number) >= 3_600_000)
-      t.ok((fired()[1]?.fields.nowMs as number) - before < 60_000, 'real time did not')
+      t.ok((fired()[1]?.fields.nowMs as number) - before < 60_000, 'the real clock did not advance with the cluster clock')
     }
   },
   {
-    name: 'setting a timer replaces it, cancel ends it, and it dies with the life',
+    name: 'a timer is replaced when it is set again, and is dropped on cancel or restart',
     async run(t, h) {
       await h.start(a)
       await h.start('m1/c', 'puppet', {}, a)
@@ -43,13 +43,13 @@ export const time: readonly Case[] = [
         { do: 'timer', name: 'b', clock: 'real', delayMs: 5 },
         { do: 'cancel', name: 'b' }
       )
-      await h.until('it fired', () => linesOf(h, a, 'fired').length > 0)
+      await h.until('the timer fires', () => linesOf(h, a, 'fired').length > 0)
       await h.pass(30)
-      t.hasStrict(linesOf(h, a, 'fired'), [{ fields: { timer: 'a' } }], 'once')
+      t.hasStrict(linesOf(h, a, 'fired'), [{ fields: { timer: 'a' } }], 'only the replacement timer fires')
       await play(h, a, { do: 'timer', name: 'a', clock: 'real', delayMs: 50 })
       await h.kill({ actor: a })
       await h.start(a, 'puppet', {}, a)
-      await h.until('its next life is told', () => linesOf(h, a, 'started').length === 2)
+      await h.until('the actor has restarted', () => linesOf(h, a, 'started').length === 2)
       await h.pass(70)
       const events = h.lines().flatMap(line => (line.address === a ? [line.event] : []))
       t.notOk(events.slice(events.lastIndexOf('started')).includes('fired'))
@@ -57,20 +57,20 @@ export const time: readonly Case[] = [
   },
   ...(['actor', 'thread', 'machine'] as const).map(
     (kind): Case => ({
-      name: `pausing a ${kind} holds messages and timers; going on brings both`,
+      name: `a paused ${kind} holds its messages and timers until it resumes`,
       async run(t, h) {
         await h.start(a)
         await h.start(b)
         await play(h, b, { do: 'timer', name: 'a', clock: 'real', delayMs: 25 })
         const target = kind === 'actor' ? { actor: b } : kind === 'thread' ? { thread: b } : { machine: 'm2' }
         await h.pause(target)
-        const before = linesOf(h, b, 'fired').length // One, where pausing takes long.
+        const before = linesOf(h, b, 'fired').length // The timer may already have fired if pausing was slow.
         await play(h, a, { do: 'tell', to: b, text: 'n#', times: 3 })
         await h.pass(30)
         t.strictSame(texts(h, b), [])
         t.equal(linesOf(h, b, 'fired').length, before)
         await h.resume(target)
-        await h.until('it went on', () => texts(h, b).length === 3 && linesOf(h, b, 'fired').length === 1)
+        await h.until('the actor has resumed', () => texts(h, b).length === 3 && linesOf(h, b, 'fired').length === 1)
         t.strictSame(texts(h, b), ['n0', 'n1', 'n2'])
       }
     })
@@ -88,11 +88,11 @@ export const time: readonly Case[] = [
       await h.pass(50)
       t.strictSame(kept(), ['before'])
       await h.resume({ actor: b })
-      await h.until('the port went on', () => kept().length === 2)
+      await h.until('the port has resumed', () => kept().length === 2)
     }
   },
   {
-    name: 'stop overtakes messages that wait',
+    name: 'a stop request overtakes queued messages',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
@@ -102,14 +102,14 @@ export const time: readonly Case[] = [
       const stop = { do: 'stopActor', actor: b, reason: 'enough' } as const
       await playThrough(h, a, 'm2/c', { do: 'tell', to: b, text: 'n#', times: 3 }, stop)
       await h.resume({ actor: b })
-      await h.until('it stopped', () => linesOf(h, a, 'down').length === 1)
+      await h.until('the actor has stopped', () => linesOf(h, a, 'down').length === 1)
       t.hasStrict(linesOf(h, b, 'stopping'), [{ fields: { reason: 'enough' } }])
       t.hasStrict(linesOf(h, a, 'down'), [{ fields: { actor: b, reason: 'enough' } }])
       t.strictSame(texts(h, b), [])
     }
   },
   {
-    name: 'what is told before a save leaves before it is durable; what is told after, only then',
+    name: 'messages before a save are sent immediately, and messages after it only once it is durable',
     needs: 'slowDisk',
     async run(t, h) {
       await h.start(a)
@@ -135,22 +135,22 @@ export const time: readonly Case[] = [
       await h.until('the first arrived', () => texts(h, a).length === 1)
       t.strictSame(texts(h, a), ['before'])
       await h.pass(15)
-      t.strictSame(texts(h, a), ['before'], 'the disk is still at it')
-      t.strictSame(linesOf(h, a, 'outcome'), [], 'and the next turn waits')
+      t.strictSame(texts(h, a), ['before'], 'the second message waits for the save')
+      t.strictSame(linesOf(h, a, 'outcome'), [], 'the next turn waits for the save')
       t.hasStrict(await outcome(h, 'saved'), { value: 'played' })
       t.hasStrict(await outcome(h, 'next'), { value: 'x' })
       t.strictSame(texts(h, a), ['before', 'after'])
     }
   },
   {
-    name: 'a turn that saved and is waited for by a death nearby still ends in its order',
+    name: 'a turn that is waiting for a save completes before an exit notification is handled',
     needs: 'slowDisk',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
       await h.start('m3/c')
       await play(h, b, { do: 'monitor', actor: 'm3/c' }, { do: 'ask', to: 'm3/c', type: 'hold', timeoutMs: 60_000, tag: 'to the dead' })
-      await h.until('c holds', () => linesOf(h, 'm3/c', 'held').length === 1)
+      await h.until('c has deferred the request', () => linesOf(h, 'm3/c', 'held').length === 1)
       await h.slowDisk?.('m2', 100)
       const body = [
         { do: 'save', text: 'x' },
@@ -161,7 +161,7 @@ export const time: readonly Case[] = [
       await h.pass(10)
       await h.kill({ machine: 'm3' })
       t.hasStrict(await outcome(h, 'to the dead'), { code: 'down', definite: false })
-      await h.until('b knows', () => linesOf(h, b, 'down').length === 1)
+      await h.until('the monitor is notified', () => linesOf(h, b, 'down').length === 1)
       t.hasStrict(await outcome(h, 'saved'), { value: 'played' })
       t.strictSame(texts(h, a), ['after'])
       const order = h.lines().filter(line => line.address === b && ['note', 'down', 'outcome'].includes(line.event))
@@ -172,7 +172,7 @@ export const time: readonly Case[] = [
     }
   },
   {
-    name: 'a failed save fails the actor; what was told before has left, what was told after has not',
+    name: 'a failed save fails the actor, and only the messages before the save are sent',
     needs: 'fillDisk',
     async run(t, h) {
       await h.start(a)
@@ -185,7 +185,7 @@ export const time: readonly Case[] = [
         { do: 'tell', to: a, text: 'after' }
       ])
       t.hasStrict(answer, { ok: false, error: { code: 'down', definite: false } })
-      await h.until('a knows', () => linesOf(h, a, 'down').length === 1)
+      await h.until('the monitor is notified', () => linesOf(h, a, 'down').length === 1)
       t.match(linesOf(h, a, 'down')[0]?.fields.reason, /^save failed: no space/)
       t.strictSame(texts(h, a), ['before'])
     }

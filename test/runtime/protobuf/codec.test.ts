@@ -1,4 +1,5 @@
-// The codec against protobufjs, which reads the same proto files: random messages of etcd's API go both ways; damage is refused.
+// Compares the codec with protobufjs, which reads the same proto files. Random messages of etcd's API must round-trip
+// through both, and malformed input must be rejected.
 
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -11,11 +12,14 @@ import { Codec, type Descriptor, WireFault, type WireField } from '../../../lib/
 const descriptor: Descriptor = JSON.parse(readFileSync(new URL('../../../resources/etcd.json', import.meta.url), 'utf8'))
 const codec = new Codec(descriptor, { isKey: field => field === 'key' || field === 'rangeEnd' })
 const protos = join(dirname(createRequire(import.meta.url).resolve('etcd3/package.json')), 'proto')
-/** Fields that the build adds (build/schemas/etcd-protos.ts): protobufjs, which reads the client's files, knows nothing of them. */
+/**
+ * The fields that the build adds (`build/schemas/etcd-protos.ts`). They are unknown to protobufjs, which reads the etcd
+ * client's proto files.
+ */
 const added: ReadonlySet<string> = new Set(['hashedPassword'])
 const services: any = loadSync('rpc.proto', { includeDirs: [protos], longs: BigInt as never, enums: Number as never })
 
-/** Values of a message as the codec has them. Depth is bounded: transactions nest. */
+/** Generates messages in the codec's representation. The depth is limited because transactions can nest. */
 function messageOf(name: string, depth: number): fc.Arbitrary<Record<string, unknown>> {
   const all = descriptor.messages[name] as readonly WireField[]
   const fields = all.filter(([, field, type]) => (depth > 0 || type !== 'message') && !added.has(field))
@@ -50,7 +54,7 @@ function fieldOf([, name, type, repeated, inner]: WireField, depth: number): fc.
   return repeated === 1 ? fc.array(one(), { maxLength: 3 }) : one()
 }
 
-/** As protobufjs takes and gives values: bytes, and 64 bits as decimal text. */
+/** Converts a value to the representation of protobufjs, with Buffers for bytes and decimal strings for 64-bit integers. */
 function plain(value: unknown, name: string): unknown {
   if (name === 'key' || name === 'rangeEnd') return Buffer.from(value as string, 'latin1')
   if (value instanceof Uint8Array) return Buffer.from(value)
@@ -62,7 +66,7 @@ function plain(value: unknown, name: string): unknown {
 
 const methods = Object.entries(descriptor.methods)
 
-t.test('what it writes protobufjs reads the same, and the other way round', async t => {
+t.test('the codec and protobufjs decode each other’s output to the same values', async t => {
   t.ok(methods.length > 30)
   for (const [path, { request, response }] of methods) {
     const [, service = '', method = ''] = path.split('/')
@@ -77,7 +81,7 @@ t.test('what it writes protobufjs reads the same, and the other way round', asyn
           const decoded = codec.decode<Record<string, unknown>>(name, bytes)
           const theirs = reference[`${side}Deserialize`](Buffer.from(bytes))
           const again = reference[`${side}Serialize`](theirs)
-          // Their bytes, read and written by ours, are ours: equal values, whatever the order of fields.
+          // Re-encoding the protobufjs output must give our original bytes. This compares the values regardless of field order.
           if (!Buffer.from(codec.encode(name, codec.decode(name, again))).equals(Buffer.from(bytes))) throw new Error('theirs differ')
           if (!Buffer.from(codec.encode(name, decoded)).equals(Buffer.from(bytes))) throw new Error('it does not come back')
           for (const [field, value] of Object.entries(message)) {
@@ -91,24 +95,32 @@ t.test('what it writes protobufjs reads the same, and the other way round', asyn
   }
 })
 
-t.test('values by hand', async t => {
+t.test('known messages encode to and decode from the expected bytes', async t => {
   const put = codec.encode('etcdserverpb.PutRequest', { key: 'a\xff', value: Uint8Array.of(1, 2), lease: -1 }, 5)
-  t.strictSame([...put.subarray(0, 5)], [0, 0, 0, 0, 0], 'room is left before it')
+  t.strictSame([...put.subarray(0, 5)], [0, 0, 0, 0, 0], 'the requested header space is left before the message')
   t.equal(Buffer.from(put.subarray(5)).toString('hex'), '0a0261ff1202010218ffffffffffffffffff01')
   t.hasStrict(codec.decode('etcdserverpb.PutRequest', put.subarray(5)), { key: 'a\xff', lease: -1, prevKv: false })
   t.strictSame(codec.decode('etcdserverpb.RangeResponse', new Uint8Array(0)), { header: undefined, kvs: [], more: false, count: 0 })
   const packed = Buffer.from('2a020001', 'hex')
-  t.strictSame(codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', packed).filters, [0, 1], 'packed')
+  t.strictSame(
+    codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', packed).filters,
+    [0, 1],
+    'a packed repeated field is decoded'
+  )
   const single = Buffer.from('28002801', 'hex')
-  t.strictSame(codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', single).filters, [0, 1], 'not packed')
+  t.strictSame(
+    codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', single).filters,
+    [0, 1],
+    'an unpacked repeated field is decoded'
+  )
   t.equal(
     codec.decode<{ key: string }>('etcdserverpb.PutRequest', Buffer.from('fa0f01610a0162', 'hex')).key,
     'b',
-    'unknown fields are passed over'
+    'unknown fields are skipped'
   )
 })
 
-t.test('damage is refused, and what comes after it is not affected', async t => {
+t.test('malformed input is rejected and does not affect later calls', async t => {
   const damaged = ['0a', '0a05', '0a0561', '08', '0801', '18ff', '18ffffffffffffffffffffff', '0b', 'ff', '1a0100']
   for (const hex of damaged) t.throws(() => codec.decode('etcdserverpb.PutRequest', Buffer.from(hex, 'hex')), { name: 'WireFault' }, hex)
   let nested = Buffer.alloc(0)
@@ -117,7 +129,7 @@ t.test('damage is refused, and what comes after it is not affected', async t => 
     const inner = Buffer.concat([Buffer.of(i % 2 === 0 ? 0x22 : 0x12), length, nested])
     nested = inner
   }
-  t.throws(() => codec.decode('etcdserverpb.TxnRequest', nested), { name: 'WireFault' }, 'nested too deeply')
+  t.throws(() => codec.decode('etcdserverpb.TxnRequest', nested), { name: 'WireFault' }, 'excessive nesting is rejected')
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), bytes => {
       try {

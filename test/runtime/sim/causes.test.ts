@@ -1,4 +1,4 @@
-// Causes: what an actor does comes of what it was told, also after a timer, in an actor that it starts, and when several things come at once.
+// Tests that the trace attributes each message to its cause, including across timers, spawned actors and interleaved requests.
 
 import t from 'tap'
 import { ask, sleep } from '../../../lib/runtime/actor/index.js'
@@ -12,7 +12,7 @@ function* sleepy() {
 
 const hears = 'm2/hearer'
 
-/** Does what a message names, and tells `hear` as it does. */
+/** Performs the operation that each message names, and reports to the receiver. */
 const doer = {
   name: 'doer',
   init: () => ({ waiting: undefined }),
@@ -65,25 +65,25 @@ function played(...steps) {
   return { messages, cameOf, heard: text => cameOf(message => message.type === 'hear' && message.text === text) }
 }
 
-t.test('after a timer and after a sleep it is still known why', async t => {
+t.test('the cause of a message is preserved across a timer and a sleep', async t => {
   t.hasStrict(played('soon').heard('soon'), ['hear', 'soon'])
   t.hasStrict(played('sleep').heard('slept'), ['hear', 'sleep'])
 })
 
-t.test('a timer that keeps time has no cause, and what comes much later comes of the time', async t => {
+t.test('messages from a periodic timer or a long timer have no cause', async t => {
   const { messages } = played('clock')
   const ticks = messages.filter(({ text }) => text === 'tick')
   t.ok(ticks.length > 10)
-  t.ok(ticks[0].cause > 0, 'the first was asked for')
-  t.strictSame([...new Set(ticks.slice(1).map(({ cause }) => cause))], [0], 'the others keep time')
+  t.ok(ticks[0].cause > 0, 'the first tick is caused by the request')
+  t.strictSame([...new Set(ticks.slice(1).map(({ cause }) => cause))], [0], 'later ticks have no cause')
   t.strictSame(played('late').heard('soon'), ['hear'])
 })
 
-t.test('an actor that is started does what it does because of its parent', async t => {
+t.test('the first message of a spawned actor is caused by the message that made its parent spawn it', async t => {
   t.hasStrict(played('spawn').heard('born'), ['hear', 'spawn'])
 })
 
-t.test('an answer comes of its request, whatever was handled in between', async t => {
+t.test('a deferred reply is caused by its request, whatever was handled in between', async t => {
   const { messages, cameOf } = played('defer', 'release')
   const answers = messages.filter(({ kind, to }) => kind === 'answer' && to === 'root/defer')
   t.equal(answers.length, 1)
@@ -93,7 +93,7 @@ t.test('an answer comes of its request, whatever was handled in between', async 
   )
 })
 
-t.test('a refusal comes of the request that reached nobody', async t => {
+t.test('a delivery failure is caused by the undeliverable request', async t => {
   const messages = []
   const world = new World({ seed: 3, onlooker: { record: record => record.what === 'message' && messages.push(record) } })
   world.start(hears, hearer)

@@ -1,4 +1,4 @@
-// Ledger: keeps numbers in a journal and says so only once they are durable: the least that a store does.
+// A minimal store for tests. It appends numbers to a journal, and acknowledges each one only once it is durable.
 
 import { disk } from '../../../lib/io/disk/index.js'
 import { type Actor, ask, type Context, type Flow, refuse } from '../../../lib/runtime/actor/index.js'
@@ -13,7 +13,7 @@ interface State {
   numbers: readonly number[]
 }
 
-const recordBytes = 700 // More than a sector, so that half of one can be lost.
+const recordBytes = 700 // A record is larger than a sector, so that it can be torn.
 const diskTimeoutMs = 30_000
 
 function record(number: number): Uint8Array {
@@ -24,7 +24,7 @@ function record(number: number): Uint8Array {
   return bytes
 }
 
-/** The records up to the first that is not whole. */
+/** Parses the records up to the first incomplete one. */
 export function parse(bytes: Uint8Array): { numbers: number[]; length: number } {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const numbers: number[] = []

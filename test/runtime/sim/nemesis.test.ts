@@ -28,16 +28,19 @@ function raged(
 
 const answers = (world: World, machine: string): boolean => world.client.call(`${machine}/ledger` as Ref<LedgerProtocol>, 2000, 'read').ok
 
-/** When, what and for how long; targets may differ where one is gone that was there. */
+/**
+ * Returns a strike's number, time, kind and duration. Its targets are left out, because they depend on which actors are
+ * still running.
+ */
 const outside = ({ number, atMs, kind, lastsMs }: Injection): unknown => ({ number, atMs, kind, lastsMs })
 
-t.test('leaving out strikes changes no other, and a choice of all is the whole run', async t => {
+t.test('omitting strikes does not change the others, and selecting all of them reproduces the run', async t => {
   for (let seed = 0; seed < 10; seed++) {
     const whole = raged(seed)
     const strikes = whole.nemesis.log.injected
     t.ok(strikes.length > 2, `seed ${seed}: ${strikes.length} strikes`)
     const numbers = strikes.map(({ number }) => number)
-    t.equal(raged(seed, numbers).world.trace.hash, whole.world.trace.hash, 'all of them')
+    t.equal(raged(seed, numbers).world.trace.hash, whole.world.trace.hash, 'selecting all strikes gives the same trace hash')
     const every = numbers.filter((_, at) => at % 3 === 0)
     const some = raged(seed, every).nemesis.log.injected
     t.strictSame(some.map(outside), strikes.filter(({ number }) => some.some(other => other.number === number)).map(outside))
@@ -46,7 +49,7 @@ t.test('leaving out strikes changes no other, and a choice of all is the whole r
   }
 })
 
-t.test('who is left behind stays away, and the others run again; then all do', async t => {
+t.test('a machine that is excluded from healing stays unavailable until the final heal', async t => {
   const kinds = new Set<string>()
   for (let seed = 0; seed < 12; seed++) {
     const { world, nemesis, left } = raged(seed, undefined, ['m2'])
@@ -55,18 +58,22 @@ t.test('who is left behind stays away, and the others run again; then all do', a
     kinds.add(kind)
     world.run(world.nowMs + 2000)
     if (kind !== 'cut') t.notOk(answers(world, 'm2'), `seed ${seed}: ${kind}`)
-    t.ok(answers(world, 'm1') && answers(world, 'm3'), `seed ${seed}: the others answer`)
+    t.ok(answers(world, 'm1') && answers(world, 'm3'), `seed ${seed}: the other machines respond`)
     nemesis.heal()
     world.run(world.nowMs + 2000)
     t.ok(
       machines.every(machine => answers(world, machine)),
-      `seed ${seed}: all answer`
+      `seed ${seed}: all machines respond`
     )
   }
-  t.strictSame([...kinds].sort(), ['crashMachine', 'cut', 'pauseMachine'], 'dead, cut off or paused')
+  t.strictSame(
+    [...kinds].sort(),
+    ['crashMachine', 'cut', 'pauseMachine'],
+    'the excluded machine is crashed, partitioned or paused, depending on the seed'
+  )
 })
 
-t.test('a minority that is left out of the strikes is not left behind', async t => {
+t.test('no machine is kept down if all strikes are omitted', async t => {
   const { left, world } = raged(3, [], ['m2'])
   t.strictSame(left, [])
   world.run(world.nowMs + 2000)

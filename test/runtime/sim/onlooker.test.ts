@@ -1,4 +1,4 @@
-// An onlooker changes nothing: a run has the same hash with and without one. What it hears is whole.
+// Tests that an observer does not change a run's trace hash, and that it receives a complete trace.
 
 import t from 'tap'
 import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
@@ -10,7 +10,7 @@ const runs = [
   { run: runCluster, seed: 7, order: { workload: 'kubernetes', options: { forMs: 20_000 } } }
 ]
 
-t.test('a run is the same with somebody who looks on', async t => {
+t.test('a run is the same with and without an observer', async t => {
   let lost = 0
   for (const { run, seed, order } of runs) {
     const records = []
@@ -22,20 +22,20 @@ t.test('a run is the same with somebody who looks on', async t => {
 
     const messages = records.filter(({ what }) => what === 'message')
     const ids = new Set(messages.map(({ id }) => id))
-    t.equal(ids.size, messages.length, 'each message has a number of its own')
+    t.equal(ids.size, messages.length, 'each message has a unique id')
     t.equal(bodies.length, messages.filter(({ isLost }) => isLost !== true).length)
     t.notOk(
       messages.some(({ sentUs, atUs }) => sentUs > atUs),
-      'none arrives before it is sent'
+      'no message arrives before it is sent'
     )
     t.notOk(
       messages.some(({ id, cause }) => cause >= id),
-      'none comes of a later one'
+      'no message is caused by a later one'
     )
     lost += messages.filter(({ isLost }) => isLost === true).length
     const stores = records.filter(({ what, actor }) => what === 'actor' && actor === 'store')
     t.ok(stores.some(({ facts }) => facts.role === 'leader'))
     t.ok(stores.some(({ state }) => state === 'down'))
   }
-  t.ok(lost > 0, 'also of those that are lost')
+  t.ok(lost > 0, 'lost messages are recorded too')
 })

@@ -1,6 +1,7 @@
-// Runs in which nothing fails, or hardly anything: what they must come to; and what a run says that cannot come to it.
+// Tests the results of simulated runs with few or no faults, and the violation that is reported if a cluster cannot
+// converge.
 //
-// `npm run test:long` runs more seeds and workloads of the same (`KABUKI_LONG`).
+// `npm run test:long` (`KABUKI_LONG`) covers more seeds and workloads.
 
 import t from 'tap'
 import { load } from '../../../actors/roster.js'
@@ -10,7 +11,7 @@ import { wireCopy } from '../../../lib/simulation/node/wire-copy.js'
 import { perform, type WorkloadName, workloads } from '../../../lib/workloads/index.js'
 import { isLong } from '../../long.js'
 
-t.test('without faults every write is acknowledged, and the operations asked for come about', async t => {
+t.test('without faults, every write is acknowledged and the expected number of operations runs', async t => {
   const rows: [WorkloadName, number][] = [
     ['kv', 150],
     ['txn', 70],
@@ -27,17 +28,20 @@ t.test('without faults every write is acknowledged, and the operations asked for
   }
 })
 
-t.test('only what is chosen befalls a run, and only whom it leaves take part', async t => {
+t.test('a run uses only the selected faults, clients and watchers', async t => {
   const { workload, seed } = { workload: 'kv', seed: 4 } as const
   const whole = storeSeed(seed, { workload, options: { faults: ['skew', 'isolate'] } })
   t.strictSame(Object.keys(whole.inflicted).sort(), ['isolate', 'skew'])
   const few = storeSeed(seed, { workload, options: { clients: 1, watchers: 0, operations: 30, strikes: [] } })
   t.strictSame([few.clients, few.watchers, few.inflicted], [1, 0, {}])
-  t.ok(few.operations >= 30 && few.operations <= 30 + 2 * few.members, 'and a write through every member in the end')
+  t.ok(
+    few.operations >= 30 && few.operations <= 30 + 2 * few.members,
+    'the operation limit is exceeded only by the final checks through each member'
+  )
 })
 
-t.test('every kind of fault of every workload can be chosen, and is then inflicted', async t => {
-  // They have the same faults, inflicted by the same code.
+t.test('every fault kind of a workload is injected when it is selected', async t => {
+  // These workloads share their faults and the injection code, so one is enough for the short suite.
   for (const workload of isLong ? (['kv', 'txn', 'watch'] as const) : (['kv'] as const)) {
     for (const fault of workloads[workload].faults) {
       const seeds = Array.from({ length: 8 }, (_, at) => at + 1)
@@ -50,7 +54,7 @@ t.test('every kind of fault of every workload can be chosen, and is then inflict
   }
 })
 
-t.test('a quiet cluster acknowledges all it is asked and brings back nothing', async t => {
+t.test('a cluster without faults acknowledges every request and has no eviction or failover', async t => {
   const options = { faults: [], forMs: 20_000, plan: { calmMs: 5_000, thinkMs: 600 } }
   const { violations, acknowledged, inDoubt, events } = clusterSeed(1, { workload: 'kubernetes', options })
   t.strictSame(violations, [])
@@ -60,7 +64,7 @@ t.test('a quiet cluster acknowledges all it is asked and brings back nothing', a
   t.notOk(events['controller failover'])
 })
 
-t.test('what does not become as asked for is told: pods where there is no node', async t => {
+t.test('a cluster without nodes is reported as failing to converge', async t => {
   const machines = { nodes: 0, stores: 1, apiservers: 1, controllerManagers: 1, schedulers: 1 }
   const shape = { ...machines, runtime: 'simulated', unknownImages: 'simulate', nodeGraceMs: 10_000 } as const
   const plan = { calmMs: 1_000, recoveryMs: 1_000, thinkMs: 300, shape }
@@ -68,7 +72,7 @@ t.test('what does not become as asked for is told: pods where there is no node',
   t.match(violations[0]?.guarantee, /becomes what was asked for/)
 })
 
-t.test('in a share of runs everything goes through the wire’s codec', async t => {
+t.test('only a fraction of runs pass their messages through the wire codec', async t => {
   const store = await load('store')
   const shares = Array.from({ length: 40 }, (_, seed) => {
     let copied = 0
@@ -83,7 +87,7 @@ t.test('in a share of runs everything goes through the wire’s codec', async t 
   t.throws(() => perform({}, 1, { workload: 'kv', options: {} }), /needs the store/)
 })
 
-t.test('a run is the same whether what is sent is copied, frozen or handed over as it is', async t => {
+t.test('a run is the same whether messages are copied, frozen or passed by reference', async t => {
   const store = await load('store')
   const ways = [
     { wireCopyShare: 1, freezeShare: 0 },

@@ -14,7 +14,7 @@ interface Told {
   readonly number: number
 }
 
-/** Three ledgers, a writer each on another machine, and everything that can happen to them. */
+/** Runs three ledgers under random faults. Each has a writer on another machine. */
 function battle(seed: number): { world: World; nemesis: Nemesis; told: Told[]; refused: Told[]; tried: number } {
   const world = new World({ seed, ports: storePorts })
   for (const address of ledgers) world.start(address, ledger)
@@ -48,22 +48,22 @@ t.test('the same seed gives the same run', async t => {
     t.equal(first.timeline.happened, second.timeline.happened)
     hashes.add(first.trace.hash)
   }
-  t.equal(hashes.size, seeds.length, 'and another seed another')
+  t.equal(hashes.size, seeds.length, 'different seeds give different runs')
 })
 
-t.test('whatever happens, what was acknowledged is kept, what was refused is not, and all run again', async t => {
+t.test('under any faults, acknowledged writes are kept, rejected writes are not, and all ledgers recover', async t => {
   let acknowledged = 0
   let torn = 0
   const faults = new Set<string>()
   for (const seed of seeds) {
     const { world, nemesis, told, refused } = battle(seed)
-    t.ok(nemesis.log.injected.length > 0, 'something happened')
+    t.ok(nemesis.log.injected.length > 0, 'at least one fault was injected')
     for (const [event] of world.trace.counts()) faults.add(event)
-    const [before, not] = [[...told], [...refused]] // Writers go on while we read.
+    const [before, not] = [[...told], [...refused]] // Copy the lists, because the writers keep running during the reads.
     for (const address of ledgers) {
       const read = world.client.call(address, 5000, 'read')
       if (!read.ok) {
-        t.fail(`${address} of seed ${seed} does not answer: ${read.error.detail}`)
+        t.fail(`${address} of seed ${seed} does not respond: ${read.error.detail}`)
         continue
       }
       const kept = new Set(read.value)
@@ -71,18 +71,18 @@ t.test('whatever happens, what was acknowledged is kept, what was refused is not
       t.strictSame(
         of(before).filter(number => !kept.has(number)),
         [],
-        `seed ${seed} ${address}: lost`
+        `seed ${seed} ${address}: no acknowledged write is lost`
       )
       t.strictSame(
         of(not).filter(number => kept.has(number)),
         [],
-        `seed ${seed} ${address}: refused and yet kept`
+        `seed ${seed} ${address}: no rejected write is stored`
       )
       acknowledged += of(before).length
     }
     torn += world.count('recovered')
   }
-  t.ok(acknowledged > 1000, `${acknowledged} were acknowledged`)
+  t.ok(acknowledged > 1000, `more than 1,000 writes were acknowledged (got ${acknowledged})`)
   t.ok(torn > 100, `${torn} recoveries`)
   for (const fault of [
     'crashActor',
@@ -101,7 +101,7 @@ t.test('whatever happens, what was acknowledged is kept, what was refused is not
     t.ok(faults.has(fault), `${fault} was among the faults`)
 })
 
-t.test('clocks differ between machines, never run back, and timers keep to them', async t => {
+t.test('machine clocks differ and never run backwards, and timers follow them', async t => {
   const world = new World({ seed: 5, ports: storePorts })
   world.start('m1/a', puppet)
   world.start('m2/a', puppet)
@@ -116,7 +116,7 @@ t.test('clocks differ between machines, never run back, and timers keep to them'
     if (step % 10 === 5) inject(world, { fault: 'skew', machine: 'm1', byMs: step % 20 === 5 ? 500 : -500 })
     if (step === 100) world.scaleCluster(60)
     const now = { real: real.at(world.timeline.nowUs), wall: wall.at(world.timeline.nowUs) }
-    if (now.real < shown.real || now.wall < shown.wall) t.fail(`step ${step}: ${JSON.stringify({ now, shown })}`)
+    if (now.real < shown.real || now.wall < shown.wall) t.fail(`a clock ran backwards at step ${step}: ${JSON.stringify({ now, shown })}`)
     shown = now
   }
   const fired: number[] = []
@@ -131,11 +131,11 @@ t.test('clocks differ between machines, never run back, and timers keep to them'
   t.strictSame(
     fired.map(us => Math.round((us - startUs) / 100_000)),
     [5, 10],
-    'twice as fast, half as long'
+    'a timer on a clock that runs twice as fast fires in half the time'
   )
 })
 
-t.test('a death behind a cut is told when the cut heals, or after its detection', async t => {
+t.test('a crash behind a partition is reported when the partition heals, or after the detection timeout', async t => {
   for (const heals of [true, false]) {
     const world = new World({ seed: 3, ports: storePorts })
     world.start('m1/a', puppet)
@@ -148,17 +148,18 @@ t.test('a death behind a cut is told when the cut heals, or after its detection'
     inject(world, { fault: 'crashMachine', machine: 'm2', power: false })
     const diedUs = world.timeline.nowUs
     world.run(world.nowMs + 5000)
-    t.strictSame(down, [], 'nobody can know')
+    t.strictSame(down, [], 'the crash is not detected yet')
     if (heals) heal(world)
     world.run(world.nowMs + 20_000)
     t.equal(down.length, 1)
     const afterUs = (down[0] as number) - diedUs
-    if (heals) t.ok(afterUs > 5_000_000 && afterUs < 5_100_000, `${afterUs} µs`)
-    else t.ok(afterUs >= detectionUs && afterUs < detectionUs + 100_000, `${afterUs} µs`)
+    if (heals) t.ok(afterUs > 5_000_000 && afterUs < 5_100_000, `the crash is reported right after the heal (${afterUs} µs)`)
+    else
+      t.ok(afterUs >= detectionUs && afterUs < detectionUs + 100_000, `the crash is reported after the detection timeout (${afterUs} µs)`)
   }
 })
 
-t.test('a cut is one way, loses messages, and leaves supervision waiting', async t => {
+t.test('a one-way cut drops messages in that direction, but only delays supervision signals', async t => {
   const world = new World({ seed: 4, ports: storePorts })
   world.start('m1/a', puppet)
   world.start('m2/b', puppet)
@@ -176,12 +177,12 @@ t.test('a cut is one way, loses messages, and leaves supervision waiting', async
   t.ok(world.lives('m2/b'), 'the stop has not arrived')
   inject(world, { fault: 'heal', from: 'm1', to: 'm2' })
   world.run(world.nowMs + 1000)
-  t.notOk(world.lives('m2/b'), 'now it has')
+  t.notOk(world.lives('m2/b'), 'the stop arrives after the heal')
   t.equal(world.count('network: cut off'), 1)
   t.throws(() => inject(world, { fault: 'crashMachine', machine: 'root', power: false }), /exempt/)
 })
 
-t.test('loss, duplication and reordering are what they are called', async t => {
+t.test('the lose, duplicate and reorder faults each have their intended effect', async t => {
   const count = 2000
   for (const fault of ['lose', 'duplicate', 'reorder'] as const) {
     const world = new World({ seed: 6, ports: storePorts })
@@ -205,7 +206,7 @@ t.test('loss, duplication and reordering are what they are called', async t => {
   }
 })
 
-t.test('a power loss keeps what was synced, and any part of what was not', async t => {
+t.test('a power loss keeps synced data and an arbitrary part of unsynced data', async t => {
   const kinds = new Set<string>()
   for (const seed of Array.from({ length: 200 }, (_, i) => i)) {
     let state = seed
@@ -219,7 +220,7 @@ t.test('a power loss keeps what was synced, and any part of what was not', async
     volume.crash(true, seed % 4 === 0)
     if (durable()) t.fail('a save was acknowledged after the crash')
     const bytes = volume.segment(1) ?? new Uint8Array()
-    if (!bytes.subarray(0, 700).every(byte => byte === 1)) t.fail(`seed ${seed} lost what was synced`)
+    if (!bytes.subarray(0, 700).every(byte => byte === 1)) t.fail(`seed ${seed} lost synced data`)
     const rest = [...bytes.subarray(700)]
     const last = rest.lastIndexOf(2)
     if (last < 0) kinds.add('nothing')
@@ -232,7 +233,7 @@ t.test('a power loss keeps what was synced, and any part of what was not', async
   )
 })
 
-t.test('what was sent is frozen, bytes are copied', async t => {
+t.test('a sent message is frozen, and its byte arrays are copied', async t => {
   const world = new World({ seed: 8, ports: storePorts })
   const sent = { list: [1], bytes: new Uint8Array([1]) }
   let got: typeof sent | undefined
@@ -254,12 +255,12 @@ t.test('what was sent is frozen, bytes are copied', async t => {
   t.equal(got?.bytes[0], 1)
 })
 
-t.test('where the wire is given, what is sent is frozen in a share of the seeds, those with copies among them', async t => {
+t.test('with a wire codec, sent messages are frozen in only a fraction of the seeds', async t => {
   const wireCopy = (body: unknown): unknown => body
   const freezing = Array.from({ length: 300 }, (_, seed) => new World({ seed, ports: storePorts, handover: { wireCopy } }).freezes).filter(
     Boolean
   ).length
-  t.ok(freezing > 45 && freezing < 150, `${freezing} of 300`)
+  t.ok(freezing > 45 && freezing < 150, `between 45 and 150 of 300 seeds freeze messages (got ${freezing})`)
   for (const freezeShare of [0, 1]) {
     const world = new World({ seed: 8, ports: storePorts, handover: { wireCopy, wireCopyShare: 0, freezeShare } })
     const sent = { list: [1] }
@@ -270,7 +271,7 @@ t.test('where the wire is given, what is sent is frozen in a share of the seeds,
   }
 })
 
-t.test('a spawn on a machine that is down, and a thread killed before it began, are told to the parent', async t => {
+t.test('a parent is notified if it spawns on a machine that is down, or the new thread is killed before it starts', async t => {
   const world = new World({ seed: 10, ports: storePorts, startUsMin: 20_000 })
   world.start('root/parent', puppet)
   const told: unknown[] = []
@@ -286,7 +287,7 @@ t.test('a spawn on a machine that is down, and a thread killed before it began, 
   spawn()
   world.run(world.nowMs + 100)
   t.hasStrict(told[1], { actor: 'm1/x', reason: 'machine down' })
-  t.equal(ran(), 1, 'only the parent')
+  t.equal(ran(), 1, 'only the parent has started')
   inject(world, { fault: 'restartMachine', machine: 'm1' })
   spawn()
   world.run(world.nowMs + 100)

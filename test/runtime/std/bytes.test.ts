@@ -1,11 +1,11 @@
-// Bytes and base64 against Buffer.
+// Compares the byte and base64 functions with Node's `Buffer`.
 
 import t from 'tap'
 import * as std from '../../../lib/runtime/std/index.js'
 
 const samples = [0, 1, 2, 3, 4, 255, 8192, 200_000].map(length => Uint8Array.from({ length }, (_, at) => (at * 67 + length) % 256))
 
-t.test('bytes as text, and back', async t => {
+t.test('base64 and hex encoding match Buffer, and base64 round-trips', async t => {
   for (const bytes of samples) {
     const [plain, ofUrls, hex] = (['base64', 'base64url', 'hex'] as const).map(form => Buffer.from(bytes).toString(form))
     t.strictSame([std.encodeBase64(bytes), std.encodeBase64Url(bytes), std.hexOf(bytes)], [plain, ofUrls, hex])
@@ -16,7 +16,7 @@ t.test('bytes as text, and back', async t => {
   t.strictSame(['aGk=', 'a', '*'].map(std.binaryOfBase64), ['hi', undefined, undefined])
 })
 
-t.test('joined and compared', async t => {
+t.test('concatenation and comparison match Buffer', async t => {
   t.ok(Buffer.concat(samples).equals(std.concatBytes(samples)))
   const all = [[], [0], [0, 0], [0, 9], [1], [1]].map(bytes => Uint8Array.from(bytes))
   const table = <T>(of: (a: Uint8Array, b: Uint8Array) => T): T[][] => all.map(a => all.map(b => of(a, b)))

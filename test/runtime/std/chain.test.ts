@@ -10,7 +10,7 @@ class Bead implements ChainMember<Bead> {
   }
 }
 
-t.test('first in, first out; what comes in while others are taken is for the next time', async t => {
+t.test('a chain is first in, first out, and items pushed during iteration go into the next batch', async t => {
   const chain = new Chain<Bead>()
   t.ok(chain.isEmpty)
   t.equal(chain.take(), undefined)
@@ -21,7 +21,7 @@ t.test('first in, first out; what comes in while others are taken is for the nex
   for (let bead = chain.take(); bead !== undefined; ) {
     const following = unlink(bead)
     seen.push(bead.name)
-    if (bead.name !== 'b') chain.push(bead) // It may stand in line again at once.
+    if (bead.name !== 'b') chain.push(bead) // An item can be pushed again as soon as it is unlinked.
     bead = following
   }
   t.strictSame(seen, ['a', 'b', 'c'])

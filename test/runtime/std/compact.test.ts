@@ -1,7 +1,7 @@
 import t from 'tap'
 import { compacted, expanded, packed, seededRandom, unpacked, unpackedBytes, unpackedHead } from '../../../lib/runtime/std/index.js'
 
-t.test('bytes come back as they were', async t => {
+t.test('compressed bytes expand to the original', async t => {
   const random = seededRandom(1)
   let wrong = 0
   for (let round = 0; round < 2000; round++) {
@@ -12,16 +12,16 @@ t.test('bytes come back as they were', async t => {
   t.equal(wrong, 0)
 })
 
-t.test('text that repeats itself takes little, and what does not hardly more than before', async t => {
+t.test('repeated data compresses well, and random data barely grows', async t => {
   const random = seededRandom(2)
   const noise = Uint8Array.from({ length: 100_000 }, () => Math.floor(random() * 256))
   t.ok(compacted(noise).length < 100_100)
   const twice = Buffer.concat([noise, noise])
-  t.ok(compacted(twice).length < 100_200, 'however far back it was said')
+  t.ok(compacted(twice).length < 100_200, 'a repetition is found even at a long distance')
   t.equal(Buffer.compare(expanded(compacted(twice)), twice), 0)
 })
 
-t.test('a packed value says whether it is compact, whatever was packed', async t => {
+t.test('any value round-trips through packing, including one that is already packed', async t => {
   const text = Buffer.from('again and again, '.repeat(10_000))
   const small = packed(text)
   t.ok(small.length * 100 < text.length)

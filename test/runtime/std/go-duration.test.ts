@@ -1,9 +1,9 @@
-// Durations: each answer is that of Go's time.ParseDuration.
+// Tests that durations are parsed like Go's `time.ParseDuration`.
 
 import t from 'tap'
 import { parseGoDuration } from '../../../lib/runtime/std/index.js'
 
-t.test('what Go reads', async t => {
+t.test('durations that Go accepts parse to the same value', async t => {
   const cases: [text: string, nanos: bigint][] = [
     ['-0', 0n],
     ['+1h2m3.5s', 3_723_500_000_000n],
@@ -18,7 +18,7 @@ t.test('what Go reads', async t => {
   for (const [text, nanos] of cases) t.equal(parseGoDuration(text), nanos, text)
 })
 
-t.test('what Go refuses', async t => {
+t.test('durations that Go rejects are rejected', async t => {
   const texts = ['', '-', '00', '5', '1s5', 's', '.s', '1.2.3s', '1d', '1 s', '1s-1s', '1constructor', '9223372036854775808ns', '2562048h']
   for (const text of texts) t.equal(parseGoDuration(text), undefined, text)
 })

@@ -7,7 +7,7 @@ interface Entry extends HeapMember {
 const entry = (key: number): Entry => ({ key, heapIndex: -1 })
 const before = (a: Entry, b: Entry): boolean => a.key < b.key
 
-t.test('a heap agrees with a sorted array under pushes, removals and moves', async t => {
+t.test('a heap agrees with an array model under pushes, removals and key changes', async t => {
   const random = seededRandom(7)
   const heap = new Heap<Entry>(before)
   let model: Entry[] = []
@@ -27,16 +27,16 @@ t.test('a heap agrees with a sorted array under pushes, removals and moves', asy
     } else {
       const popped = heap.pop()
       model = model.filter(member => member !== popped)
-      if (popped !== undefined && model.some(member => member.key < popped.key)) t.fail('pop returned a member that is not least')
+      if (popped !== undefined && model.some(member => member.key < popped.key)) t.fail('pop returned a member that is not the minimum')
     }
-    if (heap.size !== model.length) t.fail('sizes differ')
+    if (heap.size !== model.length) t.fail('the heap and the model have different sizes')
     const least = Math.min(...model.map(member => member.key))
-    if (model.length > 0 && heap.peek()?.key !== least) t.fail(`peek ${heap.peek()?.key}, least ${least}`)
+    if (model.length > 0 && heap.peek()?.key !== least) t.fail(`peek returned ${heap.peek()?.key} instead of the minimum ${least}`)
   }
-  t.pass('5000 steps')
+  t.pass('5,000 random steps were checked')
 })
 
-t.test('the generator is fixed for ever: seeds in the record must replay', async t => {
+t.test('the seeded generator never changes its output, so that recorded seeds still replay', async t => {
   const random = seededRandom(1)
   t.strictSame(
     [random(), random(), random()].map(x => Math.floor(x * 2 ** 32)),

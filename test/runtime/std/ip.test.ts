@@ -1,7 +1,7 @@
 import t from 'tap'
 import { formatIp, ipAt, isInRange, parseIp, parseIpRange } from '../../../lib/runtime/std/index.js'
 
-t.test('addresses are written as RFC 5952 has them', async t => {
+t.test('addresses are formatted according to RFC 5952, and invalid ones are rejected', async t => {
   const cases: readonly [string, string | undefined][] = [
     ['10.0.0.1', '10.0.0.1'],
     ['255.255.255.255', '255.255.255.255'],
@@ -33,7 +33,7 @@ t.test('addresses are written as RFC 5952 has them', async t => {
   }
 })
 
-t.test('ranges', async t => {
+t.test('a CIDR range contains exactly its addresses, and invalid ranges are rejected', async t => {
   const cases: readonly [string, string, boolean][] = [
     ['10.96.0.0/16', '10.96.255.255', true],
     ['10.96.0.0/16', '10.97.0.0', false],

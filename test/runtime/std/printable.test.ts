@@ -1,10 +1,10 @@
-// Printable: what users wrote reaches no screen as a command.
+// Tests that user-provided text cannot send control sequences to a terminal.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { printable, printableLine } from '../../../lib/runtime/std/index.js'
 
-t.test('what a screen would obey is spelled out, and nothing else', async t => {
+t.test('control and bidirectional characters are escaped, and other text is unchanged', async t => {
   const cases = [
     ['\x1b]0;title\x07', '\\u001b]0;title\\u0007'],
     ['over\rwritten\b\0\x7f', 'over\\u000dwritten\\u0008\\u0000\\u007f'],
@@ -14,13 +14,13 @@ t.test('what a screen would obey is spelled out, and nothing else', async t => {
   ] as const
   for (const [text, shown] of cases) {
     t.equal(printable(text), shown)
-    t.equal(JSON.parse(printable(JSON.stringify(text))), text, 'JSON keeps its value')
+    t.equal(JSON.parse(printable(JSON.stringify(text))), text, 'escaping does not change the value of JSON text')
   }
   t.equal(printableLine('one\r\n  two\x1b\n'), 'one two\\u001b')
 })
 
-t.test('commands print through one place', async t => {
-  // Others write what moves the cursor, an archive, or a line for the process that started them.
+t.test('commands print only through the output module', async t => {
+  // The exceptions write cursor movements, an archive, or a line for their parent process.
   const own = /\\x1b|archiveOf\(/
   const files = readdirSync('bin', { recursive: true, encoding: 'utf8' }).filter(file => file.endsWith('.ts'))
   const direct = files.filter(file =>

@@ -1,4 +1,4 @@
-// SHA-256 against node:crypto, in one part and in many.
+// Compares the one-shot and incremental SHA-256 with `node:crypto`.
 
 import { createHash } from 'node:crypto'
 import t from 'tap'
@@ -6,7 +6,7 @@ import { newSha256, seededRandom, sha256 } from '../../../lib/runtime/std/index.
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
-t.test('it is that of node:crypto, however the bytes are cut', async t => {
+t.test('the hash matches node:crypto however the input is split', async t => {
   t.equal(hex(sha256('')), 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855')
   const random = seededRandom(1)
   for (const length of [1, 3, 55, 56, 63, 64, 65, 119, 120, 128, 1000, 70_000]) {

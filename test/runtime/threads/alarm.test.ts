@@ -1,4 +1,4 @@
-// Alarm: for which deadline the one timer of a thread rings.
+// Tests when a thread's single wake-up timer is reset.
 
 import t from 'tap'
 import { Alarm } from '../../../lib/runtime/threads/clocks/alarm.js'
@@ -6,12 +6,12 @@ import { ClusterClock, clockBytes } from '../../../lib/runtime/threads/clocks/cl
 
 const never = Number.POSITIVE_INFINITY
 
-t.test('a deadline that moves', async t => {
+t.test('the wake-up timer is reset only if its deadline moves earlier or much later', async t => {
   const cases = [
-    ['nearer', 5_000, 1_000, 2],
-    ['a little later', 5_000, 5_050, 1],
-    ['much later', 5_000, 6_000, 2],
-    ['away', 5_000, never, 1]
+    ['an earlier deadline', 5_000, 1_000, 2],
+    ['a slightly later deadline', 5_000, 5_050, 1],
+    ['a much later deadline', 5_000, 6_000, 2],
+    ['no deadline', 5_000, never, 1]
   ] as const
   const timers = t.capture(globalThis, 'setTimeout')
   for (const [how, firstMs, thenMs, count] of cases) {
@@ -19,6 +19,6 @@ t.test('a deadline that moves', async t => {
     const nowMs = performance.now()
     alarm.set(nowMs + firstMs, never)
     alarm.set(nowMs + thenMs, never)
-    t.equal(timers().length, count, `${how}: so many timers are set`)
+    t.equal(timers().length, count, `${how}: setTimeout is called the expected number of times`)
   }
 })

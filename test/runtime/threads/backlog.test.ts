@@ -1,11 +1,11 @@
-// Backlog: when a thread gathers what it sends, and how large a link's batches are then.
+// Tests when a thread batches its outgoing messages, and how large the batches on a link are.
 
 import { MessageChannel } from 'node:worker_threads'
 import t from 'tap'
 import { Backlog, gatheringMsMax, quickMsMax } from '../../../lib/runtime/threads/links/backlog.js'
 import { Link, linkStateBytes } from '../../../lib/runtime/threads/links/link.js'
 
-t.test('it gathers once its work is not quick, for a while, and no more when it has sent', async t => {
+t.test('a busy thread batches its messages for a limited time, and stops batching after a flush', async t => {
   let nowMs = 0
   const backlog = new Backlog(() => nowMs)
   const table: [atMs: number, then: 'begin' | 'end', isBehind: boolean, mayGather: boolean][] = [
@@ -19,7 +19,7 @@ t.test('it gathers once its work is not quick, for a while, and no more when it 
   for (const [atMs, then, ...expected] of table) {
     nowMs = atMs
     backlog[then]()
-    t.strictSame([backlog.isBehind, backlog.mayGather], expected, `${then} at ${atMs} ms`)
+    t.strictSame([backlog.isBehind, backlog.mayGather], expected, `the batching state is correct after ${then} at ${atMs} ms`)
   }
 })
 

@@ -1,4 +1,5 @@
-// Bundle: the worker and the cast in a few files, as a release has them: a thread that reads many starts several times slower.
+// Bundles the worker and the test actors into a few files, as a release does, because a thread that loads many files
+// starts several times slower.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'
@@ -14,7 +15,7 @@ export interface Bundle {
   readonly rosterUrl: string
 }
 
-/** Removed when the process ends. */
+/** The output folder is removed when the process exits. */
 export async function bundle(roster = '../actor/host-roster.js'): Promise<Bundle> {
   const outdir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bundle-'))
   process.once('exit', () => fs.rmSync(outdir, { recursive: true, force: true }))

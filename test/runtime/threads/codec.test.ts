@@ -1,4 +1,4 @@
-// Codec: envelopes as bytes and back.
+// Tests the encoding and decoding of envelopes.
 
 import t from 'tap'
 import type { Envelope, Kind } from '../../../lib/runtime/actor/index.js'
@@ -16,7 +16,7 @@ const envelope = (kind: Kind, body: unknown, to = 'control-0/controller'): Envel
   stamp: 0
 })
 
-t.test('what several streams say at once is written once, and is one thing to all who hear it', async t => {
+t.test('an item that several streams send in one batch is encoded once, and its receivers share it', async t => {
   const bytes = new Uint8Array(50_000).fill(7)
   const others = new Uint8Array([1, 2, 3])
   const said = [
@@ -31,18 +31,18 @@ t.test('what several streams say at once is written once, and is one thing to al
   ]
   const [sender, receiver] = [new Codec(), new Codec()]
   const packed = sender.pack(said)
-  t.ok(packed.length < 2.1 * bytes.length, `${packed.length} bytes`)
+  t.ok(packed.length < 2.1 * bytes.length, `the batch holds at most two copies of the item (${packed.length} bytes)`)
   const heard = receiver.unpack(packed)
   t.strictSame(
     heard.map(({ body }) => body),
     said.map(({ body }) => body)
   )
   const [first, fourth] = [heard[0], heard[3]].map(one => (one as Envelope).body as readonly Uint8Array[])
-  t.equal(fourth?.[0], first?.[0], 'the same bytes')
+  t.equal(fourth?.[0], first?.[0], 'the receivers share one buffer')
   t.strictSame(receiver.unpack(sender.pack(said.slice(3, 4)))[0], { ...said[3] }, 'no batch refers to another')
 })
 
-t.test('texts and keys of users arrive as they were, and what follows them too', async t => {
+t.test('unusual strings and keys survive a round trip and do not corrupt later messages', async t => {
   const [sender, receiver] = [new Codec(), new Codec()]
   const keyed = (key: string): object => JSON.parse(`{"a": 1, "${key}": "x", "constructor": "y"}`)
   const bodies = [

@@ -1,4 +1,4 @@
-// The real host behind the face of the semantics suite: each case has a runtime, and threads, of its own.
+// Implements the harness of the actor semantics suite on real worker threads. Each test case gets its own runtime and threads.
 
 import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
@@ -97,7 +97,10 @@ export class HostHarness implements Harness {
     await this.runtime.stop()
   }
 
-  /** The thread may confirm the kill before the main thread learns of the end, and until then the address cannot start again. */
+  /**
+   * Waits for the actor's exit as well. Its thread may confirm the kill before the main thread learns of the exit, and
+   * until then the address cannot be started again.
+   */
   async #killActor(address: string): Promise<void> {
     const { where, facts } = this.runtime
     let hasEnded = false
@@ -105,7 +108,7 @@ export class HostHarness implements Harness {
       hasEnded ||= ended === address
     })
     if (await this.runtime.killActor(address, 'killed'))
-      await this.until(`${address} ends`, () => hasEnded || where.of(address)?.paused !== false)
+      await this.until(`${address} exits`, () => hasEnded || where.of(address)?.paused !== false)
     stopListening()
   }
 

@@ -14,10 +14,10 @@ const program = `const { Journal } = await import(${JSON.stringify(journalUrl)})
   const reads = [1, 2, 3].map(() => [read(), gc(), gc()][0])
   console.log(JSON.stringify({ reads, keptBytes: process.memoryUsage.rss() - before }))`
 
-t.test('the memory of a segment that was read goes back to the system', async t => {
+t.test('the memory for reading a journal segment is returned to the operating system', async t => {
   const directory = t.testdir({ 'segment-00000001': Buffer.alloc(segmentBytes, 7) })
   const output = execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '-e', program, directory], { env: {} })
   const { reads, keptBytes } = JSON.parse(output.toString())
   t.strictSame(reads, Array(3).fill([segmentBytes, 7]))
-  if (process.platform === 'linux') t.ok(keptBytes < segmentBytes / 2, `${keptBytes} bytes are kept`)
+  if (process.platform === 'linux') t.ok(keptBytes < segmentBytes / 2, `less than half a segment is retained (${keptBytes} bytes)`)
 })

@@ -1,4 +1,4 @@
-// Lines: what the actors of a runtime logged, read from the log files of its threads as they grow.
+// Reads the lines that a runtime's actors log, by following the log files of its threads.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

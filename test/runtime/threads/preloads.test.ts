@@ -5,7 +5,7 @@ import { withoutPreloads } from '../../../lib/runtime/threads/preloads.js'
 const given = process.execArgv
 t.teardown(() => Object.assign(process, { execArgv: given }))
 
-t.test('a thread loads nothing before its worker', async t => {
+t.test("a worker thread does not inherit the process's preload options", async t => {
   const table: [options: string[], left: string[] | undefined][] = [
     [[], undefined],
     [['--expose-gc'], undefined],
@@ -19,7 +19,7 @@ t.test('a thread loads nothing before its worker', async t => {
   }
 })
 
-t.test('a thread starts whatever options the process was given', async t => {
+t.test("a worker thread starts regardless of the process's Node options", async t => {
   for (const options of [['--max-old-space-size=4096'], ['--v8-pool-size=0', '--expose-gc', '--import', './absent.js', '--no-warnings']]) {
     process.execArgv = options
     const worker = new Worker('', { eval: true, ...withoutPreloads() })

@@ -1,4 +1,5 @@
-// A roster for the tests of the host itself: the cast of the semantics suite, supervisors, and a troublemaker.
+// The actor catalog for tests of the threaded runtime. It has the actors of the semantics suite, a supervisor, a trace
+// reader and an actor that misbehaves on request.
 
 import { supervisorOf } from '../../../actors/supervisor.js'
 import type { RosterModule } from '../../../lib/cluster/index.js'
@@ -10,29 +11,29 @@ import * as castRoster from '../actor/host-roster.js'
 export interface TroubleProtocol {
   /** Never ends its turn. */
   hang(): void
-  /** Holds its thread for that long. */
+  /** Blocks the actor's thread for `ms`. */
   stall(ms: number): void
-  /** Keeps that many objects more, a turn each. */
+  /** Leaks memory for this many turns. */
   hoard(turns: number): void
   /** Throws outside of any turn. */
   crash(): void
-  /** Tells another what cannot be packed. */
+  /** Sends another actor a message that cannot be serialized, between two that can. */
   tangle(to: string): void
-  /** Answers with what cannot be packed. */
+  /** Replies with a value that cannot be serialized. */
   knot(): unknown
   count(): number
-  /** Asks and tells that often, in one turn. */
+  /** Sends this many asks and tells in one turn. */
   flood(flood: { readonly to: string; readonly asks: number; readonly tells: number; readonly timeoutMs: number }): void
   tally(): Readonly<Record<string, number>>
   note(text: string): void
-  /** Asks another again and again, a millisecond after each answer or failure. */
+  /** Sends asks to another actor forever, each a millisecond after the previous reply or failure. */
   pester(to: string): void
-  /** Starts a turn at every so many cluster milliseconds, and logs the time. */
+  /** Logs the cluster time every `everyMs` of cluster time. */
   tick(everyMs: number): void
 }
 
 export interface HistorianProtocol {
-  /** What happened since it was last asked. */
+  /** Returns the trace records since the previous call. */
   read(): readonly TraceRecord[]
 }
 

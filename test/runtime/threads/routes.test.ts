@@ -1,4 +1,4 @@
-// Routes: which link a thread uses for an address, and how long it remembers that.
+// Tests which link a thread uses for an address, and how long it caches that route.
 
 import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
@@ -7,7 +7,7 @@ import type { Directory } from '../../../lib/runtime/threads/directory.js'
 import type { Link } from '../../../lib/runtime/threads/links/link.js'
 import { Network, type NetworkEvents } from '../../../lib/runtime/threads/links/network.js'
 
-/** Thread 1, whose only link records what it sends. The directory knows the actors of `running`, in thread 2. */
+/** Creates the network of thread 1, whose only link records what is sent. The directory places the actors in `running` in thread 2. */
 function setUp(running: readonly string[] = []) {
   const sent: unknown[] = []
   const lookups: string[] = []
@@ -26,7 +26,7 @@ function setUp(running: readonly string[] = []) {
   }
 }
 
-t.test('a message from an actor does not let later ones overtake those that wait for its route', async t => {
+t.test('messages that wait for a route lookup are not overtaken when an incoming message reveals the route', async t => {
   const { sent, send, receive } = setUp()
   send('m/b', 1)
   receive('m/b')
@@ -35,11 +35,11 @@ t.test('a message from an actor does not let later ones overtake those that wait
   t.strictSame(sent, [1, 2])
 })
 
-t.test('the routes of actors that ended long ago are forgotten', async t => {
+t.test('the routes of actors that exited long ago are evicted', async t => {
   const { sent, lookups, send, receive } = setUp(['m/kubelet'])
   receive('m/kubelet')
   for (let n = 0; n < 4000; n++) receive(`m/container-${n}`)
-  t.strictSame(lookups, [], 'a few thousand routes cost nothing')
+  t.strictSame(lookups, [], 'a few thousand cached routes cause no lookups')
   for (let n = 4000; n < 10_000; n++) {
     receive(`m/container-${n}`)
     if (n % 100 === 0) await setImmediate()

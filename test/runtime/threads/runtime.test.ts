@@ -12,7 +12,7 @@ const a = 'm1/a'
 const b = 'm2/b'
 const trouble = b as Ref<TroubleProtocol>
 const timeoutMs = 60_000
-const hungAfterMs = 1_500 // Long enough for a slow machine, where threads wait their turn.
+const hungAfterMs = 1_500 // This is long enough for a slow machine, where threads have to wait for a CPU.
 const bundled = bundle('./roster.js')
 
 type Body = (t: import('tap').Test, h: HostHarness) => Promise<void>
@@ -34,10 +34,11 @@ const reasons = (h: HostHarness, of: string): unknown[] =>
 async function watch(h: HostHarness, actor: string): Promise<void> {
   await h.start(a)
   await h.start(b, actor)
-  await playThrough(h, a, b, { do: 'monitor', actor: b }) // An ask behind it was answered: it is there.
+  // This also waits for the reply to a later ask, which proves that the monitor is in place.
+  await playThrough(h, a, b, { do: 'monitor', actor: b })
 }
 
-test('every thread has a worker of its own, and says what runs in it', async (t, h) => {
+test('each thread has its own worker and reports the actors that run in it', async (t, h) => {
   await h.start(a)
   await h.start('m1/c', 'puppet', {}, a)
   await h.start(b)
@@ -54,8 +55,8 @@ test('every thread has a worker of its own, and says what runs in it', async (t,
   t.ok(status.slice(1).every(({ heapUsedBytes }) => heapUsedBytes > 1_000_000))
 })
 
-test('the main thread frees what killed threads leave behind', async (t, h) => {
-  const killsMax = 48 // Three collections. On its own, V8 waits for hundreds of kills.
+test('the main thread frees the memory of killed threads', async (t, h) => {
+  const killsMax = 48 // This is enough for three forced garbage collections. Without those, V8 would wait for hundreds of kills.
   let isFreed = false
   const registry = new FinalizationRegistry(() => (isFreed = true))
   for (let kills = 0; kills < killsMax && !isFreed; kills++) {
@@ -66,29 +67,29 @@ test('the main thread frees what killed threads leave behind', async (t, h) => {
   t.ok(isFreed)
 })
 
-test('the main thread keeps no facts of ports, whose end it does not track', async (t, h) => {
+test('the main thread does not store the facts of ports, because it does not track their exit', async (t, h) => {
   await h.start(a)
   for (const address of [a, `${a}:http`]) await h.runtime.shown(address, { listeners: 1 }, 0)
   t.strictSame([h.runtime.facts.of(a), h.runtime.facts.of(`${a}:http`)], [{ listeners: 1 }, undefined])
 })
 
 const deaths: Readonly<Record<string, { actor?: string; reason: RegExp; kill(h: HostHarness): Promise<unknown> }>> = {
-  'an actor killed': { reason: /^killed$/, kill: h => h.kill({ actor: b }) },
-  'a handler that throws': { reason: /^failed: blown$/, kill: h => h.ask(b, 'blow', []) },
-  'a thread killed': { reason: /^killed$/, kill: h => h.kill({ thread: b }) },
-  'a throw outside of any turn': { actor: 'trouble', reason: /^failed: bang$/, kill: h => h.runtime.call(trouble, timeoutMs, 'crash') },
-  'its own stop': { reason: /^done$/, kill: h => h.ask(b, 'play', [{ do: 'stop', reason: 'done' }]) },
-  'a heap over its budget': { actor: 'trouble', reason: /^memory$/, kill: h => h.runtime.call(trouble, timeoutMs, 'hoard', 100_000) },
+  'the actor is killed': { reason: /^killed$/, kill: h => h.kill({ actor: b }) },
+  'a handler throws': { reason: /^failed: blown$/, kill: h => h.ask(b, 'blow', []) },
+  'the thread is killed': { reason: /^killed$/, kill: h => h.kill({ thread: b }) },
+  'code throws outside a turn': { actor: 'trouble', reason: /^failed: bang$/, kill: h => h.runtime.call(trouble, timeoutMs, 'crash') },
+  'the actor stops itself': { reason: /^done$/, kill: h => h.ask(b, 'play', [{ do: 'stop', reason: 'done' }]) },
+  'the heap exceeds its budget': { actor: 'trouble', reason: /^memory$/, kill: h => h.runtime.call(trouble, timeoutMs, 'hoard', 100_000) },
   'a turn without end': { actor: 'trouble', reason: /^hung$/, kill: h => h.runtime.call(trouble, timeoutMs, 'hang') }
 }
 
 for (const [how, { actor = 'puppet', reason, kill }] of Object.entries(deaths)) {
   test(
-    `a death in another thread is told, with its reason: ${how}`,
+    `a monitor learns why an actor in another thread exited: ${how}`,
     async (t, h) => {
       await watch(h, actor)
       void kill(h).catch(() => undefined)
-      await h.until('a knows', () => reasons(h, b).length > 0)
+      await h.until('the monitor is notified', () => reasons(h, b).length > 0)
       t.match(reasons(h, b), [reason])
       await h.until('the thread is gone', () => h.runtime.where.named(b) === undefined)
       t.equal(h.runtime.threadOf(b), undefined)
@@ -99,7 +100,7 @@ for (const [how, { actor = 'puppet', reason, kill }] of Object.entries(deaths)) 
   )
 }
 
-test('what cannot start says so: to its parent, and to who starts it', async (t, h) => {
+test("an actor's failure to start is reported to the caller or to its supervisor", async (t, h) => {
   await h.start(a)
   const stillborn = { init: [{ do: 'throw', text: 'stillborn' }] } as const
   await t.rejects(h.start('m1/root', 'puppet', stillborn), /m1\/root did not start: failed: stillborn/)
@@ -117,19 +118,19 @@ test('what cannot start says so: to its parent, and to who starts it', async (t,
     'root/main'
   )
   const children = () => h.runtime.call('root/s' as Ref<SupervisorProtocol>, timeoutMs, 'children')
-  await h.until('it gave up', async () => JSON.stringify(await children()).includes('given up'))
+  await h.until('the supervisor gives up', async () => JSON.stringify(await children()).includes('given up'))
   t.match(await children(), { value: [{ state: 'given up', lastDeath: /^not started: no actor is called nonesuch/ }] })
 })
 
-test('a supervisor restarts what dies, after a while; what is held stays down until released', async (t, h) => {
+test('a supervisor restarts a dead child after a delay, but keeps a held child down until it is released', async (t, h) => {
   const supervisor = 'root/m2' as Ref<SupervisorProtocol>
   const child = { address: b, actor: 'puppet', args: {}, thread: b }
   await h.start(supervisor, 'supervisor', { children: [child], policy: { firstDelayMs: 10, delayMsMax: 40 } } as never, 'root/main')
   const started = () => linesOf(h, b, 'started').length
-  await h.until('it runs', () => started() === 1)
+  await h.until('the child starts', () => started() === 1)
   for (const life of [2, 3, 4]) {
     await h.kill(life === 3 ? { actor: b } : { thread: b })
-    await h.until('it runs again', () => started() === life && h.runtime.threadOf(b) === b)
+    await h.until('the child restarts', () => started() === life && h.runtime.threadOf(b) === b)
   }
   t.equal(h.runtime.where.restartsOf(b), 3)
   const childOf = async () => {
@@ -139,14 +140,14 @@ test('a supervisor restarts what dies, after a while; what is held stays down un
   t.hasStrict(await childOf(), { state: 'up', restarts: 3, lastDeath: 'killed' })
   await h.runtime.call(supervisor, timeoutMs, 'hold', { addresses: [b] })
   await h.kill({ thread: b })
-  await h.until('it is held', async () => (await childOf())?.state === 'held')
+  await h.until('the child is held', async () => (await childOf())?.state === 'held')
   await h.pass(80)
   t.equal(started(), 4)
   await h.runtime.call(supervisor, timeoutMs, 'release', { addresses: [b] })
-  await h.until('it runs again', () => started() === 5)
+  await h.until('the child restarts', () => started() === 5)
 })
 
-test('over the window of a link asks are refused at once, tells are dead letters, and memory stays bounded', async (t, h) => {
+test("when a link's window is full, asks are rejected immediately and tells become dead letters", async (t, h) => {
   await h.start(a, 'trouble')
   await h.start(b, 'trouble')
   const sender = a as Ref<TroubleProtocol>
@@ -156,25 +157,25 @@ test('over the window of a link asks are refused at once, tells are dead letters
     const outcomes = await h.runtime.call(sender, timeoutMs, 'tally')
     return outcomes.ok ? outcomes.value : {}
   }
-  await h.until('the link is there', async () => (await tally()).answered === 1)
+  await h.until('the link is established', async () => (await tally()).answered === 1)
   await h.pause({ thread: b })
   const window = 4096 * 16
   for (let sent = 0; sent < window + 20_000; sent += 20_000) t.hasStrict(await flood(0, 20_000), { ok: true })
   await flood(100, 0)
-  await h.until('the asks are refused', async () => (await tally())['overloaded definite'] === 100)
+  await h.until('the asks are rejected', async () => (await tally())['overloaded definite'] === 100)
   const { deadLetters, refused } = await h.counters(a)
   t.equal(refused, 100)
-  t.ok(deadLetters > 5000 && deadLetters < 40_000, `${deadLetters} dead letters`)
+  t.ok(deadLetters > 5000 && deadLetters < 40_000, `the excess tells become dead letters (${deadLetters})`)
   await h.resume({ thread: b })
-  await h.until('b has all the others', async () => {
+  await h.until('the receiver gets all other messages', async () => {
     const count = await h.runtime.call(trouble, timeoutMs, 'count')
     return count.ok && count.value === Math.ceil((window + 20_000) / 20_000) * 20_000 - deadLetters
   })
   await flood(1, 1)
-  await h.until('the way is free', async () => (await tally()).answered === 2)
+  await h.until('the link accepts messages again', async () => (await tally()).answered === 2)
 })
 
-test('a thread that is behind reads the answers that have come before their asks time out', async (t, h) => {
+test('a thread that has fallen behind reads the replies that have arrived before it times out their asks', async (t, h) => {
   await h.start(a, 'trouble')
   await h.start(b, 'trouble')
   const sender = a as Ref<TroubleProtocol>
@@ -183,42 +184,42 @@ test('a thread that is behind reads the answers that have come before their asks
     return outcomes.ok ? outcomes.value : {}
   }
   await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs })
-  await h.until('the link is there', async () => (await tally()).answered === 1)
+  await h.until('the link is established', async () => (await tally()).answered === 1)
   await h.pause({ thread: b })
   await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs: 1_000 })
   await Promise.all([h.runtime.call(sender, timeoutMs, 'stall', 2_000), h.pass(100).then(() => h.resume({ thread: b }))])
-  await h.until('all are over', async () => Object.values(await tally()).reduce((sum, count) => sum + count) === 2)
+  await h.until('both asks complete', async () => Object.values(await tally()).reduce((sum, count) => sum + count) === 2)
   t.strictSame(await tally(), { answered: 2 })
 })
 
-test('what cannot be packed fails its sender, and the link goes on', async (t, h) => {
+test('a message that cannot be serialized fails its sender, and the link keeps working', async (t, h) => {
   await h.start('m1/keeps', 'puppet', {}, a)
   await h.start(a, 'trouble', undefined, a)
   await h.start(b, 'trouble')
   await h.start('m3/c')
   await play(h, 'm3/c', { do: 'monitor', actor: a })
-  // Behind it on the same link: once this is answered, the monitor has arrived.
+  // This ask follows the monitor request on the same link, so its reply proves that the monitor is in place.
   await play(h, 'm3/c', { do: 'ask', to: a, type: 'count', timeoutMs, tag: 'watched' })
-  await h.until('it is watched', () => linesOf(h, 'm3/c', 'outcome').length === 1)
+  await h.until('the monitor is in place', () => linesOf(h, 'm3/c', 'outcome').length === 1)
   const down = () => linesOf(h, 'm3/c', 'down').map(line => line.fields.reason)
   await h.runtime.call(a as Ref<TroubleProtocol>, timeoutMs, 'tangle', b)
-  await h.until('the death is told', () => down().length === 1)
+  await h.until('the monitor is notified', () => down().length === 1)
   t.match(down(), [/^failed: cannot send note to m2\/b: /])
   const count = async () => h.runtime.call(trouble, timeoutMs, 'count')
-  await h.until('what else it sent arrived', async () => JSON.stringify(await count()) === '{"ok":true,"value":2}')
+  await h.until("the sender's other messages arrive", async () => JSON.stringify(await count()) === '{"ok":true,"value":2}')
   await play(h, 'm1/keeps', { do: 'ask', to: b, type: 'count', timeoutMs, tag: 'after' })
-  await h.until('the link goes on', () => linesOf(h, 'm1/keeps', 'outcome').some(line => line.fields.value === 2))
+  await h.until('the link still works', () => linesOf(h, 'm1/keeps', 'outcome').some(line => line.fields.value === 2))
   await h.start('m2/guarded', 'guarded-trouble', undefined, b)
   t.hasStrict(await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'knot'), {
     error: { code: 'internal', definite: false }
   })
   await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'tangle', 'm1/keeps')
-  await h.until('both ends of it arrived', () => texts(h, 'm1/keeps').length === 2)
-  t.hasStrict(await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'count'), { ok: true }, 'a guarded actor lives')
+  await h.until('the messages before and after the bad one arrive', () => texts(h, 'm1/keeps').length === 2)
+  t.hasStrict(await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'count'), { ok: true }, 'a guarded actor survives')
 })
 
 test(
-  'a thread is paused whether idle or busy, and is not taken for hung',
+  'a thread can be paused while idle or busy, and is not treated as hung',
   async (t, h) => {
     await h.start(a)
     await h.start(b, 'trouble')
@@ -231,34 +232,37 @@ test(
     await h.pass(hungAfterMs + 200)
     t.strictSame(linesOf(h, a, 'outcome'), [])
     await h.resume({ thread: b })
-    await h.until('it answers', () => linesOf(h, a, 'outcome').length === 1)
+    await h.until('the actor replies', () => linesOf(h, a, 'outcome').length === 1)
     void h.runtime.call(trouble, timeoutMs, 'hoard', 300)
     const turns = async () => (await h.runtime.status()).find(({ name }) => name === b)?.actors[0]?.turns ?? 0
     const before = await turns()
-    await h.until('it is busy', async () => (await turns()) > before)
+    await h.until('the actor is busy', async () => (await turns()) > before)
     await h.pause({ thread: b })
     await h.pass(hungAfterMs + 200)
     await h.resume({ thread: b })
-    await h.until('it answers', async () => (await h.runtime.call(trouble, timeoutMs, 'count')).ok)
+    await h.until('the actor replies', async () => (await h.runtime.call(trouble, timeoutMs, 'count')).ok)
     t.ok(h.runtime.where.named(b))
   },
   { hungAfterMs }
 )
 
-test('cluster time is scaled and advanced, in small steps, and never runs backwards', async (t, h) => {
+test('cluster time can be scaled and advanced in small steps, and never runs backwards', async (t, h) => {
   await h.start(a, 'trouble')
   await h.start(b, 'trouble')
   const [startMs, beganMs] = [h.runtime.clock.nowMs(), performance.now()]
   for (const actor of [a, b]) await h.runtime.call(actor as Ref<TroubleProtocol>, timeoutMs, 'tick', 1000)
   await h.runtime.advanceClock(20_000)
-  const tookMs = () => performance.now() - beganMs // Which the cluster's clock goes on beside.
+  const tookMs = () => performance.now() - beganMs // The cluster's clock also advances by the real time that passes.
   const ticks = (actor: string) => linesOf(h, actor, 'tick').map(line => line.fields.clusterMs as number)
   for (const actor of [a, b]) {
-    t.ok(ticks(actor).length >= 10 && ticks(actor).length <= 21 + tookMs() / 1000, `${ticks(actor).length} ticks`)
+    t.ok(
+      ticks(actor).length >= 10 && ticks(actor).length <= 21 + tookMs() / 1000,
+      `the timer fires about once per cluster second (${ticks(actor).length} ticks)`
+    )
     const gaps = ticks(actor).map((atMs, i) => atMs - (ticks(actor)[i - 1] ?? startMs))
     t.ok(
       gaps.every(gapMs => gapMs >= 999 && gapMs < 2001 + tookMs()),
-      `every step was seen: ${gaps}`
+      `the timer fires in every step (gaps: ${gaps})`
     )
   }
   const advancedMs = h.runtime.clock.nowMs()
@@ -268,7 +272,7 @@ test('cluster time is scaled and advanced, in small steps, and never runs backwa
   t.ok(h.runtime.clock.nowMs() >= advancedMs)
   await h.runtime.setClockScale(60)
   const count = ticks(a).length
-  await h.until('six cluster seconds pass in a tenth of one', () => ticks(a).length >= count + 6)
+  await h.until('six cluster seconds pass at 60 times real time', () => ticks(a).length >= count + 6)
   await t.rejects(h.runtime.setClockScale(61), /at most 60/)
   t.strictSame(
     ticks(a),
@@ -287,31 +291,31 @@ test('cluster time is scaled and advanced, in small steps, and never runs backwa
   await h.pause({ thread: b })
   await advancing
   await h.resume({ thread: b })
-  // A thread paused after it was asked and before it answered must not be waited for.
-  t.pass('a pause does not hold the clock, also not one that comes while it moves')
+  // The clock must not wait for a thread that is paused between receiving the request and replying.
+  t.pass('a pause does not block the clock, even if it begins during an advance')
 })
 
-test('a cut loses what is sent, one way; a slow link delays it, in order', async (t, h) => {
+test('a cut link drops messages in one direction, and a slow link delays them in order', async (t, h) => {
   await h.start(a)
   await h.start(b)
   const faults = (changed: Partial<NetworkFaults>) => h.runtime.setFaults({ ...noFaults, ...changed })
   await playThrough(h, a, b)
   await faults({ cut: ['m1>m2'] })
   await play(h, a, { do: 'tell', to: b, text: 'lost' }, { do: 'ask', to: b, type: 'echo', timeoutMs: 50, tag: 'cut' })
-  await h.until('it times out', () => linesOf(h, a, 'outcome').some(line => line.fields.tag === 'cut'))
+  await h.until('the ask times out', () => linesOf(h, a, 'outcome').some(line => line.fields.tag === 'cut'))
   t.hasStrict(linesOf(h, a, 'outcome').at(-1), { fields: { code: 'timeout', definite: false } })
   await play(h, b, { do: 'tell', to: a, text: 'the other way' })
-  await h.until('it arrives', () => texts(h, a).length === 1)
+  await h.until('the message arrives', () => texts(h, a).length === 1)
   await h.pause({ thread: a })
   await faults({ slowMs: { 'm1>m2': 100 } })
   await h.resume({ thread: a })
-  await h.until('a knows', async () => (await h.ask(a, 'echo', 'x')).ok)
+  await h.until('the sender has resumed', async () => (await h.ask(a, 'echo', 'x')).ok)
   const atMs = performance.now()
   await play(h, a, { do: 'tell', to: b, text: 'n#', times: 40 })
   await faults({})
   await play(h, a, { do: 'tell', to: b, text: 'last' })
-  await h.until('all arrived', () => texts(h, b).length === 41)
-  t.ok(performance.now() - atMs >= 99, 'late')
+  await h.until('all messages arrive', () => texts(h, b).length === 41)
+  t.ok(performance.now() - atMs >= 99, 'the messages are delayed')
   t.strictSame(texts(h, b), [...Array.from({ length: 40 }, (_, i) => `n${i}`), 'last'])
   await h.start('m2/late')
   await faults({ cut: ['m2>m1', 'm1>m2'] })
@@ -319,13 +323,13 @@ test('a cut loses what is sent, one way; a slow link delays it, in order', async
   t.hasStrict(
     await h.ask('m2/later', 'play', [{ do: 'tell', to: a, text: 'lost' }]),
     { ok: true },
-    'a thread started later knows of the cut'
+    'a thread that starts later also applies the cut'
   )
   await playThrough(h, 'm2/later', 'm2/late', { do: 'tell', to: a, text: 'lost' })
   t.equal(texts(h, a).length, 1)
 })
 
-test('machines that share a thread have links and clocks of their own; a delay does not outlast its healing', async (t, h) => {
+test('machines that share a thread have separate links and clocks, and healing a link releases its delayed messages', async (t, h) => {
   for (const address of [a, b, 'm3/c']) await h.start(address, 'puppet', {}, 'root/shared')
   await h.setLinks({ 'm1>m2': { cut: true } })
   await playThrough(h, a, 'm3/c', { do: 'tell', to: b, text: 'lost' })
@@ -339,8 +343,8 @@ test('machines that share a thread have links and clocks of their own; a delay d
   t.strictSame([await hoursAhead(h, a, 'm3/c'), await hoursAhead(h, b, 'm3/c')], [1, 0])
 })
 
-// Timers of the main thread’s actors would keep the process alive.
-test('nothing runs once it has stopped, in the main thread neither, and who called is told', async (t, h) => {
+// Timers of actors in the main thread would keep the process alive.
+test('stopping the runtime fails pending calls and stops all actors, including those in the main thread', async (t, h) => {
   const timers = (): number => process.getActiveResourcesInfo().filter(kind => kind === 'Timeout').length
   await h.start(b, 'trouble')
   await h.start(a, 'trouble', undefined, 'root/main')
@@ -349,11 +353,15 @@ test('nothing runs once it has stopped, in the main thread neither, and who call
   const waiting = h.runtime.call(trouble, timeoutMs, 'hang')
   await h.runtime.stop()
   t.notOk((await waiting).ok)
-  t.hasStrict(await h.runtime.call(trouble, timeoutMs, 'count'), { ok: false, error: { code: 'unreachable' } }, 'afterwards, too')
+  t.hasStrict(
+    await h.runtime.call(trouble, timeoutMs, 'count'),
+    { ok: false, error: { code: 'unreachable' } },
+    'calls after the stop fail too'
+  )
   for (let turn = 0; turn < 200; turn++) {
     await new Promise(resolve => setImmediate(resolve))
     if (timers() <= before) continue
-    t.fail('something has a timer')
+    t.fail('no timer should remain after the stop')
     return
   }
 })

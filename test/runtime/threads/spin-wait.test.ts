@@ -5,8 +5,8 @@ import { Link, linkStateBytes } from '../../../lib/runtime/threads/links/link.js
 import { awakeMs, SpinWait } from '../../../lib/runtime/threads/spin-wait.js'
 
 /**
- * A thread waits again and again, each time so many microseconds for its next message; to look whether it is there takes one. How long
- * it waits awake, in microseconds.
+ * Simulates a thread whose successive messages arrive after the given numbers of microseconds. Each poll takes one
+ * microsecond. Returns how long the thread spun in each wait.
  */
 function waits(...messagesAfterUs: readonly number[]): number[] {
   let nowUs = 0
@@ -24,16 +24,16 @@ function waits(...messagesAfterUs: readonly number[]): number[] {
   })
 }
 
-t.test('a thread waits awake after a short wait, until a message is there or for its time', async t => {
+t.test('after a short wait, a thread spins until a message arrives or its spin limit is reached', async t => {
   const most = awakeMs * 1000
   const rounded = (...messagesAfterUs: readonly number[]): number[] => waits(...messagesAfterUs).map(us => (us === most + 1 ? most : us))
-  t.strictSame(rounded(10, 10, 30), [0, 10, 30], 'the first wait is asleep')
-  t.strictSame(rounded(80, 80, 80), [0, most, most], 'asleep it would have taken as long')
-  t.strictSame(rounded(10, 5000, 10, 10), [0, most, 0, 10], 'after a long one it sleeps')
+  t.strictSame(rounded(10, 10, 30), [0, 10, 30], 'the thread does not spin in its first wait')
+  t.strictSame(rounded(80, 80, 80), [0, most, most], 'the thread keeps spinning if sleeping would take as long')
+  t.strictSame(rounded(10, 5000, 10, 10), [0, most, 0, 10], 'the thread does not spin after a long wait')
   t.strictSame(rounded(5000, 5000, 200, 101), [0, 0, 0, 0])
 })
 
-t.test('a message that came while it rests, and turns without any, change nothing', async t => {
+t.test('a message before the first wait, and turns without a message, do not affect whether a thread spins', async t => {
   let nowMs = 0
   const spinWait = new SpinWait(() => nowMs)
   spinWait.came()
@@ -43,15 +43,15 @@ t.test('a message that came while it rests, and turns without any, change nothin
     return true
   }
   spinWait.rest(look)
-  t.equal(looked, 0, 'before it has ever rested no wait was short')
+  t.equal(looked, 0, 'the thread does not spin before it has measured a short wait')
   nowMs += 0.02
   spinWait.came()
   spinWait.rest(look)
   spinWait.rest(look)
-  t.equal(looked, 2, 'a timer that fired in between does not make it impatient')
+  t.equal(looked, 2, 'the thread still spins after a turn that a timer caused')
 })
 
-t.test('a link says what waits on it as soon as it is posted, before any turn of the event loop, and until it is taken', async t => {
+t.test('a link reports waiting messages from the moment they are posted until they are received', async t => {
   const { port1, port2 } = new MessageChannel()
   const state = new SharedArrayBuffer(linkStateBytes)
   const taken = new Map<number, () => void>()
@@ -71,7 +71,7 @@ t.test('a link says what waits on it as soon as it is posted, before any turn of
   ] as const) {
     const arrived = new Promise<void>(resolve => taken.set(to.peer, resolve))
     from.send({ kind: 'tell', from: 'm/a', to: 'm/b', life: 0, id: 0, type: 'x', body: 1, count: 0 })
-    t.notOk(to.waiting, 'not posted yet')
+    t.notOk(to.waiting, 'a message does not count until it is flushed')
     from.flush()
     t.strictSame([to.waiting, from.waiting], [true, false])
     await arrived

@@ -4,7 +4,7 @@ import t from 'tap'
 import type { ThreadHandle } from '../../../lib/runtime/threads/main/thread-handle.js'
 import { Whereabouts } from '../../../lib/runtime/threads/main/whereabouts.js'
 
-t.test('actors that ended long ago are forgotten', async t => {
+t.test('the thread registry evicts actors that exited long ago', async t => {
   const where = new Whereabouts()
   const thread = { actors: new Map() } as ThreadHandle
   const run = (address: string, actor: string): void => {
@@ -19,5 +19,5 @@ t.test('actors that ended long ago are forgotten', async t => {
   t.notOk(where.hasStarted('node/0'))
   t.ok(where.hasStarted('node/9999'))
   t.equal(where.restartsOf('node/kubelet'), 1, 'containers do not displace a component that is down')
-  t.equal(where.restartsOf('node/running'), 1, 'an actor that runs again keeps its count')
+  t.equal(where.restartsOf('node/running'), 1, 'an actor that is running again keeps its restart count')
 })

@@ -1,9 +1,9 @@
-// Digests: one line for any body, of bounded length, whatever it holds.
+// Tests that any message body is summarized in one line of bounded length.
 
 import t from 'tap'
 import { digest, digestLengthMax, literalDigest } from '../../../lib/runtime/trace/index.js'
 
-t.test('what a message says, in a line', async t => {
+t.test('a message body is summarized in one line, without secrets', async t => {
   const rows = [
     [undefined, ''],
     [7, '7'],
@@ -18,7 +18,7 @@ t.test('what a message says, in a line', async t => {
   for (const [body, text] of rows) t.equal(digest(body), text)
 })
 
-t.test('it has an end', async t => {
+t.test('the summary of a huge or cyclic body has a bounded length', async t => {
   const circle: { again?: unknown } = {}
   circle.again = circle
   const many = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`field${at}`, 'x'.repeat(1000)]))
@@ -32,7 +32,7 @@ t.test('it has an end', async t => {
     t.ok(digest(body).length <= digestLengthMax)
 })
 
-t.test('a message between a user’s actors is spelled out', async t => {
+t.test("a message between a user's actors is summarized with its literal values", async t => {
   const circle: { again?: unknown } = {}
   circle.again = circle
   const rows = [

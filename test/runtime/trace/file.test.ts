@@ -1,4 +1,5 @@
-// Traces as text: what is written comes back, in pieces of any length; what is damaged, cut off, hostile or of a later program is refused.
+// Tests the trace file format. A trace can be read back in chunks of any length. Damaged, truncated, malicious and
+// newer files are rejected.
 
 import t from 'tap'
 import { messagesText, TraceReader, traceLine, traceVersion } from '../../../lib/runtime/trace/index.js'
@@ -43,16 +44,16 @@ const read = (whole: string, pieceLength = whole.length || 1) => {
   return { head: reader.head, records: [...found, ...reader.end()] }
 }
 
-t.test('what is written comes back, as it was and as people and programs save it', async t => {
+t.test('a trace file is read back correctly, even after an editor has saved it', async t => {
   const rows = [
-    ['as it was', text],
-    ['without its last line end', text.trimEnd()],
-    ['with a mark of its encoding', `\uFEFF${text}`],
-    ['with the line ends of Windows', text.replaceAll('\n', '\r\n')],
+    ['unchanged', text],
+    ['without the final newline', text.trimEnd()],
+    ['with a byte order mark', `\uFEFF${text}`],
+    ['with Windows line endings', text.replaceAll('\n', '\r\n')],
     ['with empty lines', text.replaceAll('\n', '\n\n')]
   ]
   for (const [name, saved] of rows) t.strictSame(read(saved), { head, records }, name)
-  for (const length of [1, 7, 100]) t.strictSame(read(text, length), { head, records }, `in pieces of ${length}`)
+  for (const length of [1, 7, 100]) t.strictSame(read(text, length), { head, records }, `the trace is read in chunks of ${length}`)
 })
 
 const many: any[] = Array.from({ length: 5_000 }, (_, at) => {
@@ -60,11 +61,11 @@ const many: any[] = Array.from({ length: 5_000 }, (_, at) => {
   return { ...message, ...(at % 4 === 0 ? { isLost: true } : {}), ...(at % 5 === 0 ? { stream: at } : {}) }
 })
 
-t.test('many messages in a few lines are the same messages', async t => {
+t.test('messages that are batched into a few lines are read back unchanged', async t => {
   const lines = messagesText(many)
   t.ok(lines.split('\n').length < 9)
   t.strictSame(read(traceLine(head) + lines).records, many)
-  t.strictSame(read(traceLine({ ...head, version: 1 }) + many.map(traceLine).join('')).records, many, 'as kabuki wrote them before')
+  t.strictSame(read(traceLine({ ...head, version: 1 }) + many.map(traceLine).join('')).records, many, 'format version 1 is still read')
 })
 
 const together = (change: object) => `${traceLine(head)}${JSON.stringify({ ...JSON.parse(messagesText(many.slice(0, 2))), ...change })}\n`
@@ -72,7 +73,7 @@ const line = (change: object, of = 1) => `${traceLine(head)}${JSON.stringify({ .
 let deep: unknown = 1
 for (let depth = 0; depth < 1_000; depth++) deep = [deep]
 
-t.test('what is no whole trace is refused, with what to do', async t => {
+t.test('an invalid or incomplete trace file is rejected with a helpful message', async t => {
   const later = traceLine({ ...head, version: traceVersion + 1 })
   const rows: [string, RegExp][] = [
     ['', /not a trace: it is empty/],
@@ -115,7 +116,7 @@ t.test('what is no whole trace is refused, with what to do', async t => {
   for (const [damaged, reason] of rows) t.throws(() => read(damaged), { message: reason }, String(reason))
 })
 
-t.test('a line without an end is not waited for', async t => {
+t.test('an overlong line is rejected instead of being buffered forever', async t => {
   const reader = new TraceReader()
   reader.take(traceLine(head))
   t.throws(() => {

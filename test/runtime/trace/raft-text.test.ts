@@ -1,4 +1,4 @@
-// What members of a store tell each other can be read back from its digest; what is no such thing is not taken for one.
+// Tests that Raft messages can be parsed back from their trace summary, and that other summaries are not mistaken for them.
 
 import t from 'tap'
 import { digest, readRaftText } from '../../../lib/runtime/trace/index.js'
@@ -6,7 +6,7 @@ import { digest, readRaftText } from '../../../lib/runtime/trace/index.js'
 const ends = { from: 'control-0/store', to: 'control-1/store' }
 const entry = { index: 5, term: 2, kind: 'normal', data: new Uint8Array(9) }
 
-t.test('a batch is told message by message, with its numbers', async t => {
+t.test('a batch of Raft messages is summarized message by message, with terms and indexes', async t => {
   const vote = { type: 'vote', ...ends, term: 2, campaign: 123, lastIndex: 30, lastTerm: 1 }
   const append = { type: 'append', ...ends, term: 2, prevIndex: 4, prevTerm: 1, entries: [entry, entry], commit: 4 }
   const answer = { type: 'voteResponse', ...ends, term: 2, campaign: 123, granted: true }
@@ -17,21 +17,21 @@ t.test('a batch is told message by message, with its numbers', async t => {
   ])
 })
 
-t.test('a batch that is too long ends with a sign of it, and is read as far as it goes', async t => {
+t.test('the summary of a long batch ends with an ellipsis, and is parsed up to there', async t => {
   const beat = { type: 'heartbeat', ...ends, term: 1, commit: 3, round: 1 }
   const text = digest({ messages: Array(9).fill(beat) })
   t.match(text, /; …$/)
   t.equal(readRaftText(text).length, 6)
 })
 
-t.test('other texts say nothing of the log', async t => {
+t.test('other summaries are not parsed as Raft messages', async t => {
   for (const text of ['', 'status 200, body 12 bytes', 'GET /api/v1/pods', 'vote', 'vote term x', '<b>vote</b> term 1'])
     t.strictSame(readRaftText(text), [], text)
   t.equal(digest({ messages: [] }), 'messages none')
   t.equal(digest({ messages: [{ text: 'hello' }] }), 'messages text hello')
 })
 
-t.test('the store is told of in the names of its objects', async t => {
+t.test('store requests and events are summarized with their keys', async t => {
   const put = { type: 'put', key: '/registry/pods/default/web-1', value: new Uint8Array(9) }
   t.equal(digest({ compares: [{}, {}], success: [put], failure: [] }), 'put /registry/pods/default/web-1')
   t.equal(digest({ compares: [], success: [put, put], failure: [] }), '2 put')

@@ -1,4 +1,4 @@
-// Users and roles: every refusal, the revision, and which keys permissions cover together.
+// Tests the store's users and roles: every error, the auth revision, and which keys a set of permissions covers.
 
 import t from 'tap'
 import { integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'
@@ -42,7 +42,7 @@ function authOf(...changes: readonly AuthChange[]): Auth {
 
 const on = [addUser('root'), grantRole('root', 'root'), enable]
 
-t.test('each change: what it is refused with, and whether it is a new revision', async t => {
+t.test('each auth change fails with the right error, or bumps the auth revision when it should', async t => {
   const cases: readonly (readonly [before: readonly AuthChange[], change: AuthChange, expected: AuthFailureCode | 'same' | 'new'])[] = [
     [[], enable, 'rootUserNotFound'],
     [[addUser('root')], enable, 'rootRoleNotGranted'],
@@ -100,13 +100,13 @@ t.test('each change: what it is refused with, and whether it is a new revision',
     const was = auth.revision
     const failure = auth.apply(change)
     const found = failure ?? (auth.revision === was ? 'same' : 'new')
-    t.equal(found, expected, `${JSON.stringify(change)} after ${JSON.stringify(before.at(-1))}`)
+    t.equal(found, expected, `${JSON.stringify(change)} has the expected result after ${JSON.stringify(before.at(-1))}`)
     t.equal(auth.revision, found === 'new' ? was + 1 : was)
   }
   t.equal(new Auth().revision, 1)
 })
 
-t.test('what is full takes no more, and what is there may still be changed', async t => {
+t.test('at the limit, new users and permissions are rejected, but existing ones can still be changed', async t => {
   const auth = authOf(...Array.from({ length: authLimits.usersMax }, (_, at) => noPassword(`u${at}`)))
   t.equal(auth.apply(noPassword('more')), 'tooManyOfAuth')
   t.equal(auth.apply(deleteUser('u1')), undefined)
@@ -116,7 +116,7 @@ t.test('what is full takes no more, and what is there may still be changed', asy
   t.equal(role.apply(grant('r', 'write', 'k1')), undefined)
 })
 
-t.test('who may do what', async t => {
+t.test('a user can access exactly the keys that its roles permit', async t => {
   const auth = authOf(
     ...on,
     ...[
@@ -159,7 +159,7 @@ t.test('who may do what', async t => {
     t.equal(
       auth.misfitOfKeys({ user, authRevision: revision }, { key, end }, access),
       expected,
-      `${user} ${access} ${JSON.stringify([key, end])}`
+      `${user} gets the expected decision to ${access} ${JSON.stringify([key, end])}`
     )
   t.equal(auth.misfitOfKeys(anonymous, { key: 'a' }, 'read'), 'userEmpty')
   t.equal(auth.misfitOfKeys({ user: 'root', authRevision: revision - 1 }, { key: 'a' }, 'read'), 'authRevisionOld')
@@ -169,15 +169,20 @@ t.test('who may do what', async t => {
   )
   auth.apply(deleteRole('r'))
   const caller = { user: 'u', authRevision: auth.revision }
-  t.equal(auth.misfitOfKeys(caller, { key: 'a' }, 'read'), 'permissionDenied', 'with its role')
+  t.equal(auth.misfitOfKeys(caller, { key: 'a' }, 'read'), 'permissionDenied', 'deleting a role removes its permissions')
   t.equal(auth.misfitOfKeys(caller, { key: 'z' }, 'read'), undefined)
   t.strictSame(auth.user('u')?.roles, ['open'])
   auth.apply(grantRole('u', 'root'))
-  t.equal(auth.misfitOfKeys({ ...caller, authRevision: auth.revision }, { key: 'a' }, 'write'), undefined, 'the role root may everything')
+  t.equal(
+    auth.misfitOfKeys({ ...caller, authRevision: auth.revision }, { key: 'a' }, 'write'),
+    undefined,
+    'the role root permits everything'
+  )
 })
 
-t.test('permissions together cover what one of them covers key by key', async t => {
-  // Keys of up to two letters; a range is covered if each key in it is, and a key between two of those is covered with the one before it.
+t.test('a range is permitted if each of its keys is covered by some permission', async t => {
+  // The test uses keys of up to two letters. A range is covered if each key in it is, and any other key is covered
+  // along with the test key before it.
   const letters = ['a', 'b', 'c']
   const all = letters.flatMap(one => [one, `${one}\0`, ...letters.map(two => one + two)]).sort()
   const wrong: string[] = []
@@ -203,7 +208,7 @@ t.test('permissions together cover what one of them covers key by key', async t 
     if (expected && !granted.some(one => probes.every(key => isIn(one, key)))) split++
   }
   t.strictSame(wrong, [])
-  t.ok(covered > 300 && split > 10, `${covered} covered, ${split} by several together`)
+  t.ok(covered > 300 && split > 10, `enough ranges are covered (${covered}), some only by several permissions together (${split})`)
 })
 
 const changes: readonly AuthChange[] = [
@@ -213,7 +218,7 @@ const changes: readonly AuthChange[] = [
   ...[revoke('r', 'a'), revokeRole('cn', 'r'), enable, logIn('root', 17), deleteUser('ü\u{1f600}'), deleteRole('日本'), disable, enable]
 ]
 
-t.test('in the log: every change, and who asked, as it was written; without a name it is no longer', async t => {
+t.test('auth changes and their callers survive log encoding, and an anonymous caller adds no bytes', async t => {
   const writer = new CommandWriter('life')
   const callers = [undefined, anonymous, { user: 'é', authRevision: 2 ** 40 }]
   const expected: unknown[] = []
@@ -237,11 +242,11 @@ t.test('in the log: every change, and who asked, as it was written; without a na
   t.equal(lengthOf({ user: 'root', authRevision: 9 }), lengthOf() + 6)
 })
 
-t.test('in a snapshot: all of it, byte for byte; and not in the hash of the keys', async t => {
+t.test('a snapshot preserves the auth state exactly, and the hash of the keys excludes it', async t => {
   const store = new Mvcc()
   const before = hashOf(store)
   for (const change of changes) t.hasStrict(store.apply({ type: 'auth', change }), { type: 'auth' }, JSON.stringify(change))
-  t.equal(store.revision, 1, 'no key changed')
+  t.equal(store.revision, 1, "auth changes do not bump the store's revision")
   t.strictSame(hashOf(store), before)
   const bytes = Buffer.concat([...snapshot(store)])
   const restored = restore([bytes])
@@ -263,8 +268,9 @@ t.test('in a snapshot: all of it, byte for byte; and not in the hash of the keys
   ])
 })
 
-t.test('what was written before there was auth is read', async t => {
-  const entry = '0102036f6c640601053c0201010161036f6e65050401010a01610002032101620100020001630374776f000a0107016d00050102' // Format 2.
+t.test('log entries and snapshots from before auth support can still be read', async t => {
+  // This entry is in format version 2.
+  const entry = '0102036f6c640601053c0201010161036f6e65050401010a01610002032101620100020001630374776f000a0107016d00050102'
   const saved =
     '040000006bf3331c0102020204000000c5ee4f5f02053c0004000000ded4c36906016d000b0000003308022904016102010205036f6e65020000007a0d225e0501'
   const store = new Mvcc()

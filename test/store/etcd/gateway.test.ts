@@ -1,4 +1,4 @@
-// The gateway by itself: requests, answers, refusals.
+// Tests the etcd gateway in isolation: its requests, responses and errors.
 
 import t from 'tap'
 import { grpcCodes } from '../../../lib/io/grpc/index.js'
@@ -6,7 +6,7 @@ import { doubt, type Refusal, refuse } from '../../../lib/runtime/actor/index.js
 import { clusterIdOf, memberIdOf } from '../../../lib/store/etcd/index.js'
 import { kv, member, Scene, store } from './scene.js'
 
-t.test('it listens on the port of its machine, and every answer has a whole header', async t => {
+t.test("the gateway listens on its machine's port, and every response has a complete header", async t => {
   const scene = await new Scene({ range: () => ({ kvs: [kv('a', 7)], count: 1, more: false, revision: 9 }) }).ready()
   t.hasStrict(scene.listened, { address: '127.0.0.1', port: 5001, methods: { '/etcdserverpb.Watch/Watch': { requestStream: true } } })
   const answer = await scene.answer(scene.call('KV/Range', { key: 'a' }))
@@ -17,7 +17,7 @@ t.test('it listens on the port of its machine, and every answer has a whole head
   scene.host.close()
 })
 
-t.test('requests become what the store understands, wrong ones never reach it', async t => {
+t.test('valid etcd requests are translated for the store, and invalid ones never reach it', async t => {
   const scene = await new Scene({
     range: () => ({ kvs: [], count: 0, more: false, revision: 9 }),
     txn: () => ({ succeeded: true, revision: 9, results: [] })
@@ -49,7 +49,7 @@ t.test('requests become what the store understands, wrong ones never reach it', 
     await scene.answer(scene.call('KV/Range', request))
     t.hasStrict(scene.asked.at(-1), ['range', query])
   }
-  t.notMatch(scene.asked.at(-1)?.[1], { limit: Number }, 'no limit is none')
+  t.notMatch(scene.asked.at(-1)?.[1], { limit: Number }, 'a request without a limit is forwarded without one')
   const rangeOf = (...end: readonly number[]): Uint8Array => Uint8Array.of(0x0a, 1, 97, ...end)
   for (const [message, end] of [
     [rangeOf(0x12, 0), '\0'],
@@ -58,7 +58,7 @@ t.test('requests become what the store understands, wrong ones never reach it', 
   ] as const) {
     await scene.answer(scene.raw('KV/Range', message))
     const { end: asked } = (scene.asked.at(-1)?.[1] as { end?: string }) ?? {}
-    t.equal(asked, end, 'an end that is there, but empty, is none above')
+    t.equal(asked, end, 'a range end that is present but empty means no upper bound')
   }
   const many = Array.from({ length: 129 }, () => ({ requestRange: { key: 'a' } }))
   const before = scene.asked.length
@@ -77,7 +77,7 @@ t.test('requests become what the store understands, wrong ones never reach it', 
     ['Cluster/MemberAdd', { peerURLs: ['http://elsewhere:2380'] }, 'given member URLs are invalid']
   ]
   for (const [method, request, text] of wrong) {
-    t.equal((await scene.answer(scene.call(method, request))).text, `etcdserver: ${text}`, `${method} ${text}`)
+    t.equal((await scene.answer(scene.call(method, request))).text, `etcdserver: ${text}`, `${method} fails with "${text}"`)
   }
   t.equal(scene.asked.length, before)
   t.match(await scene.answer(scene.call('Maintenance/Downgrade', {})), { code: grpcCodes.unimplemented, text: /Downgrade is not part/ })
@@ -95,16 +95,16 @@ t.test('requests become what the store understands, wrong ones never reach it', 
     metadata: {},
     client: null
   })
-  await scene.until('garbage is refused', () => scene.ended.has(900))
+  await scene.until('the malformed request is rejected', () => scene.ended.has(900))
   t.match(scene.ended.get(900), { code: grpcCodes.internal, text: /^grpc: error unmarshalling request/ })
   scene.host.close()
 })
 
-t.test('a learner answers what rests on no majority, and who needs a leader is told that there is none', async t => {
+t.test('a learner serves only requests that need no quorum, and a client that requires a leader fails without one', async t => {
   const scene = await new Scene({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) }).ready()
   scene.leader = null
   scene.tell(member, 'stand', undefined)
-  await scene.until('nobody leads', () => {
+  await scene.until('the gateway reports no leader', () => {
     const id = scene.call('Watch/Watch', null, { hasleader: 'true' })
     return id > 0 && [...scene.ended.values()].some(({ text }) => text === 'etcdserver: no leader')
   })
@@ -114,7 +114,7 @@ t.test('a learner answers what rests on no majority, and who needs a leader is t
   scene.startStore({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) })
   const learner = { code: grpcCodes.unavailable, text: 'etcdserver: rpc not supported for learner' }
   let id = 0
-  await scene.until('it knows', () => {
+  await scene.until('the gateway learns that its member is a learner', () => {
     if (id === 0 || scene.ended.has(id)) {
       if (scene.ended.get(id)?.text === learner.text) return true
       id = scene.call('KV/Range', { key: 'a' })
@@ -128,7 +128,7 @@ t.test('a learner answers what rests on no majority, and who needs a leader is t
   scene.host.close()
 })
 
-t.test('alarms, and in the status among the errors', async t => {
+t.test('alarms are listed, and also appear among the errors in the status', async t => {
   const alarms = [
     { member, alarm: 'noSpace' },
     { member: 'control-2/store', alarm: 'corrupt' }
@@ -143,7 +143,7 @@ t.test('alarms, and in the status among the errors', async t => {
   scene.host.close()
 })
 
-t.test('refusals of the store are etcd’s errors', async t => {
+t.test("the store's rejections are mapped to etcd's errors", async t => {
   let refusal: Refusal = refuse('compacted', 'x')
   const scene = await new Scene({ range: () => refusal, txn: () => refusal }).ready()
   const expected: [code: string, status: number, text: string][] = [
@@ -162,7 +162,7 @@ t.test('refusals of the store are etcd’s errors', async t => {
   scene.host.close()
 })
 
-t.test('without a leader a request waits, is sent again, and fails in the end; one that may have happened is not sent again', async t => {
+t.test('without a leader a write is retried until it times out, but an indeterminate write is not retried', async t => {
   let refused = 3
   let refusal = (): unknown => refuse('no leader', '')
   const scene = await new Scene({
@@ -185,7 +185,7 @@ t.test('without a leader a request waits, is sent again, and fails in the end; o
   scene.host.close()
 })
 
-t.test('a mistake of ours ends its call, and no other', async t => {
+t.test('an internal error fails only the call that caused it', async t => {
   const scene = await new Scene({
     range: () => ({ kvs: [{ key: 'a', value: 5 }], count: 1, more: false, revision: 9 }),
     txn: () => ({ results: null })
@@ -196,7 +196,7 @@ t.test('a mistake of ours ends its call, and no other', async t => {
   scene.host.close()
 })
 
-t.test('large answers wait for those before them; small ones and writes do not', async t => {
+t.test('large responses wait for earlier large ones, while small responses and writes do not', async t => {
   const large = { ...kv('a', 7), value: new Uint8Array(40 << 20) }
   const found = (kvs: object[]) => ({ kvs, count: kvs.length, more: false, revision: 9 })
   const scene = await new Scene({
@@ -207,27 +207,27 @@ t.test('large answers wait for those before them; small ones and writes do not',
   const small = scene.call('KV/Range', { key: 'b', rangeEnd: 'c' })
   t.hasStrict(await scene.answer(small), { kvs: [{ key: 'b' }] })
   t.hasStrict(await scene.answer(scene.call('KV/Put', { key: 'b' })), { header: {} })
-  t.strictSame([scene.delivering.length, scene.ended.has(reads[2] as number)], [2, false], 'two are under way')
+  t.strictSame([scene.delivering.length, scene.ended.has(reads[2] as number)], [2, false], 'only two large responses are in flight')
   const given = scene.call('KV/Range', { key: 'a', rangeEnd: 'b' })
   t.hasStrict(await scene.answer(scene.call('KV/Put', { key: 'b' })), { header: {} })
   scene.tell('control-1/etcd', 'grpcClosed', { id: given })
   scene.delivering.shift()?.()
-  await scene.until('the third is', () => scene.ended.has(reads[2] as number))
+  await scene.until('the third response is sent', () => scene.ended.has(reads[2] as number))
   for (const deliver of scene.delivering.splice(0)) deliver()
   const last = scene.call('KV/Range', { key: 'a', rangeEnd: 'b' })
-  await scene.until('and another', () => scene.ended.has(last))
-  t.notOk(scene.ended.has(given), 'whose client is gone is sent nothing')
+  await scene.until('a later response is sent', () => scene.ended.has(last))
+  t.notOk(scene.ended.has(given), 'no response is sent to a client that has disconnected')
   scene.host.close()
 })
 
-t.test('large responses come in parts to who asked for it', async t => {
+t.test('large watch responses are fragmented if the client asks for that', async t => {
   const scene = await new Scene().ready()
   const id = scene.call('Watch/Watch', null)
   scene.message(id, { createRequest: { key: 'a', fragment: true } })
-  await scene.until('the store is asked', () => scene.watched.length === 1)
+  await scene.until('the store watch opens', () => scene.watched.length === 1)
   const events = [11, 12, 13].map(revision => ({ type: 'put', kv: { ...kv('a', revision), value: new Uint8Array(900_000) } }))
   scene.tell(member, 'push', { at: 0, batch: { revision: 13, events } })
-  await scene.until('three parts', () => scene.of(id).length === 4)
+  await scene.until('three fragments arrive', () => scene.of(id).length === 4)
   t.strictSame(
     scene
       .of(id)
@@ -242,7 +242,7 @@ t.test('large responses come in parts to who asked for it', async t => {
   scene.host.close()
 })
 
-t.test('who calls is told to the store: by a token, or by the name in a certificate that no proxy has shown', async t => {
+t.test('the caller is identified to the store by its token, or by its certificate unless the request came through a proxy', async t => {
   const scene = await new Scene({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) }).ready()
   const cases: readonly (readonly [metadata: Record<string, string>, client: string | null, caller: object])[] = [
     [{}, null, {}],

@@ -1,11 +1,11 @@
-// What clients are sent at once: how many wide requests are under way, how many bytes of large answers wait for their clients.
+// Tests the limits on concurrent requests that may return many keys, and on the bytes of large responses in flight.
 
 import t from 'tap'
 import { bytesOf, isWide, Outgoing } from '../../../lib/store/etcd/outgoing.js'
 
 const mib = 1 << 20
 
-/** What was begun and delivered, in order. */
+/** Creates a limiter that records, in order, which requests start and which responses are built and delivered. */
 function scene() {
   const did: string[] = []
   const outgoing = new Outgoing((id, frame) => did.push(`deliver ${id} ${frame.length / mib}`))
@@ -18,24 +18,24 @@ function scene() {
   return { outgoing, admit, answer, did, take: () => did.splice(0) }
 }
 
-t.test('so many wide requests are under way at once; the next one begins when one has its answer, in their order', async t => {
+t.test('at most 32 requests for many keys run at once, and the others start in order as those complete', async t => {
   const { outgoing, admit, answer, take } = scene()
   for (let id = 1; id <= 35; id++) admit(id)
   t.equal(take().length, 32)
   t.equal(outgoing.waiting, 3)
   outgoing.ended(7)
-  t.strictSame(take(), ['begin 33'], 'one failed, or was small')
+  t.strictSame(take(), ['begin 33'], 'a request that fails or has a small response frees its slot')
   answer(8, 1)
-  t.strictSame(take(), ['make 8', 'deliver 8 1', 'begin 34'], 'that it is on its way is enough')
+  t.strictSame(take(), ['make 8', 'deliver 8 1', 'begin 34'], 'a slot is freed as soon as the response is being sent')
   outgoing.gone(35)
   outgoing.ended(9)
-  t.strictSame(take(), [], 'whose client is gone is not begun')
+  t.strictSame(take(), [], 'a request whose client has disconnected is not started')
   outgoing.ended(99)
   admit(36)
-  t.strictSame(take(), ['begin 36'], 'of a call that was not wide nothing is counted')
+  t.strictSame(take(), ['begin 36'], 'the end of a call that had no slot is ignored')
 })
 
-t.test('answers are made while there is room for them', async t => {
+t.test('large responses are built only while the bytes in flight are below the limit', async t => {
   const { outgoing, admit, answer, take } = scene()
   for (const id of [1, 2, 3, 4, 5]) admit(id)
   take()
@@ -47,17 +47,17 @@ t.test('answers are made while there is room for them', async t => {
   t.strictSame(take(), ['make 1', 'deliver 1 60', 'make 2', 'deliver 2 40'])
   t.equal(outgoing.bytes, 100 * mib)
   outgoing.delivered(2)
-  t.strictSame(take(), ['make 3', 'deliver 3 30'], '60 MiB were under way')
+  t.strictSame(take(), ['make 3', 'deliver 3 30'], 'the next response is built once only 60 MiB are in flight')
   outgoing.gone(4)
   outgoing.delivered(1)
-  t.strictSame(take(), ['make 5', 'deliver 5 10'], 'an answer that nobody waits for is not made')
+  t.strictSame(take(), ['make 5', 'deliver 5 10'], 'a response whose client has disconnected is not built')
   for (const id of [3, 5, 5, 77]) outgoing.delivered(id)
   t.strictSame([outgoing.bytes, outgoing.waiting], [0, 0])
   for (let id = 10; id < 42; id++) admit(id)
-  t.equal(take().length, 32, 'none of the five counts any more')
+  t.equal(take().length, 32, 'the five requests no longer occupy slots')
 })
 
-t.test('what may be answered with any number of keys is wide', async t => {
+t.test('a request is limited if its response can contain any number of keys', async t => {
   const get = { key: 'a', rangeEnd: '' }
   const range = { key: 'a', rangeEnd: 'b' }
   const txn = (success: readonly object[], failure: readonly object[] = []) => ({ compare: [], success, failure })
@@ -76,10 +76,11 @@ t.test('what may be answered with any number of keys is wide', async t => {
     ['Txn', txn([{ requestTxn: txn([{ requestDeleteRange: { ...range, prevKv: true } }]) }]), true],
     ['LeaseGrant', { TTL: 1 }, false]
   ]
-  for (const [method, request, expected] of requests) t.equal(isWide(method, request), expected, `${method} ${JSON.stringify(request)}`)
+  for (const [method, request, expected] of requests)
+    t.equal(isWide(method, request), expected, `${method} ${JSON.stringify(request)} is classified correctly`)
 })
 
-t.test('how large an answer is, wherever its keys stand', async t => {
+t.test('the size estimate of a response counts keys at any nesting depth', async t => {
   const pair = { key: 'abc', value: new Uint8Array(1000), createRevision: 1, modRevision: 1, version: 1, lease: 0 }
   const one = bytesOf({ kvs: [pair] })
   t.ok(one > 1003 && one < 1100, String(one))

@@ -1,4 +1,4 @@
-// Scene: the gateway of etcd's API by itself, with a member of the store and a port that are played by a test.
+// Runs the etcd gateway in isolation, with a fake store member and a fake gRPC port that the test controls.
 
 import { readFileSync } from 'node:fs'
 import { etcd } from '../../../actors/etcd.js'
@@ -18,18 +18,18 @@ interface Watched {
   readonly sink: Sink<unknown>
 }
 
-/** What the test's store does with each message; a missing one is unknown to it. */
+/** The fake store's handlers, by message type. Other message types are unknown to it. */
 type Answers = Record<string, (body: any) => unknown>
 
 export class Scene {
   readonly host: TestHost
-  /** What the port was told: frames by call, and how calls ended. */
+  /** The stream frames that the gateway sent to the port, each with the id of its call. */
   readonly sent: { id: number; message: any; frame: Uint8Array }[] = []
   readonly ended = new Map<number, { code: number; text: string }>()
   readonly answers = new Map<number, any>()
   readonly watched: Watched[] = []
   readonly asked: [type: string, body: unknown][] = []
-  /** Large answers whose clients are still to have them, oldest first: calling one delivers it. */
+  /** The large responses that are still in flight, oldest first. Calling an entry completes its delivery. */
   readonly delivering: (() => void)[] = []
   readonly #methods = new Map<number, string>()
   #idLast = 0
@@ -116,7 +116,7 @@ export class Scene {
     return this.raw(method, request === null ? null : codec.encode(name, request), metadata, timeoutMs, client)
   }
 
-  /** With the bytes of its request. */
+  /** Starts a call with a request that is already encoded. */
   raw(
     method: string,
     message: Uint8Array | null,
@@ -150,7 +150,7 @@ export class Scene {
   }
 
   async ready(): Promise<this> {
-    await this.until('it listens', () => this.listened !== undefined)
+    await this.until('the gateway listens', () => this.listened !== undefined)
     const id = this.call('Maintenance/Status', {})
     await this.answer(id)
     return this

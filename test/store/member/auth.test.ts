@@ -1,4 +1,5 @@
-// Auth at a member of the store: who may do what is decided where it is applied, read or renewed; tokens; logins.
+// Tests authentication and authorization in a store member: logins, tokens, and the permission checks that run when a
+// command is applied, a key is read or a lease is renewed.
 
 import t from 'tap'
 import { store } from '../../../actors/store.js'
@@ -27,7 +28,7 @@ const txnOf = (...success: object[]) => ({ compares: [], success, failure: [] })
 const put = (bench: Bench, caller: StoreCaller | undefined, key: string, more: object = {}): any =>
   asked(bench, 'txn', { ...txnOf(putOf(key, more)), ...by(caller) })
 
-/** Root, a user that may read and write `/u/` and write `/w/`, and one without a role. */
+/** These changes create root, a user that may read and write `/u/` and write `/w/`, and a user without a role. */
 const users: readonly AuthChange[] = [
   { type: 'addUser', name: 'root', hash: 'h' },
   { type: 'grantRole', user: 'root', role: 'root' },
@@ -51,11 +52,11 @@ function guardedBench(disk?: BenchDisk): Bench {
 const denied = { code: 'permission denied', definite: true, detail: 'etcdserver: permission denied' }
 const empty = { code: 'user empty', definite: true, detail: 'etcdserver: user name is empty' }
 
-t.test('what is done by the time it is applied: a command proposed before a revocation is refused after it', async t => {
+t.test("a write is rejected if its user's role is revoked between its proposal and its application", async t => {
   const bench = guardedBench()
   const revision = (): number => asked(bench, 'revision').revision
   const before = revision()
-  // All of them in one entry, in this order.
+  // These requests all go into one log entry, in this order.
   const [granted, revoked, late, anonymousLate, own] = [
     bench.put('txn', { ...txnOf(putOf('/u/1')), caller: named('u') }),
     bench.put('changeAuth', { change: { type: 'revokeRole', user: 'u', role: 'r' } }),
@@ -68,17 +69,17 @@ t.test('what is done by the time it is applied: a command proposed before a revo
   t.hasStrict(bench.answer(revoked), { isEnabled: true })
   t.hasStrict(bench.failure(late), { code: 'auth revision old', definite: true, detail: 'etcdserver: revision of auth store is old' })
   t.hasStrict(bench.failure(anonymousLate), empty)
-  t.equal(bench.answer(own).revision, before + 2, 'a part of kabuki')
-  t.hasStrict(put(bench, named('u'), '/u/5'), denied, 'and now it has no role')
+  t.equal(bench.answer(own).revision, before + 2, 'a write from a kabuki component needs no credentials')
+  t.hasStrict(put(bench, named('u'), '/u/5'), denied, 'a new write is denied because the user has no role')
   t.equal(revision(), before + 2)
-  // As a follower that has not heard of the revocation passes it on.
+  // This imitates a write forwarded by a follower that has not applied the revocation yet.
   const proposal = (authRevision: number): any =>
     asked(bench, 'propose', { type: 'put', key: '/u/6', value: new Uint8Array(), by: { user: 'u', authRevision } })
   t.hasStrict(proposal(9), { code: 'auth revision old' })
   t.hasStrict(proposal(10), denied)
 })
 
-t.test('who is let in before auth is on is asked when it is applied', async t => {
+t.test('an anonymous write that was accepted before auth was enabled is rejected when it is applied', async t => {
   const bench = alone()
   for (const one of users) change(bench, one)
   const enabled = bench.put('changeAuth', { change: { type: 'enable' }, caller: nobody })
@@ -88,7 +89,7 @@ t.test('who is let in before auth is on is asked when it is applied', async t =>
   t.hasStrict(bench.failure(late), empty)
 })
 
-t.test('what each request needs', async t => {
+t.test('each type of request is allowed only for callers with the required permission', async t => {
   const bench = guardedBench()
   const root = named('root')
   const u = named('u')
@@ -98,7 +99,7 @@ t.test('what each request needs', async t => {
   const txn = (...success: object[]) => ['txn', txnOf(...success)] as const
   const compare = { key: '/secret', target: 'version', result: 'equal', operand: 0 }
   const nested = (inner: object) => txn({ type: 'txn', compares: [], success: [], failure: [inner] })
-  /** Who may: everybody that the request is tried with but nobody is a user. */
+  /** Each case names the callers that may send the request: all authenticated users, the user "u" and root, or only root. */
   const cases: readonly (readonly [request: readonly [type: string, body?: object], who: 'users' | 'u' | 'root'])[] = [
     [range('/u/seed'), 'u'],
     [range('/u/', '/u0'), 'u'],
@@ -132,7 +133,7 @@ t.test('what each request needs', async t => {
     [['alarms', { action: 'get' }], 'users'],
     [['alarms', { action: 'deactivate' }], 'root'],
     [['hash', { revision: 0 }], 'root'],
-    [['log', { index: 1 }], 'root'], // What nobody thought of.
+    [['log', { index: 1 }], 'root'], // A request without a rule of its own requires root.
     [['freshSnapshot', {}], 'root'],
     [['addMember', { address: '-', isLearner: true }], 'root'],
     [['removeMember', { address: 'control-9/store' }], 'root'],
@@ -156,8 +157,13 @@ t.test('what each request needs', async t => {
     const may = { users: [idle, u, root], u: [u, root], root: [root] }[who]
     for (const caller of [nobody, idle, u, root]) {
       const found = asked(bench, type, { ...body, caller })
-      if (caller === nobody) t.hasStrict(found, empty, `${about} by nobody`)
-      else t.equal(!isBarred(found), may.includes(caller), `${about} by ${caller.commonName}: ${JSON.stringify(found)}`)
+      if (caller === nobody) t.hasStrict(found, empty, `${about} is rejected for an anonymous caller`)
+      else
+        t.equal(
+          !isBarred(found),
+          may.includes(caller),
+          `${about} is allowed for ${caller.commonName} only with permission: ${JSON.stringify(found)}`
+        )
     }
   }
   const watch = (key: string, caller: StoreCaller): any => {
@@ -168,10 +174,14 @@ t.test('what each request needs', async t => {
   t.equal(watch('/u/a', u), undefined)
   t.hasStrict(watch('/secret', u), denied)
   t.hasStrict(watch('/u/a', nobody), empty)
-  t.hasStrict(asked(bench, 'auth', { type: 'status', caller: nobody }), { isEnabled: true, authRevision: 11 }, 'for everybody')
+  t.hasStrict(
+    asked(bench, 'auth', { type: 'status', caller: nobody }),
+    { isEnabled: true, authRevision: 11 },
+    'an anonymous caller may read the auth status'
+  )
 })
 
-t.test('a token is good until its user changes, is not used for long, or the member starts again', async t => {
+t.test('a token is valid until its user changes, it expires from disuse, or the member restarts', async t => {
   const disk = new BenchDisk()
   const bench = guardedBench(disk)
   const authRevision = (): number => asked(bench, 'auth', { type: 'status' }).authRevision
@@ -183,12 +193,12 @@ t.test('a token is good until its user changes, is not used for long, or the mem
   t.match(token, /^token-u\.\d+$/)
   t.hasStrict(read(token), { count: 1 })
   t.hasStrict(put(bench, { token }, '/u/token'), { succeeded: true })
-  t.hasStrict(read('token-u.1'), invalid, 'whatever the certificate says')
+  t.hasStrict(read('token-u.1'), invalid, 'an invalid token is rejected even with a valid client certificate')
   t.hasStrict(read('garbage'), invalid)
   bench.nowMs += 299_000
   t.hasStrict(read(token), { count: 1 })
   bench.nowMs += 299_000
-  t.hasStrict(read(token), { count: 1 }, 'since its last use')
+  t.hasStrict(read(token), { count: 1 }, "a token's lifetime counts from its last use")
   bench.nowMs += 300_001
   t.hasStrict(read(token), invalid)
   const second = logIn('u')
@@ -198,12 +208,12 @@ t.test('a token is good until its user changes, is not used for long, or the mem
   t.hasStrict(read(third), { count: 1 })
   t.hasStrict(change(bench, { type: 'authenticate', user: 'u', token: 'x', authRevision: 3 }), { code: 'auth revision old' })
   const next = alone(disk, undefined, 2)
-  t.hasStrict(read(third, next), invalid, 'its login is in the log, but not how long ago it was')
-  t.hasStrict(asked(next, 'range', { key: '/u/seed', caller: named('u') }), { count: 1 }, 'users are')
+  t.hasStrict(read(third, next), invalid, 'a restart invalidates the token, because the log does not record the time of the login')
+  t.hasStrict(asked(next, 'range', { key: '/u/seed', caller: named('u') }), { count: 1 }, 'users survive a restart')
   t.hasStrict(asked(next, 'range', { key: '/secret', caller: named('u') }), denied)
 })
 
-t.test('a member that is behind a login catches up before it says that it does not know the token', async t => {
+t.test('a member that has not applied a login yet catches up before it rejects the token', async t => {
   const bench = guardedBench()
   const { authRevision } = asked(bench, 'auth', { type: 'status' })
   const logIn = (token: string): string => change(bench, { type: 'authenticate', user: 'u', token, authRevision }).token
@@ -215,7 +225,7 @@ t.test('a member that is behind a login catches up before it says that it does n
   t.equal(bench.answer(early) ?? bench.failure(early), undefined)
   t.equal(logIn('second'), `second.${next}`)
   bench.reply(self, 'revision', { revision: 9 })
-  t.hasStrict(bench.failure(forged), { code: 'invalid auth token' }, 'the later of the two')
+  t.hasStrict(bench.failure(forged), { code: 'invalid auth token' }, 'a forged token is rejected once the member has caught up')
   bench.effects.splice(
     bench.effects.findLastIndex(effect => effect.kind === 'ask' && effect.type === 'revision'),
     1
@@ -226,13 +236,17 @@ t.test('a member that is behind a login catches up before it says that it does n
   t.hasStrict(bench.answer(early), { count: 1 })
   const watch = bench.put('watch', [256, { key: '/u/a', startRevision: 0, caller: { token: `third.${next + 1}` } }], 'root/client', 'open')
   bench.settle()
-  t.hasStrict(bench.failure(watch), { code: 'no leader', definite: true }, 'of a watch it is told, and it may be asked for again')
+  t.hasStrict(
+    bench.failure(watch),
+    { code: 'no leader', definite: true },
+    'a watch with a token that is not applied yet fails with a retriable error'
+  )
 })
 
-t.test('tokens: the one that was used longest ago makes room', async t => {
+t.test('a full token cache evicts the least recently used token', async t => {
   const tokens = new Tokens(10)
   tokens.add('old', 'a', 10, 0)
-  t.equal(tokens.size, 0, 'of an earlier life')
+  t.equal(tokens.size, 0, 'a token from an earlier incarnation is ignored')
   for (let at = 0; at < 100_000; at++) tokens.add(tokenOf('t', at), 'a', 11, at / 100)
   t.equal(tokens.userOf('t.0', 5_000), 'a')
   tokens.add('more', 'b', 12, 5_000)
@@ -242,7 +256,7 @@ t.test('tokens: the one that was used longest ago makes room', async t => {
     ['a', undefined, 'a', 'b']
   )
   tokens.add('later', 'b', 13, 302_000)
-  t.ok(tokens.size < 90_000, 'what is over goes with the next login')
+  t.ok(tokens.size < 90_000, 'the next login removes the expired tokens')
   tokens.dropUser('b')
   t.strictSame(
     ['later', 'more'].map(token => tokens.userOf(token, 302_001)),
@@ -250,7 +264,7 @@ t.test('tokens: the one that was used longest ago makes room', async t => {
   )
 })
 
-t.test('three members: a login at one is good at all, and what was acknowledged is seen by who asks next', async t => {
+t.test('logins and acknowledged auth changes at one member take effect at all three members', async t => {
   const world = new World({ seed: 7, ports: storePorts })
   const members = ['control-0/store', 'control-1/store', 'control-2/store'] as const
   for (const member of members) world.start(member, store, { clusterId: 'c', members })
@@ -279,25 +293,26 @@ t.test('three members: a login at one is good at all, and what was acknowledged 
   t.hasStrict(auth(0, { type: 'addUser', name: 'long', password: 'x'.repeat(1_025) }), { code: 'invalid' })
   for (let round = 0; round < 9; round++) {
     const root = { token: logIn(round, 'root', 'secret').token }
-    // Whoever does not lead has not applied the login yet.
-    for (const at of [0, 1, 2]) t.hasStrict(call(at, 'txn', { ...txnOf(putOf('root')), caller: root }), { succeeded: true }, `at ${at}`)
+    // The followers have not applied the login yet.
+    for (const at of [0, 1, 2])
+      t.hasStrict(call(at, 'txn', { ...txnOf(putOf('root')), caller: root }), { succeeded: true }, `member ${at} accepts the token`)
     const u = { token: logIn(round + 1, 'u', 'pw').token }
     const read = (): any => call(round + 2, 'range', { key: 'a', caller: u })
     t.hasStrict(read(), denied)
     t.hasStrict(auth(round, { type: 'grantRole', user: 'u', role: 'r', caller: root }), { isEnabled: true })
-    t.hasStrict(read(), { count: round === 0 ? 0 : 1 }, 'granted at one, seen at another')
+    t.hasStrict(read(), { count: round === 0 ? 0 : 1 }, 'a role granted at one member takes effect at another')
     const written = call(round + 1, 'txn', { ...txnOf(putOf('a')), caller: u })
     t.ok(written.succeeded === true || written.code === 'auth revision old', JSON.stringify(written))
     if (written.succeeded !== true) call(round, 'txn', txnOf(putOf('a')))
     t.hasStrict(auth(round + 1, { type: 'revokeRole', user: 'u', role: 'r', caller: root }), { isEnabled: true })
-    t.hasStrict(read(), denied, 'and so is what was taken')
+    t.hasStrict(read(), denied, 'a role revoked at one member is also revoked at another')
     t.hasStrict(auth(round + 2, { type: 'changePassword', name: 'u', password: 'pw', caller: root }), { isEnabled: true })
     t.hasStrict(read(), { code: 'invalid auth token' })
   }
   t.hasStrict(
     call(0, 'range', { key: 'a', caller: { token: `x.${2 ** 40}` } }),
     { code: 'invalid auth token' },
-    'of an entry that there is not'
+    'a token that refers to a nonexistent log entry is rejected'
   )
   t.hasStrict(auth(0, { type: 'users' }), { users: ['cn', 'root', 'u'] })
   t.hasStrict(auth(1, { type: 'roles' }), { roles: ['r'] })

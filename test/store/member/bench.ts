@@ -1,4 +1,5 @@
-// Bench: one member of a store by itself: messages in, effects out. Its disk answers at once.
+// A test harness that runs one store member in isolation. A test delivers messages to the member and inspects its
+// effects. By default, the fake disk replies immediately.
 
 import { type StoreArgs, store } from '../../../actors/store.js'
 import { Cell, type Effect, type Envelope } from '../../../lib/runtime/actor/index.js'
@@ -12,7 +13,7 @@ export const self = 'control-0/store'
 export const peers = ['control-1/store', 'control-2/store'] as const
 const tickMs = 25
 
-/** What is on the disk of a member; it outlives benches. */
+/** An in-memory disk. Pass it to a new harness to simulate a restart of the member. */
 export class BenchDisk {
   segments: { sequence: number; bytes: Uint8Array }[] = []
   files = new Map<string, Uint8Array>()
@@ -20,8 +21,8 @@ export class BenchDisk {
   readonly calls: string[] = []
   full = false
   reservedBytes = 0
-  slow = false // A part of a file is written with the next tick.
-  readonly #written = new WeakMap<ArrayBuffer, number>() // How much of what a segment is a part of.
+  slow = false // If true, an append to a file only completes on the next tick.
+  readonly #written = new WeakMap<ArrayBuffer, number>() // The number of bytes in use in each buffer that backs a segment.
 
   save(bytes: Uint8Array, segment: number): void {
     if (this.full && bytes.length > this.reservedBytes) throw new Error('no space left on device')
@@ -34,7 +35,10 @@ export class BenchDisk {
     last.bytes = this.#append(last.bytes, bytes)
   }
 
-  /** In place if nobody has written behind it: a test copies disks, and some segments get tens of thousands of saves. */
+  /**
+   * Appends in place if possible, because some segments get tens of thousands of saves. Copies of a disk share buffers,
+   * so the bytes are copied if another disk has already appended to the buffer.
+   */
   #append(before: Uint8Array, bytes: Uint8Array): Uint8Array {
     const length = before.length + bytes.length
     let buffer = before.buffer as ArrayBuffer
@@ -102,12 +106,12 @@ export class BenchDisk {
 export class Bench {
   readonly disk: BenchDisk
   readonly cell: Cell
-  /** All effects so far but those of the disk port, in their order. */
+  /** All effects so far, in order, except for requests to the disk port. */
   readonly effects: Effect[] = []
   nowMs = 0
   /** How far the cluster's clock is ahead of real time. */
   advancedMs = 0
-  #waiting: Envelope[] = [] // For a slow disk.
+  #waiting: Envelope[] = [] // The appends that a slow disk completes on the next tick.
   #idLast = 0
 
   constructor(members: readonly string[], disk = new BenchDisk(), args: Partial<StoreArgs> = {}, life = 1) {
@@ -117,7 +121,7 @@ export class Bench {
     this.#perform()
   }
 
-  /** One message; gives the id by which its answer is known. */
+  /** Delivers a message to the member, and returns the ID for looking up the response. */
   put(type: string, body: unknown, from = 'root/client', kind: 'ask' | 'tell' | 'open' = 'ask'): number {
     const id = kind === 'tell' ? 0 : ++this.#idLast
     this.cell.receive({ kind, from, to: self, life: 7, id, type, body, count: 0 })
@@ -134,7 +138,7 @@ export class Bench {
     this.put('raft', { messages }, messages[0]?.from, 'tell')
   }
 
-  /** It is told that a peer died. */
+  /** Notifies the member that a peer has died. */
   dies(peer: string): void {
     this.cell.receive({ kind: 'down', from: peer, to: self, life: 0, id: 0, type: '', body: 'killed', count: 0 })
     this.#perform()
@@ -154,7 +158,7 @@ export class Bench {
     }
   }
 
-  /** Answers an ask of the member to another. */
+  /** Replies to the member's latest request of this type to the actor `to`. Returns false if there is no such request. */
   reply(to: string, type: string, value: unknown): boolean {
     const ask = this.effects.findLast(effect => effect.kind === 'ask' && effect.to === to && effect.type === type) as Envelope | undefined
     if (ask === undefined) return false
@@ -163,7 +167,7 @@ export class Bench {
     return true
   }
 
-  /** Gives the snapshot of another disk, part by part, to who asks that peer for it. */
+  /** Acts as `peer`, and replies to the member's requests for snapshot chunks with the latest snapshot on the disk `from`. */
   send(peer: string, from: BenchDisk): void {
     const file = [...from.files].findLast(([name]) => name.startsWith('snapshot-'))
     if (file === undefined) throw new Error('there is no snapshot')
@@ -178,7 +182,10 @@ export class Bench {
     }
   }
 
-  /** Effects from that place on, in a word each: `save`, `append control-1/store`, `answer 3`, `failure 4 no leader`. */
+  /**
+   * Summarizes the effects from index `from` on as short strings, such as "save", "append control-1/store", "answer 3"
+   * or "failure 4 no leader".
+   */
   words(from = 0): string[] {
     return this.effects.slice(from).flatMap(effect => {
       if (effect.kind === 'save') return ['save']
@@ -230,7 +237,7 @@ export class Bench {
   }
 }
 
-/** A member alone, leading. */
+/** Starts a store with a single member, and waits until that member is the leader. */
 export function alone(disk?: BenchDisk, args?: Partial<StoreArgs>, life?: number): Bench {
   const bench = new Bench([self], disk, args, life)
   bench.settle()
@@ -238,7 +245,7 @@ export function alone(disk?: BenchDisk, args?: Partial<StoreArgs>, life?: number
   return bench
 }
 
-/** A member of three that the others elected. */
+/** Starts one member of a three-member store, and makes it the leader with the first peer's vote. */
 export function leading(args?: Partial<StoreArgs>): Bench {
   const bench = new Bench([self, ...peers], undefined, args)
   bench.tick(60)
@@ -253,7 +260,7 @@ export function leading(args?: Partial<StoreArgs>): Bench {
   return bench
 }
 
-/** The first peer has all that was sent to it. */
+/** Makes the first peer acknowledge all entries that were sent to it. */
 export function acknowledge(bench: Bench): void {
   const append = bench.messages().findLast(message => message.type === 'append' && message.to === peers[0])
   if (append?.type !== 'append') throw new Error('no append')
@@ -262,7 +269,7 @@ export function acknowledge(bench: Bench): void {
   bench.settle()
 }
 
-/** A disk with the snapshot of an empty state. */
+/** Creates a disk that holds a snapshot of an empty store. */
 export function snapshotOf(voters: readonly string[], index: number, term: number, more: Partial<Membership> = {}): BenchDisk {
   const pieces = [...encodeSnapshot({ clusterId: 'c', index, term, membership: { ...foundedBy(voters), ...more } }, new Mvcc())]
   const disk = new BenchDisk()
@@ -270,13 +277,13 @@ export function snapshotOf(voters: readonly string[], index: number, term: numbe
   return disk
 }
 
-/** The peer says what it has. */
+/** Makes the peer `from` acknowledge the log up to `index`. */
 export function heardFrom(bench: Bench, from: string, index: number): void {
   const { term } = bench.answer(bench.put('currentTerm', undefined))
   bench.raft({ type: 'appendResponse', from, to: self, term, index, rejected: false, hintIndex: 0, hintTerm: 0 })
   bench.settle()
 }
 
-/** To whom it sent messages of a type. */
+/** Returns the recipients of all one-way messages of this type that the member has sent. */
 export const told = (bench: Bench, type: string): unknown[] =>
   bench.effects.flatMap(effect => (effect.kind === 'tell' && effect.type === type ? [effect.to] : []))

@@ -1,4 +1,4 @@
-// News: what is held back, for how long, and what makes it needless.
+// Tests which commit notifications a leader delays, for how long, and which messages make them unnecessary.
 
 import t from 'tap'
 import {
@@ -12,7 +12,7 @@ const news = (to: string, commit: number): Message => ({ type: 'heartbeat', from
 const heartbeat = (to: string): Message => ({ ...news(to, 9), round: 7 }) as Message
 const append = (to: string): Message => ({ type: 'append', from: 'a', to, term: 1 }) as Message
 
-/** A leader's news, and the timer it set: when it fires, if it is set. */
+/** Creates a leader's `CommitNotifications`, and records the due time of each timer that it sets. */
 function leader() {
   const notifications = new CommitNotifications()
   const timers: number[] = []
@@ -24,7 +24,7 @@ function leader() {
       ctx.nowMs = atMs
       return notifications.hold(ctx, message)
     },
-    /** What leaves when the timer fires that was set last. */
+    /** Fires the latest timer, and returns the notifications that are sent. */
     fire: () => {
       ctx.nowMs = timers.at(-1) as number
       return notifications.takeDue(ctx).map(({ to, commit }: any) => `${to} ${commit}`)
@@ -32,7 +32,7 @@ function leader() {
   }
 }
 
-t.test('what nothing follows leaves when the timer fires, and the timer rests', async t => {
+t.test('held commit notifications are sent when the timer fires, and the timer then stops', async t => {
   const { timers, tell, fire } = leader()
   t.ok(tell(news('b', 1)))
   t.ok(tell(news('c', 1)))
@@ -40,10 +40,10 @@ t.test('what nothing follows leaves when the timer fires, and the timer rests', 
   t.strictSame(fire(), ['b 1', 'c 1'])
   t.equal(timers.length, 1)
   t.ok(tell(news('b', 2)))
-  t.strictSame(timers.slice(1), [100 + 2 * notificationDelayMs], 'it is set again')
+  t.strictSame(timers.slice(1), [100 + 2 * notificationDelayMs], 'a new notification sets the timer again')
 })
 
-t.test('each waits for its time', async t => {
+t.test("each follower's commit notification has its own deadline", async t => {
   const { timers, tell, fire } = leader()
   tell(news('b', 1), 100)
   tell(news('c', 1), 102)
@@ -52,29 +52,29 @@ t.test('each waits for its time', async t => {
   t.strictSame(fire(), ['c 1'])
 })
 
-t.test('a later one takes the place of the one before, and does not wait anew', async t => {
+t.test('a newer commit notification replaces the held one and keeps its deadline', async t => {
   const { tell, fire } = leader()
   tell(news('b', 1), 100)
   tell(news('b', 2), 102)
   t.strictSame(fire(), ['b 2'])
 })
 
-t.test('an append or a heartbeat says it, to whom it goes, and is not held', async t => {
+t.test('an append or a heartbeat is not held, and cancels the commit notification for its recipient', async t => {
   for (const said of [append('b'), heartbeat('b')]) {
     const { timers, tell, fire } = leader()
     tell(news('b', 1), 100)
     tell(news('c', 1), 100)
     t.notOk(tell(said, 101))
     tell(news('b', 2), 102)
-    t.equal(timers.length, 1, 'the timer goes on')
+    t.equal(timers.length, 1, 'the running timer is not reset')
     t.strictSame(fire(), ['c 1'])
     t.notOk(tell(said, 104))
-    t.strictSame(fire(), [], 'nor what waited')
-    t.equal(timers.length, 2, 'and then the timer rests')
+    t.strictSame(fire(), [], 'a cancelled notification is not sent')
+    t.equal(timers.length, 2, 'the timer stops when no notification is held')
   }
 })
 
-t.test('after an entry of several writes it waits longer, but not for a lone write that follows', async t => {
+t.test('a commit notification is held longer after a batch of writes, until a single write follows', async t => {
   const { notifications, timers, tell, fire } = leader()
   notifications.adaptDelay(2)
   tell(news('b', 1), 100)
@@ -84,7 +84,7 @@ t.test('after an entry of several writes it waits longer, but not for a lone wri
   t.strictSame(fire(), ['b 2'])
 })
 
-t.test('it goes along with the answer to a read, to who reads', async t => {
+t.test('a held commit notification is sent along with a read response to the same follower', async t => {
   const { notifications, tell, fire } = leader()
   tell(news('b', 1))
   tell(news('c', 1))

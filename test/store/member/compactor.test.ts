@@ -1,4 +1,4 @@
-// History does not pile up when the cluster's clock runs ahead of real time.
+// Tests that the store's history stays bounded when the cluster's clock runs ahead of real time.
 
 import t from 'tap'
 import type { StoreStatus } from '../../../lib/store/member/index.js'
@@ -9,10 +9,16 @@ const hourMs = 3_600_000
 const value = 'x'.repeat(500_000)
 
 const cases = [
-  { title: 'a large history keeps its newest 4 MiB', writes: 17, stepMs: hourMs, args: {}, kept: 8 },
-  { title: 'a small history stays', writes: 4, stepMs: hourMs, args: {}, kept: 4 },
-  { title: 'a recent history stays', writes: 17, stepMs: 18_000, args: {}, kept: 17 },
-  { title: 'an interval that was asked for counts real time', writes: 17, stepMs: hourMs, args: { compactEveryMs: hourMs }, kept: 17 }
+  { title: 'a large, old history is compacted to its newest 4 MiB', writes: 17, stepMs: hourMs, args: {}, kept: 8 },
+  { title: 'a small history is not compacted when the clock is advanced', writes: 4, stepMs: hourMs, args: {}, kept: 4 },
+  { title: 'a recent history is not compacted when the clock is advanced', writes: 17, stepMs: 18_000, args: {}, kept: 17 },
+  {
+    title: 'a configured compaction interval only counts real time',
+    writes: 17,
+    stepMs: hourMs,
+    args: { compactEveryMs: hourMs },
+    kept: 17
+  }
 ]
 
 for (const { title, writes, stepMs, args, kept } of cases)
@@ -25,14 +31,14 @@ for (const { title, writes, stepMs, args, kept } of cases)
       bench.settle()
       bench.advancedMs += stepMs
       bench.tick(20)
-      bench.put('status', undefined) // An idle member sleeps.
+      bench.put('status', undefined) // This request wakes the member, which stops ticking while it is idle.
       bench.settle()
     }
     const { revision, compactRevision } = bench.answer(bench.put('status', undefined)) as StoreStatus
     t.equal(Math.min(writes, revision - compactRevision + 1), kept)
   })
 
-t.test('a compaction that falls into an election is made by the next leader, once', async t => {
+t.test('the next leader proposes a compaction that became due during an election, exactly once', async t => {
   const proposed: object[] = []
   const mvcc = { revision: 7, compactRevision: 0, keyspace: { logBytes: 0 } }
   const raft = { isLeader: false, term: 1 }

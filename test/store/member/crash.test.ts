@@ -1,7 +1,7 @@
 import t from 'tap'
 import { alone, Bench, BenchDisk, peers, self } from './bench.js'
 
-/** A disk that keeps what was done to it, so that a crash can be had at any point. */
+/** A disk that records its write operations, so that a test can simulate a crash at any point. */
 class RecordingDisk extends BenchDisk {
   readonly record: ({ readonly save: Uint8Array; readonly segment: number } | { readonly type: string; readonly body: any })[] = []
 
@@ -19,7 +19,7 @@ class RecordingDisk extends BenchDisk {
 const sectorBytes = 512
 const leads = (bench: Bench): boolean => bench.effects.some(effect => effect.kind === 'show' && effect.facts.role === 'leader')
 
-/** What is left if the machine stops during the step `at`, of which `cut` was done. */
+/** Returns the disk as it would be after a crash during operation `at`. `cut` returns the bytes of that write that reached the disk. */
 function crashed(record: RecordingDisk['record'], at: number, cut: (bytes: Uint8Array) => Uint8Array): BenchDisk {
   const disk = new BenchDisk()
   for (const step of record.slice(0, at)) 'save' in step ? disk.save(step.save, step.segment) : disk.answer(step.type, step.body)
@@ -29,7 +29,7 @@ function crashed(record: RecordingDisk['record'], at: number, cut: (bytes: Uint8
   return disk
 }
 
-t.test('a crash at any byte of any write to the disk, of log or snapshot, loses nothing that was answered', async t => {
+t.test('a crash at any byte of a log or snapshot write loses no acknowledged write', async t => {
   const disk = new RecordingDisk()
   const args = { snapshots: { entriesMax: 4, bytesMax: 1 << 20 }, segmentBytesMax: 700 }
   const bench = alone(disk, args)
@@ -48,14 +48,17 @@ t.test('a crash at any byte of any write to the disk, of log or snapshot, loses 
     const [recovered] = next.logs('recovered')
     const whole = answered.filter(({ steps }) => steps <= at).at(-1)?.revision ?? 1
     if (recovered === undefined || next.logs('log damaged').length > 0) {
-      t.fail(`step ${at}, ${what}: ${JSON.stringify([next.logs('cannot begin'), next.logs('log damaged'), next.logs('snapshot damaged')])}`)
+      t.fail(
+        `the member did not recover from a crash at step ${at}, ${what}: ${JSON.stringify([next.logs('cannot begin'), next.logs('log damaged'), next.logs('snapshot damaged')])}`
+      )
       return false
     }
     for (let i = 0; i < 12 && !leads(next); i++) next.tick(5)
     const read = next.put('revision', undefined)
     next.settle()
     const { revision } = next.answer(read)
-    if (revision < whole || revision > whole + 1) t.fail(`step ${at}, ${what}: revision ${revision}, answered ${whole}`)
+    if (revision < whole || revision > whole + 1)
+      t.fail(`step ${at}, ${what}: the member recovered revision ${revision}, but had acknowledged ${whole}`)
     return revision >= whole && revision <= whole + 1
   }
   for (const [at, step] of disk.record.entries()) {
@@ -72,10 +75,10 @@ t.test('a crash at any byte of any write to the disk, of log or snapshot, loses 
       if (!check(at, `sectors ${lost.toString(2)} lost of ${sectors}`, cut)) return
     }
   }
-  t.pass(`${crashes} crashes`)
+  t.pass(`the member recovered from all ${crashes} crashes`)
 })
 
-t.test('a flipped bit of log or snapshot is never taken for a torn save: the member says so and begins nothing', async t => {
+t.test('a member reports a flipped bit in its log or snapshot as damage, and never recovers from it as from a torn write', async t => {
   const disk = new BenchDisk()
   const args = { snapshots: { entriesMax: 4, bytesMax: 1 << 20 }, segmentBytesMax: 700 }
   const bench = alone(disk, args)
@@ -95,9 +98,10 @@ t.test('a flipped bit of log or snapshot is never taken for a torn save: the mem
       const next = new Bench([self, ...peers], copy, args, 2)
       flips++
       const said = next.logs('log damaged').length + next.logs('snapshot damaged').length
-      if (said !== 1 || next.logs('recovered').length > 0) return t.fail(`byte ${at} of ${bytes.length}`)
+      if (said !== 1 || next.logs('recovered').length > 0)
+        return t.fail(`a flipped bit in byte ${at} of ${bytes.length} was not reported as damage`)
       bytes[at] = before
     }
   }
-  t.pass(`${flips} flips`)
+  t.pass(`all ${flips} bit flips were detected`)
 })

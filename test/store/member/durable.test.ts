@@ -1,4 +1,4 @@
-// Snapshots: their files, and how a follower gets one.
+// Tests the snapshot file format and the transfer of a snapshot to a follower.
 
 import t from 'tap'
 import { crc32c } from '../../../lib/runtime/std/index.js'
@@ -42,51 +42,52 @@ function readInParts(bytes: Uint8Array, partBytes: number): SnapshotContent | Sn
   return reader.finish()
 }
 
-t.test('a snapshot file is read in parts of any size, and says what it is of', async t => {
+t.test('a snapshot file yields its header and state when it is read in chunks of any size', async t => {
   const mvcc = filled(300, 10_000)
   const bytes = fileOf(mvcc)
-  t.equal(bytes.length % 512, 0, 'what etcdctl takes for a file with its checksum behind it')
+  t.equal(bytes.length % 512, 0, 'the size is a multiple of 512 bytes, so that etcdctl recognizes an appended checksum')
   for (const partBytes of [1 << 30, 1 << 20, 65_536, 1000]) {
     const content = readInParts(bytes, partBytes)
     if (isSnapshotError(content)) return t.fail(content.reason)
     t.strictSame(content.header, header)
     t.strictSame(hashOf(content.mvcc), hashOf(mvcc))
-    t.ok(Buffer.from(fileOf(content.mvcc)).equals(Buffer.from(bytes)), 'byte for byte')
+    t.ok(Buffer.from(fileOf(content.mvcc)).equals(Buffer.from(bytes)), 'encoding the decoded state gives identical bytes')
   }
 })
 
-t.test('a snapshot file that was changed, cut short, lengthened or mixed with another is refused', async t => {
+t.test('a snapshot file that was changed, truncated, extended or mixed with another is rejected', async t => {
   const bytes = fileOf(filled(3, 20))
   for (let at = 0; at < bytes.length; at++) {
     const changed = Uint8Array.from(bytes, (byte, i) => (i === at ? byte ^ (1 << (at % 8)) : byte))
     const outcome = readSnapshot(changed)
-    if (!isSnapshotError(outcome) || outcome.problem !== 'damaged') return t.fail(`byte ${at} changed`, { outcome })
-    if (!isSnapshotError(readSnapshot(bytes.subarray(0, at)))) return t.fail(`cut at ${at}`)
+    if (!isSnapshotError(outcome) || outcome.problem !== 'damaged') return t.fail(`a change of byte ${at} was not detected`, { outcome })
+    if (!isSnapshotError(readSnapshot(bytes.subarray(0, at)))) return t.fail(`a truncation at byte ${at} was not detected`)
   }
-  t.hasStrict(readSnapshot(Buffer.concat([bytes, bytes])), { problem: 'damaged' }, 'twice')
+  t.hasStrict(readSnapshot(Buffer.concat([bytes, bytes])), { problem: 'damaged' }, 'two concatenated copies of a file are rejected')
   const old = [...encodeSnapshot(header, filled(300, 10_000))]
   const later = [...encodeSnapshot(header, filled(300, 10_000, 1))]
   t.ok(old.length > 6 && old.length === later.length)
   for (let at = 1; at < old.length - 1; at++) {
     const mixed = old.with(at, later[at] as Uint8Array)
     const differs = !Buffer.from(old[at] as Uint8Array).equals(Buffer.from(later[at] as Uint8Array))
-    if (isSnapshotError(readSnapshot(Buffer.concat(mixed))) !== differs) return t.fail(`chunk ${at} of a later state`)
+    if (isSnapshotError(readSnapshot(Buffer.concat(mixed))) !== differs)
+      return t.fail(`a file with chunk ${at} from another snapshot must be rejected exactly if that chunk differs`)
   }
   const swapped = old.with(4, old[5] as Uint8Array).with(5, old[4] as Uint8Array)
   t.match(readSnapshot(Buffer.concat(swapped)), { problem: 'damaged', reason: /in their order/ })
   t.hasStrict(readSnapshot(Buffer.concat(old.toSpliced(4, 1))), { problem: 'damaged' })
 })
 
-t.test('a snapshot file of a later program is told from a damaged one', async t => {
+t.test('a snapshot file from a newer release is distinguished from a damaged one', async t => {
   const bytes = Uint8Array.from(fileOf(filled(3, 20)))
   const view = new DataView(bytes.buffer)
   view.setUint32(8, 4, true)
-  t.hasStrict(readSnapshot(bytes), { problem: 'damaged' }, 'a version nobody wrote')
+  t.hasStrict(readSnapshot(bytes), { problem: 'damaged' }, 'a newer version number with a bad checksum counts as damage')
   view.setUint32(12, crc32c(bytes, 0, 12), true)
   t.match(readSnapshot(bytes), { problem: 'newer', reason: /format version 4.*use the kabuki that wrote it, or a later one/ })
 })
 
-t.test('files of each version before are read', async t => {
+t.test('snapshot headers in old and current format versions can be read', async t => {
   const membership = { voters: ['m/a', 'm/d'], learners: ['m/e'], removed: ['m/z'] }
   const headerOf = (of: Partial<Membership>) => ({ ...header, clusterId: 'c', index: 7, term: 2, membership: { ...membership, ...of } })
   const beginnings = {
@@ -105,7 +106,7 @@ t.test('files of each version before are read', async t => {
   }
 })
 
-/** A member alone with so many values of a MiB, which has written a snapshot of them. */
+/** Starts a single member, writes `megabytes` values of 1 MiB each, and takes a snapshot. */
 function withSnapshot(megabytes: number, digit = 0): { index: number; disk: BenchDisk; member: Bench } {
   const member = alone()
   for (let i = 0; i < megabytes; i++) {
@@ -134,7 +135,7 @@ const named = (index: number, term = 5, from: string = peers[0]): Message => ({
   snapshot: { meta: { index, term: 1, membership: { voters: [self, ...peers], learners: [], removed: [] } } }
 })
 
-t.test('a snapshot is given in parts, of one file, whatever is written meanwhile', async t => {
+t.test('a member serves all chunks of a download from the same snapshot, even if it takes a newer one meanwhile', async t => {
   const { index, disk, member } = withSnapshot(4)
   const file = disk.files.get(`snapshot-${String(index).padStart(16, '0')}`) as Uint8Array
   const part = (from: number, offset: number): any => {
@@ -142,45 +143,52 @@ t.test('a snapshot is given in parts, of one file, whatever is written meanwhile
     return member.answer(id) ?? member.failure(id)
   }
   const parts = [part(1, 0)]
-  t.hasStrict(parts[0], { index, fileBytes: file.length }, 'at the beginning the newest')
+  t.hasStrict(parts[0], { index, fileBytes: file.length }, 'a download starts with the newest snapshot')
   member.write('later')
   t.ok(snapshotTaken(member) > index)
   for (let offset = parts[0].bytes.length; offset < file.length; offset += parts.at(-1).bytes.length) parts.push(part(index, offset))
-  t.ok(parts.length > 4 && parts.every(({ bytes }) => bytes.length <= 1 << 20), `${parts.length} parts`)
+  t.ok(
+    parts.length > 4 && parts.every(({ bytes }) => bytes.length <= 1 << 20),
+    `the file is split into chunks of at most 1 MiB (${parts.length} chunks)`
+  )
   t.ok(Buffer.concat(parts.map(({ bytes }) => bytes)).equals(Buffer.from(file)))
   t.hasStrict(part(index - 1, 10), { code: 'no snapshot', definite: true })
   member.tick(700)
   member.write('later still')
   t.ok(snapshotTaken(member))
-  t.hasStrict(part(index, 10), { code: 'no snapshot' }, 'it goes once nobody asks any more')
+  t.hasStrict(part(index, 10), { code: 'no snapshot' }, 'the old snapshot is deleted once it is no longer requested')
   t.equal(disk.files.size, 1)
 })
 
-t.test('a follower takes a snapshot part by part, one at a time, and asks again for one that was lost', async t => {
+t.test('a follower downloads a snapshot one chunk at a time, and requests a lost chunk again', async t => {
   const { index, disk } = withSnapshot(3)
   const bench = new Bench([self, ...peers])
   bench.raft(named(index))
   bench.settle()
-  t.strictSame(partsAsked(bench), [{ index, offset: 0 }], 'one part at a time')
+  t.strictSame(partsAsked(bench), [{ index, offset: 0 }], 'only one chunk is requested at a time')
   bench.raft(named(index))
   bench.settle()
-  t.equal(partsAsked(bench).length, 1, 'a leader that names it again is not a reason to begin again')
+  t.equal(partsAsked(bench).length, 1, 'a repeated offer does not restart the download')
   bench.tick(100)
-  t.equal(partsAsked(bench).length, 2, 'the part is lost: it is asked for again')
+  t.equal(partsAsked(bench).length, 2, 'a lost chunk is requested again')
   bench.raft(named(index, 6, peers[1]))
   bench.settle()
   bench.send(peers[0], disk)
   bench.settle()
   t.hasStrict(bench.logs('snapshot installed'), [{ index }])
-  t.hasStrict(bench.messages().at(-1), { type: 'appendResponse', to: peers[1], term: 6, index }, 'who leads by then hears of it')
+  t.hasStrict(
+    bench.messages().at(-1),
+    { type: 'appendResponse', to: peers[1], term: 6, index },
+    'the follower acknowledges the snapshot to the new leader'
+  )
   t.strictSame([...bench.disk.files.keys()], [...disk.files.keys()])
   t.equal(bench.disk.begun.size, 0)
   const next = new Bench([self, ...peers], bench.disk, {}, 2)
-  t.hasStrict(next.logs('recovered'), [{ index, term: 6 }], 'and its next life begins with it')
+  t.hasStrict(next.logs('recovered'), [{ index, term: 6 }], 'the follower recovers from the snapshot after a restart')
 })
 
-// The leader has to name it again: Raft must not be told of a snapshot that was not received.
-t.test('a snapshot that the log has overtaken is not taken for the one that was named since', async t => {
+// The leader has to repeat the newer offer, because Raft must never see a snapshot that was not downloaded.
+t.test('a downloaded snapshot that is already behind the log is not installed in place of a newer offer', async t => {
   const { index, disk } = withSnapshot(3)
   const bench = new Bench([self, ...peers])
   bench.raft(named(index))
@@ -192,10 +200,10 @@ t.test('a snapshot that the log has overtaken is not taken for the one that was 
   bench.send(peers[0], disk)
   bench.settle()
   t.strictSame(bench.logs('snapshot installed'), [])
-  t.strictSame(told(bench, 'snapshotFailed'), [peers[0]], 'its leader names it again')
+  t.strictSame(told(bench, 'snapshotFailed'), [peers[0]], 'the follower reports the failure, so that the leader repeats its offer')
 })
 
-t.test('a snapshot that is gone, damaged, mixed or of another cluster is not installed, and its sender hears of it', async t => {
+t.test('a follower rejects a snapshot that is damaged, truncated, mixed or from another cluster, and notifies the sender', async t => {
   const { index, disk } = withSnapshot(3)
   const [[name, file]] = [...disk.files] as [[string, Uint8Array]]
   const later = withSnapshot(3, 4)
@@ -206,10 +214,10 @@ t.test('a snapshot that is gone, damaged, mixed or of another cluster is not ins
   const mixed = Uint8Array.from(file)
   mixed.set(newer.subarray(2 << 20, 3 << 20), 2 << 20)
   const cases: [string, Uint8Array, RegExp][] = [
-    ['damaged', Uint8Array.from(file, (byte, at) => (at === 1_500_000 ? byte ^ 1 : byte)), /whole/],
-    ['cut short', file.subarray(0, file.length - 512), /ends too early/],
-    ['a part of a later state', mixed, /whole|order/],
-    ['of another entry', newer, /of entry/]
+    ['a file with a flipped bit is rejected', Uint8Array.from(file, (byte, at) => (at === 1_500_000 ? byte ^ 1 : byte)), /whole/],
+    ['a truncated file is rejected', file.subarray(0, file.length - 512), /ends too early/],
+    ['a file with a chunk from another snapshot is rejected', mixed, /whole|order/],
+    ['a snapshot of another log index is rejected', newer, /of entry/]
   ]
   for (const [what, bytes, reason] of cases) {
     const bench = new Bench([self, ...peers])
@@ -238,12 +246,12 @@ t.test('a snapshot that is gone, damaged, mixed or of another cluster is not ins
   member.tick(10)
   t.ok(
     [...member.disk.files.values()].some(bytes => !isSnapshotError(readSnapshot(bytes))),
-    'whose file was damaged writes another'
+    'a member whose snapshot is reported as damaged writes a new one'
   )
   t.ok(before > 0)
 })
 
-t.test('a member with a log of another cluster, of another member or of a later program stops, says why, and changes nothing', async t => {
+t.test('a member with files from another cluster or a newer release stops, logs the reason, and changes nothing', async t => {
   const { disk } = withSnapshot(1)
   const before = JSON.stringify([disk.segments, [...disk.files]])
   const misplaced = new Bench([self, ...peers], disk, { clusterId: 'd' }, 2)

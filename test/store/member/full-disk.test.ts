@@ -1,4 +1,4 @@
-// Members over full disks: what they refuse, who leads, and when they take writes again.
+// Tests store members with full disks: which requests they reject, which member leads, and when they accept writes again.
 
 import t from 'tap'
 import { store } from '../../../actors/store.js'
@@ -9,12 +9,12 @@ import type { StoreMemberProtocol } from '../../../lib/store/member/index.js'
 import type { Message } from '../../../lib/store/raft/index.js'
 import { acknowledge, alone, Bench, BenchDisk, leading, peers, self } from './bench.js'
 
-/** Room small enough that a test uses it up. */
+/** A disk reserve that is small enough for a test to use up. */
 const small = { roomBytes: 16 << 10 }
 const facts = (bench: Bench): unknown => bench.effects.findLast(effect => effect.kind === 'show')?.facts
 
-// Room is asked for again as long as the disk is full, however much is left.
-t.test('over a full disk a member refuses writes, definitely, serves reads, and takes writes again once there is space', async t => {
+// While the disk is full, the member keeps trying to refill its reserve, no matter how much of the reserve remains.
+t.test('a member with a full disk rejects writes definitely, serves reads, and accepts writes again once there is space', async t => {
   const disk = new BenchDisk()
   const bench = alone(disk, small)
   disk.full = true
@@ -25,7 +25,7 @@ t.test('over a full disk a member refuses writes, definitely, serves reads, and 
   }
   bench.settle()
   const taken = ids.filter(id => bench.answer(id) !== undefined)
-  t.ok(taken.length > 2 && taken.length < 20, `${taken.length} were taken`)
+  t.ok(taken.length > 2 && taken.length < 20, `only the writes that fit the reserve are accepted (${taken.length})`)
   for (const id of ids.slice(taken.length))
     t.hasStrict(bench.failure(id), { code: 'no space', definite: true, detail: 'etcdserver: mvcc: database space exceeded' })
   t.hasStrict(facts(bench), { role: 'leader', alarms: 'NOSPACE' })
@@ -38,33 +38,33 @@ t.test('over a full disk a member refuses writes, definitely, serves reads, and 
   const lowered = bench.put('alarms', { action: 'deactivate' })
   bench.settle()
   t.strictSame(bench.answer(lowered).alarms, [])
-  t.strictSame(listed(bench), [{ member: self, alarm: 'noSpace' }], 'nobody can lower it while the disk is full')
+  t.strictSame(listed(bench), [{ member: self, alarm: 'noSpace' }], 'the alarm cannot be cleared while the disk is full')
   t.equal(bench.logs('disk full').length, 1)
   const read = bench.put('range', { key: 'k', end: 'l' })
   bench.settle()
   t.equal(bench.answer(read).kvs.length, taken.length)
   const compaction = bench.put('compact', { revision: 3 })
   bench.settle()
-  t.strictSame(bench.answer(compaction), { revision: 8 }, 'what makes space again finds room')
+  t.strictSame(bench.answer(compaction), { revision: 8 }, 'a compaction succeeds on a full disk')
   bench.tick(200)
-  t.equal(bench.logs('disk full').length, 1, 'said once')
+  t.equal(bench.logs('disk full').length, 1, 'the full disk is only logged once')
 
   const second = alone(disk, small, 2)
   const again = second.put('range', { key: 'k', end: 'l' })
   second.settle()
-  t.equal(second.answer(again)?.kvs.length, taken.length, 'its next life begins over a full disk, with all that was answered')
+  t.equal(second.answer(again)?.kvs.length, taken.length, 'the member restarts on a full disk with all acknowledged writes')
   t.hasStrict(second.failure(second.write('a')), { code: 'no space' })
   disk.full = false
   second.tick(60)
   const after = second.write('a')
   second.settle()
-  t.ok(second.answer(after), 'and takes writes once there is space')
+  t.ok(second.answer(after), 'the member accepts writes once there is space')
   t.notMatch(facts(second), { alarms: 'NOSPACE' })
-  t.strictSame(listed(second), [], 'the alarm has ended with its cause')
+  t.strictSame(listed(second), [], 'the alarm ends when the disk has space again')
   t.equal(second.logs('disk has space again').length, 1)
 })
 
-t.test('a follower over a full disk takes no entries, acknowledges none, and still votes', async t => {
+t.test('a follower with a full disk neither accepts nor acknowledges entries, but still votes', async t => {
   const disk = new BenchDisk()
   const bench = new Bench([self, ...peers], disk, small)
   bench.settle()
@@ -86,10 +86,10 @@ t.test('a follower over a full disk takes no entries, acknowledges none, and sti
   }
   const acknowledged = bench.messages().flatMap(message => (message.type === 'appendResponse' && !message.rejected ? [message.index] : []))
   const last = Math.max(...acknowledged)
-  t.ok(last >= 1 && last < 8, `acknowledged ${acknowledged}`)
+  t.ok(last >= 1 && last < 8, `only the entries that fit the reserve are acknowledged: ${acknowledged}`)
   const range = bench.put('range', { key: 'a' })
   bench.settle()
-  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: peers[0], type: 'range' }, 'a linearizable read is passed on to who has the entries')
+  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: peers[0], type: 'range' }, 'a linearizable read is forwarded to the leader')
   t.ok(bench.reply(peers[0], 'range', { kvs: [], count: 0, more: false, revision: 1 }))
   t.ok(bench.answer(range))
   bench.tick(60)
@@ -103,7 +103,7 @@ t.test('a follower over a full disk takes no entries, acknowledges none, and sti
   t.hasStrict(bench.messages().at(-1), { type: 'appendResponse', index: last + 1, rejected: false })
 })
 
-t.test('what comes before there is room waits for it, in its order, and is not lost', async t => {
+t.test('entries that do not fit the disk reserve wait in order until it is refilled', async t => {
   const disk = new BenchDisk()
   const bench = new Bench([self, ...peers], disk, small)
   bench.settle()
@@ -128,10 +128,10 @@ t.test('what comes before there is room waits for it, in its order, and is not l
   const id = lone.write('large', 'x'.repeat(1 << 20))
   lone.settle()
   lone.settle()
-  t.ok(lone.answer(id), 'a write larger than what is set aside')
+  t.ok(lone.answer(id), 'a write that is larger than the disk reserve succeeds')
 })
 
-t.test('a leader whose disk is full hands over to a member whose disk is not', async t => {
+t.test('a leader with a full disk transfers its leadership to a member that has space', async t => {
   const bench = leading(small)
   bench.disk.full = true
   for (let i = 0; i < 20; i++) bench.write(`k${i}`, 'x'.repeat(2000))
@@ -146,23 +146,23 @@ t.test('a leader whose disk is full hands over to a member whose disk is not', a
   other.settle()
   for (const peer of peers) other.reply(peer, 'hasRoom', false)
   other.settle()
-  t.strictSame(other.logs('hands over'), [], 'if none has space it goes on to serve reads')
+  t.strictSame(other.logs('hands over'), [], 'the leader keeps its role if no member has space')
   t.hasStrict(facts(other), { role: 'leader', alarms: 'NOSPACE' })
 })
 
-/** That member says how its disk is. */
+/** Delivers a peer's report of whether its disk is full. */
 const tellRoom = (bench: Bench, from: string, isFull: boolean): void => {
   bench.put('roomFound', { isFull }, from, 'tell')
 }
 
-t.test('a leader knows whose disk is full, lists it as an alarm, and refuses writes once a majority has no room', async t => {
+t.test('a leader lists full disks as alarms, and rejects writes once a majority has no space', async t => {
   const bench = leading()
-  /** Both peers say what they have: a majority reads with the leader. */
+  /** Lists the alarms. This is a linearizable read, so a peer has to acknowledge the leader's heartbeat. */
   const alarms = (filter: object = {}): any => {
     const id = bench.put('alarms', { action: 'get', ...filter })
     bench.settle()
     const beat = bench.messages().findLast(({ type }) => type === 'heartbeat')
-    if (beat?.type !== 'heartbeat') return t.fail('no heartbeat')
+    if (beat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat')
     bench.raft({ type: 'heartbeatResponse', from: peers[0], to: self, term: beat.term, round: beat.round })
     bench.settle()
     return bench.answer(id).alarms
@@ -179,19 +179,19 @@ t.test('a leader knows whose disk is full, lists it as an alarm, and refuses wri
   t.strictSame(alarms(), [])
   tellRoom(bench, peers[1], true)
   t.strictSame(alarms(), [{ member: peers[1], alarm: 'noSpace' }])
-  t.strictSame([alarms({ alarm: 'corrupt' }), alarms({ member: peers[0] })], [[], []], 'as a filter says')
+  t.strictSame([alarms({ alarm: 'corrupt' }), alarms({ member: peers[0] })], [[], []], 'the alarms can be filtered by type and by member')
   t.hasStrict(bench.answer(bench.put('status', undefined)).alarms, [{ member: peers[1], alarm: 'noSpace' }])
-  t.ok(accepted(), 'the others go on')
+  t.ok(accepted(), 'writes succeed while only one of three disks is full')
   tellRoom(bench, 'control-9/store', true)
-  t.ok(accepted(), 'a stranger is not counted')
+  t.ok(accepted(), 'a report from a non-member is ignored')
   tellRoom(bench, peers[0], true)
   t.equal(alarms().length, 2)
   t.notOk(accepted())
   const compaction = bench.put('compact', { revision: 2 })
   bench.settle()
-  t.equal(bench.failure(compaction), undefined, 'what makes space is taken: followers keep room for it')
+  t.equal(bench.failure(compaction), undefined, 'a compaction is accepted, because followers reserve space for it')
   tellRoom(bench, peers[0], false)
-  t.ok(accepted(), 'at once, when there is space')
+  t.ok(accepted(), 'writes succeed as soon as a majority has space')
   tellRoom(bench, peers[0], true)
   t.notOk(accepted())
   const round = (): void => {
@@ -202,11 +202,11 @@ t.test('a leader knows whose disk is full, lists it as an alarm, and refuses wri
     bench.tick()
     round()
   }
-  t.strictSame(alarms(), [], 'what is not repeated is forgotten')
+  t.strictSame(alarms(), [], 'a report of a full disk expires unless it is repeated')
   t.ok(accepted())
 })
 
-t.test('who is over a full disk tells its leader again and again, and says when it has space', async t => {
+t.test('a follower repeatedly reports a full disk to its leader, and reports when it has space again', async t => {
   const bench = new Bench([self, ...peers], new BenchDisk(), small)
   const told = (): unknown[] =>
     bench.effects.flatMap(effect => (effect.kind === 'tell' && effect.type === 'roomFound' ? [[effect.to, effect.body]] : []))
@@ -217,30 +217,38 @@ t.test('who is over a full disk tells its leader again and again, and says when 
     }
   }
   alive(50)
-  t.strictSame(told(), [], 'who has room says nothing')
+  t.strictSame(told(), [], 'a follower with free space sends no report')
   bench.disk.full = true
   const entry = { index: 1, term: 1, kind: 'normal', data: new Uint8Array(9_000) } as const
   bench.raft({ type: 'append', from: peers[0], to: self, term: 1, prevIndex: 0, prevTerm: 0, entries: [entry], commit: 0 })
   alive(1)
-  t.strictSame(told(), [[peers[0], { isFull: true }]], 'at once')
+  t.strictSame(told(), [[peers[0], { isFull: true }]], 'a full disk is reported immediately')
   alive(130)
   const times = told().length
-  t.ok(times >= 3 && times <= 5, `${times} times in 3.3 s`)
+  t.ok(times >= 3 && times <= 5, `the report is repeated about once a second (${times} times in 3.3 s)`)
   const asked = bench.put('alarms', { action: 'get' })
-  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: peers[0], type: 'listAlarms' }, 'the leader knows of all')
+  t.hasStrict(
+    bench.effects.at(-1),
+    { kind: 'ask', to: peers[0], type: 'listAlarms' },
+    'a request to list the alarms is forwarded to the leader'
+  )
   t.ok(bench.reply(peers[0], 'listAlarms', { alarms: [], revision: 1 }))
   t.strictSame(bench.answer(asked), { alarms: [], revision: 1 })
-  t.hasStrict(bench.failure(bench.put('listAlarms', {}, peers[1])), { code: 'no leader' }, 'which is passed on once')
-  t.hasStrict(bench.answer(bench.put('status', undefined)).alarms, [{ member: self, alarm: 'noSpace' }], 'of itself it knows')
+  t.hasStrict(bench.failure(bench.put('listAlarms', {}, peers[1])), { code: 'no leader' }, 'a forwarded request is not forwarded again')
+  t.hasStrict(
+    bench.answer(bench.put('status', undefined)).alarms,
+    [{ member: self, alarm: 'noSpace' }],
+    "the follower's status includes its own alarm"
+  )
   bench.disk.full = false
   alive(60)
   t.strictSame(told().at(-1), [peers[0], { isFull: false }])
   const after = told().length
   alive(100)
-  t.equal(told().length, after, 'once')
+  t.equal(told().length, after, 'free space is only reported once')
 })
 
-t.test('where the disks of all but the leader are full, writes are refused for it, and taken when one has space', async t => {
+t.test('writes are rejected while the disks of all followers are full, and accepted once one has space', async t => {
   for (let seed = 1; seed <= 10; seed++) {
     const world = new World({ seed, ports: storePorts })
     const members = ['control-0/store', 'control-1/store', 'control-2/store'] as string[] as Ref<StoreMemberProtocol>[]
@@ -265,17 +273,17 @@ t.test('where the disks of all but the leader are full, writes are refused for i
     const fill = (member: string, full: boolean): void => inject(world, { fault: 'fullDisk', machine: machineOf(member), full })
     fill(one, true)
     for (let at = 0; at < 100; at++) if (!put(`a${at}`).ok) return t.fail(`seed ${seed}: one full disk of three stops writes`)
-    t.strictSame(alarms(), [`${one} noSpace`], `seed ${seed}`)
+    t.strictSame(alarms(), [`${one} noSpace`], `seed ${seed}: the full disk is listed as an alarm`)
     fill(other, true)
     let at = 0
     let outcome = put('b')
     for (; outcome.ok && at < 100; at++) outcome = put(`b${at}`)
-    if (outcome.ok) return t.fail(`seed ${seed}: 100 writes found room`)
-    t.hasStrict(outcome.error, { code: 'no space', definite: true }, `seed ${seed}: refused after ${at}, not in doubt`)
+    if (outcome.ok) return t.fail(`seed ${seed}: 100 writes succeeded although two disks are full`)
+    t.hasStrict(outcome.error, { code: 'no space', definite: true }, `seed ${seed}: the rejection after ${at} writes is definite`)
     t.strictSame(alarms(), [`${one} noSpace`, `${other} noSpace`].sort())
     fill(other, false)
     world.run(world.nowMs + 3_000)
-    t.ok(put('c').ok, `seed ${seed}: a majority has space`)
+    t.ok(put('c').ok, `seed ${seed}: a write succeeds once a majority has space`)
     t.strictSame(alarms(), [`${one} noSpace`])
     fill(one, false)
     world.run(world.nowMs + 3_000)
@@ -283,8 +291,9 @@ t.test('where the disks of all but the leader are full, writes are refused for i
   }
 })
 
-// A new leader needs room for its first entry, without which nothing is known to be committed: half of what is kept is for such entries.
-t.test('where all disks are full, a new leader still learns what is committed, and reads are served', async t => {
+// A new leader only learns the commit index by committing its first entry. Half of the emergency part of the disk
+// reserve is available for such entries.
+t.test('a new leader learns the commit index and reads are served even if all disks are full', async t => {
   for (let seed = 1; seed <= 10; seed++) {
     const world = new World({ seed, ports: storePorts })
     const members = ['control-0/store', 'control-1/store', 'control-2/store'] as string[] as Ref<StoreMemberProtocol>[]
@@ -301,7 +310,7 @@ t.test('where all disks are full, a new leader still learns what is committed, a
     for (const member of members) inject(world, { fault: 'fullDisk', machine: machineOf(member), full: true })
     let taken = 0
     while (taken < 200 && put(first, `k${taken}`).ok) taken++
-    t.ok(taken > 0 && taken < 200, `${taken} writes found room`)
+    t.ok(taken > 0 && taken < 200, `writes succeed until the reserve is used up (${taken} writes)`)
     world.run(world.nowMs + 3_000)
     const leader = members.find(member => {
       const status = world.client.call(member, 1_000, 'status')
@@ -312,7 +321,7 @@ t.test('where all disks are full, a new leader still learns what is committed, a
     for (const member of members) {
       if (member === leader) continue
       const read = world.client.call(member, 3_000, 'range', { key: 'a' })
-      t.ok(read.ok && read.value.count === 1, `seed ${seed}: ${member} reads: ${read.ok ? '' : read.error.detail}`)
+      t.ok(read.ok && read.value.count === 1, `seed ${seed}: ${member} serves a read: ${read.ok ? '' : read.error.detail}`)
     }
   }
 })

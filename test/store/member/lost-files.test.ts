@@ -1,4 +1,5 @@
-// Members whose files are gone, cut or emptied, in the simulator: a minority is healed, and a majority never serves a store without its data.
+// Simulates store members whose files are missing, truncated or emptied. If a minority is affected, it recovers from
+// the other members. If a majority is affected, the store never serves requests without its data.
 
 import t from 'tap'
 import { store } from '../../../actors/store.js'
@@ -35,7 +36,7 @@ class Store {
     this.world.run(this.world.nowMs + 5_000)
   }
 
-  /** How many keys each member serves; null: it refuses. */
+  /** Returns the number of keys that each member serves, or null for a member that rejects the read. */
   counts(): (number | null)[] {
     return this.members.map(member => {
       const read = this.world.client.call(member as Ref<StoreMemberProtocol>, 1_000, 'range', { key: 'key-', end: 'key.' })
@@ -63,7 +64,7 @@ for (const [size, lost] of [
   [3, 3],
   [5, 2]
 ] as const) {
-  t.test(`${lost} of ${size} members lose files`, async t => {
+  t.test(`a store in which ${lost} of ${size} members lose files recovers only if a majority is intact`, async t => {
     const isHealed = 2 * lost < size
     for (const [seed, loss] of [...lossesOfAll, ...lossesOfAll].entries()) {
       const hasSnapshots = seed >= lossesOfAll.length
@@ -72,8 +73,8 @@ for (const [size, lost] of [
       const victims = one.members.slice(0, lost)
       for (const actor of victims) inject(one.world, { fault: 'loseFiles', machine: machineOf(actor), actor, loss })
       const saved = one.saved()
-      t.equal(saved.loss === undefined, isHealed, `${what}: a backup is whole only with a majority`)
-      if (lost < size) t.equal(saved.content?.mvcc.revision, keys + 1, 'what a whole member has can be saved')
+      t.equal(saved.loss === undefined, isHealed, `${what}: a backup counts as complete only if a majority is intact`)
+      if (lost < size) t.equal(saved.content?.mvcc.revision, keys + 1, 'the data of an intact member can be backed up')
       one.startAgain()
       t.strictSame(one.counts(), Array(size).fill(isHealed ? keys : null), what)
       const rejoined = victims.filter(victim => one.events.includes(`${victim} rejoined`))
@@ -83,7 +84,7 @@ for (const [size, lost] of [
   })
 }
 
-t.test('a member that is known to have had a past is not new, even without a mark', async t => {
+t.test('a known member with a completely empty disk reports a missing log instead of starting as a new member', async t => {
   const world = new World({ seed: 1, ports: storePorts })
   const members = ['control-0/store']
   const reasons: unknown[] = []

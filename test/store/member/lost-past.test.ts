@@ -1,4 +1,4 @@
-// Members that lost their past, or were removed and do not know it yet.
+// Tests store members that have lost their data, or that were removed and do not know it yet.
 
 import t from 'tap'
 import { alone, Bench, BenchDisk, heardFrom, peers, self, snapshotOf } from './bench.js'
@@ -14,15 +14,15 @@ function damaged(): BenchDisk {
   return disk
 }
 
-t.test('a member whose log is damaged takes no part until its leader has made it a learner, and only then drops the log', async t => {
+t.test('a member with a damaged log stays out of Raft and keeps the log until the leader has demoted it to a learner', async t => {
   const disk = damaged()
   const bench = new Bench([self, ...peers], disk, {}, 2)
   t.hasStrict(bench.logs('log damaged'), [{}])
   const term = bench.put('currentTerm', undefined)
-  t.strictSame(bench.answer(term), { term: null }, 'it says that it knows nothing')
+  t.strictSame(bench.answer(term), { term: null }, 'the member reports that it has no term')
   bench.raft({ type: 'vote', from: peers[0], to: self, term: 50, campaign: 1, lastIndex: 99, lastTerm: 49 })
   bench.settle()
-  t.strictSame(bench.messages(), [], 'and takes no part')
+  t.strictSame(bench.messages(), [], 'the member ignores a vote request')
   const before = disk.segments.length
   t.ok(bench.reply(peers[0], 'rejoin', { index: 39, leaderTerm: 9 }))
   t.strictSame(disk.segments.length, before, 'the log is kept until a new one is durable')
@@ -37,22 +37,22 @@ t.test('a member whose log is damaged takes no part until its leader has made it
   bench.settle()
   t.hasStrict(bench.messages(), [{ type: 'appendResponse', index: 40 }])
   const after = new Bench([self, ...peers], disk, {}, 3)
-  t.hasStrict(after.logs('recovered'), [{ term: 9, index: 40 }], 'its next life knows the term')
+  t.hasStrict(after.logs('recovered'), [{ term: 9, index: 40 }], 'the term survives a restart')
 })
 
-t.test("who leads makes it a learner by the others' majority, and a voter again once it has caught up", async t => {
+t.test('the leader demotes a rejoining member without its acknowledgement, and promotes it once it has caught up', async t => {
   const bench = healthy()
   const asked = bench.put('rejoin', undefined, peers[1])
   bench.settle()
   const at = lastOf(bench)
   t.notOk(bench.answer(asked))
   heardFrom(bench, peers[0], at)
-  t.hasStrict(bench.answer(asked), { index: at, leaderTerm: 1 }, 'this one and the other are two of three')
+  t.hasStrict(bench.answer(asked), { index: at, leaderTerm: 1 }, 'the leader and the other peer are enough to commit the demotion')
   const list = (): string[] => bench.logs('membership changed').map(({ kind, voters }) => `${kind}: ${voters}`)
   t.strictSame(list(), [`demote: ${self} ${peers[0]}`])
-  heardFrom(bench, peers[1], 1) // An acknowledgement of its former life.
+  heardFrom(bench, peers[1], 1) // This is a late acknowledgement from the peer's previous incarnation.
   bench.settle()
-  t.equal(lastOf(bench), at, 'promotes nobody')
+  t.equal(lastOf(bench), at, 'a stale acknowledgement does not cause a promotion')
   heardFrom(bench, peers[1], at)
   bench.settle()
   t.equal(lastOf(bench), at + 1)
@@ -61,8 +61,8 @@ t.test("who leads makes it a learner by the others' majority, and a voter again 
   t.hasStrict(bench.failure(bench.put('rejoin', undefined, fourth)), { code: 'member not found' })
 })
 
-// A removed member that lost its log knows founders only, and perhaps none of them leads.
-t.test('who does not lead tells one that lost its past who does, or that it was removed', async t => {
+// A member that has lost its log only knows the founding members, and none of them may be the leader.
+t.test('a follower redirects a rejoining member to the leader', async t => {
   const bench = new Bench([self, ...peers])
   bench.settle()
   t.hasStrict(bench.failure(bench.put('rejoin', undefined, peers[1])), { code: 'no leader' })
@@ -73,11 +73,11 @@ t.test('who does not lead tells one that lost its past who does, or that it was 
   t.ok(lost.reply(peers[0], 'rejoin', { askInstead: fourth }))
   lost.tick(200)
   t.ok(lost.reply(peers[1], 'rejoin', { askInstead: fourth }))
-  t.ok(lost.reply(fourth, 'rejoin', { index: 1, leaderTerm: 1 }), 'it is asked then')
+  t.ok(lost.reply(fourth, 'rejoin', { index: 1, leaderTerm: 1 }), 'the rejoining member follows the redirect')
 })
 
-// Nobody speaks to a removed learner, and it asks nobody for votes: it has to ask whether it still is a member.
-t.test('a member that is told of its removal stops for good', async t => {
+// A removed learner gets no Raft messages and never requests votes, so it has to ask whether it is still a member.
+t.test('a member that is notified of its removal stops permanently', async t => {
   const disk = new BenchDisk()
   const bench = new Bench([self, ...peers], disk)
   bench.settle()
@@ -86,13 +86,13 @@ t.test('a member that is told of its removal stops for good', async t => {
   t.hasStrict(
     bench.effects.filter(effect => effect.kind === 'tell' && effect.type === 'decided'),
     peers.map(to => ({ to, body: { index: 7, term: 3 } })),
-    'the others may need its vote until they know as much'
+    'the member announces the committed removal to its peers, which may otherwise wait for its vote'
   )
   t.match(new Bench([self, ...peers], disk, {}, 2).logs('cannot begin'), [{ reason: /removed from the store/ }])
 })
 
-// Its hard state has no room: it leaves without saving it, and its next life is told again.
-t.test('over a full disk, too', async t => {
+// There is no space for the hard state, so the member stops without saving it. Its next incarnation is notified again.
+t.test('a member with a full disk stops when it is notified of its removal', async t => {
   const disk = new BenchDisk()
   disk.full = true
   const bench = new Bench([self, ...peers], disk)
@@ -101,20 +101,20 @@ t.test('over a full disk, too', async t => {
   t.match(bench.effects.at(-1), { kind: 'exit', reason: /removed from the store/ })
 })
 
-// No more is saved as committed than is in the log, or the next life finds the log damaged.
-t.test('what a member that is told of its removal knows to be committed, and has not saved, is not missing in its log', async t => {
+// A commit index beyond the saved log would make the next incarnation treat the log as damaged.
+t.test('a removed member does not save a commit index beyond its saved log', async t => {
   const disk = new BenchDisk()
   const bench = new Bench([self, ...peers], disk)
   bench.settle()
   const entries = [1, 2].map(index => ({ index, term: 4, kind: 'normal', data: new Uint8Array(0) }) as const)
   bench.raft({ type: 'append', from: peers[0], to: self, term: 4, prevIndex: 0, prevTerm: 0, entries, commit: 2 })
-  bench.put('removed', { decided: { index: 2, term: 4 } }, peers[0], 'tell') // In the same batch.
+  bench.put('removed', { decided: { index: 2, term: 4 } }, peers[0], 'tell') // This arrives in the same batch as the append.
   disk.files.delete('removed')
   const next = new Bench([self, ...peers], disk, {}, 2)
   t.strictSame([next.logs('log damaged'), next.logs('recovered').length], [[], 1])
 })
 
-t.test('a member of one that lost its past stops and says why, unless somebody speaks to it', async t => {
+t.test('a single member that has lost its data stops and logs the reason, unless a peer contacts it', async t => {
   const bench = new Bench([self], damaged(), {}, 2)
   bench.tick(200)
   t.match(bench.logs('cannot begin'), [{ reason: /no other member to rejoin from: restore a backup/ }])
@@ -126,8 +126,9 @@ t.test('a member of one that lost its past stops and says why, unless somebody s
   t.hasStrict(grown.logs('rejoined'), [{ index: 40 }])
 })
 
-// All that were removed are told, in turn and again in each later life: the news may have been lost with the leader that decided it.
-t.test('whoever was removed is told again and again, in turn, and one that lost its past asks who told it', async t => {
+// Every leader notifies all removed members in turn, because the leader that committed a removal may have died before
+// it sent the notification.
+t.test('the leader keeps notifying removed members, and one that has lost its data sends its rejoin request to the notifier', async t => {
   const removed = Array.from({ length: 30 }, (_, at) => `control-${at + 5}/store`)
   const leader = alone()
   for (const address of removed) {
@@ -139,12 +140,12 @@ t.test('whoever was removed is told again and again, in turn, and one that lost 
   const from = leader.effects.length
   leader.tick(2 * removed.length)
   const told = leader.effects.slice(from).flatMap(effect => (effect.kind === 'tell' && effect.type === 'removed' ? [effect.to] : []))
-  t.strictSame(new Set(told), new Set(removed), 'all of them')
+  t.strictSame(new Set(told), new Set(removed), 'all removed members are notified')
   const lost = new Bench([self, ...peers], damaged(), {}, 2)
   lost.put('removed', { decided: { index: 1, term: 1 } }, fourth, 'tell')
   lost.tick(400)
   t.ok(
     lost.effects.some(effect => effect.kind === 'ask' && effect.to === fourth && effect.type === 'rejoin'),
-    'the others it knew are gone'
+    'the member contacts the notifier when its known peers are gone'
   )
 })

@@ -1,4 +1,4 @@
-// Members that come and go, at one member by itself.
+// Tests membership changes on one isolated store member, with the test acting as its peers.
 
 import t from 'tap'
 import { machineOf } from '../../../lib/runtime/actor/index.js'
@@ -10,16 +10,16 @@ import { commit, fourth, healthy, lastOf } from './changing.js'
 const addresses = (answer: { members: { address: string; isLearner: boolean }[] }): string[] =>
   answer.members.map(({ address, isLearner }) => (isLearner ? `${address} (learner)` : address))
 
-t.test('a learner is added, promoted when in sync, and removed for ever', async t => {
+t.test('a learner can be added, promoted once it is in sync, and removed permanently', async t => {
   const bench = healthy()
   const add = bench.put('addMember', { address: fourth, isLearner: true })
   bench.settle()
-  t.notOk(bench.answer(add), 'not before it is committed')
+  t.notOk(bench.answer(add), 'the response waits until the change is committed')
   commit(bench)
   t.strictSame(addresses(bench.answer(add)), [self, ...peers, `${fourth} (learner)`])
   t.ok(
     bench.messages().some(message => message.type === 'append' && message.to === fourth),
-    'it is sent the log'
+    'the leader sends the log to the learner'
   )
   const early = bench.put('promoteMember', { address: fourth })
   t.hasStrict(bench.failure(early), { code: 'learner not ready', definite: true })
@@ -34,7 +34,7 @@ t.test('a learner is added, promoted when in sync, and removed for ever', async 
   const write = bench.write('a')
   bench.settle()
   heardFrom(bench, peers[0], lastOf(bench))
-  t.notOk(bench.answer(write), 'two of four are no majority')
+  t.notOk(bench.answer(write), 'two of four voters cannot commit a write')
   heardFrom(bench, fourth, lastOf(bench))
   t.ok(bench.answer(write))
   const remove = bench.put('removeMember', { address: fourth })
@@ -45,15 +45,15 @@ t.test('a learner is added, promoted when in sync, and removed for ever', async 
     detail: 'an address that was removed is never used again'
   })
   bench.raft({ type: 'preVote', from: fourth, to: self, term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })
-  t.hasStrict(bench.effects.at(-1), { kind: 'tell', to: fourth, type: 'removed' }, 'it is told')
+  t.hasStrict(bench.effects.at(-1), { kind: 'tell', to: fourth, type: 'removed' }, 'the removed member is notified when it requests a vote')
 })
 
-t.test("etcd's strict checks: what could leave too few is refused", async t => {
+t.test('a membership change that could cost the store its quorum is rejected, as in etcd', async t => {
   const bench = healthy()
   const list = bench.put('members', undefined)
   bench.settle()
   const beat = bench.messages().findLast(message => message.type === 'heartbeat' && message.round > 0)
-  if (beat?.type !== 'heartbeat') return t.fail('no round')
+  if (beat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat to confirm the read')
   bench.raft({ type: 'heartbeatResponse', from: peers[0], to: self, term: beat.term, round: beat.round })
   bench.settle()
   t.strictSame(
@@ -68,14 +68,14 @@ t.test("etcd's strict checks: what could leave too few is refused", async t => {
   t.hasStrict(bench.failure(bench.put('transferLeadership', { to: fourth })), { code: 'bad leader transferee' })
   t.strictSame(bench.answer(bench.put('transferLeadership', { to: self })), {})
 
-  const half = leading() // The second peer was never heard.
+  const half = leading() // The second peer has never responded to this leader.
   t.hasStrict(half.failure(half.put('addMember', { address: fourth, isLearner: true })), { code: 'unhealthy' })
   t.hasStrict(half.failure(half.put('addMember', { address: fourth, isLearner: false })), { code: 'not enough started members' })
   t.hasStrict(half.failure(half.put('removeMember', { address: peers[0] })), { code: 'not enough started members' })
   const dead = half.put('removeMember', { address: peers[1] })
   half.settle()
   heardFrom(half, peers[0], lastOf(half))
-  t.strictSame(addresses(half.answer(dead)), [self, peers[0]], 'one that is down takes nothing with it')
+  t.strictSame(addresses(half.answer(dead)), [self, peers[0]], 'a member that is down can be removed')
 
   const lone = alone()
   t.hasStrict(lone.failure(lone.put('removeMember', { address: self })), { code: 'not enough started members' })
@@ -84,14 +84,14 @@ t.test("etcd's strict checks: what could leave too few is refused", async t => {
   t.strictSame(addresses(lone.answer(grown)), [self, fourth])
   const write = lone.write('a')
   lone.settle()
-  t.notOk(lone.answer(write), 'it needs the other from now on')
+  t.notOk(lone.answer(write), 'a write needs the acknowledgement of the new voter')
 })
 
-// Several at once --------------------------------------------------------------------------------------------
+// The following tests replace several members at once.
 
 const [d = '', e = '', f = ''] = [fourth, 'control-4/store', 'control-5/store']
 
-t.test('what is to be done next of a replacement, or why it cannot be', async t => {
+t.test('the replacement planner returns the next step or the reason for a rejection', async t => {
   const three = foundedBy([self, ...peers])
   const learning = (...learners: string[]): Membership => ({ ...three, learners })
   const add = (...members: string[]) => members.map(member => ({ kind: 'addLearner', member }) as const)
@@ -110,39 +110,56 @@ t.test('what is to be done next of a replacement, or why it cannot be', async t 
   }
   const all = [d, e, f]
   const cases: Readonly<Record<string, Case>> = {
-    'nothing to do': { gives: { code: 'invalid', detail: /nobody is to come/ } },
-    'no address': { add: ['Control'], gives: { code: 'invalid', detail: /machine\/actor/ } },
-    'more than a store should have': {
+    'an empty replacement is rejected': { gives: { code: 'invalid', detail: /nobody is to come/ } },
+    'an invalid address is rejected': { add: ['Control'], gives: { code: 'invalid', detail: /machine\/actor/ } },
+    'more than seven new members are rejected': {
       add: Array.from({ length: 8 }, (_, at) => `m/n${at}`),
       gives: { code: 'invalid', detail: /at most 7/ }
     },
-    'comes and goes': { add: [d], remove: [d], gives: { code: 'invalid', detail: /named twice/ } },
-    'was removed': { add: [d], of: { ...three, removed: [d] }, gives: { code: 'member exists', detail: /name another/ } },
-    'nobody knows it': { add: [d], remove: ['m/x'], gives: { code: 'member not found', detail: /m\/x/ } },
-    'three learn, with one change': {
+    'a member cannot be both added and removed': { add: [d], remove: [d], gives: { code: 'invalid', detail: /named twice/ } },
+    'a removed address cannot be added again': {
+      add: [d],
+      of: { ...three, removed: [d] },
+      gives: { code: 'member exists', detail: /name another/ }
+    },
+    'an unknown member cannot be removed': { add: [d], remove: ['m/x'], gives: { code: 'member not found', detail: /m\/x/ } },
+    'three learners are added in one change': {
       add: all,
       remove: [...peers],
       gives: { step: 'learning', change: { kind: 'joint', changes: add(...all) } }
     },
-    'one learns': { add: [d], remove: [self], gives: { step: 'learning', change: add(d)[0] as object } },
-    'the others learn': { add: all, of: learning(d), gives: { step: 'learning', change: { changes: add(e, f) } } },
-    'too many learn': { add: all, of: learning('m/1', 'm/2', 'm/3', 'm/4', 'm/5'), gives: { code: 'too many learners', detail: /m\/5/ } },
-    'who stays is away': {
+    'a single learner is added without a joint change': {
+      add: [d],
+      remove: [self],
+      gives: { step: 'learning', change: add(d)[0] as object }
+    },
+    'only the missing learners are added': { add: all, of: learning(d), gives: { step: 'learning', change: { changes: add(e, f) } } },
+    'too many learners are rejected': {
+      add: all,
+      of: learning('m/1', 'm/2', 'm/3', 'm/4', 'm/5'),
+      gives: { code: 'too many learners', detail: /m\/5/ }
+    },
+    'no learner is added while a remaining voter is unreachable': {
       add: [d],
       remove: [self],
       away: [peers[1]],
       gives: { code: 'unhealthy', detail: /control-2\/store does not answer/ }
     },
-    'who goes is away': { add: [d], remove: [peers[1]], away: [peers[1]], gives: { step: 'learning', change: add(d)[0] as object } },
-    'no majority answers': { add: [d], remove: [...peers], away: [...peers], gives: { code: 'unhealthy' } },
-    'a learner is behind': {
+    'an unreachable voter can be replaced': {
+      add: [d],
+      remove: [peers[1]],
+      away: [peers[1]],
+      gives: { step: 'learning', change: add(d)[0] as object }
+    },
+    'no learner is added while a majority is unreachable': { add: [d], remove: [...peers], away: [...peers], gives: { code: 'unhealthy' } },
+    'the replacement waits for a learner that is behind': {
       add: all,
       remove: [self],
       of: learning(...all),
       behind: { [e]: 20 },
       gives: { step: 'learning', change: undefined }
     },
-    'of a long log by a twentieth': {
+    'the replacement waits for a learner that lacks 5% of a long log': {
       add: [d],
       remove: [self],
       of: learning(d),
@@ -150,30 +167,55 @@ t.test('what is to be done next of a replacement, or why it cannot be', async t 
       behind: { [d]: 5e4 },
       gives: { step: 'learning', change: undefined }
     },
-    'a learner is nearly there': {
+    'a learner that has nearly caught up is promoted': {
       add: all,
       remove: [self, ...peers],
       of: learning(...all),
       behind: { [e]: 10 },
       gives: { step: 'joint', change: swap(all, [self, ...peers]) }
     },
-    'a learner that is ready is away': { add: [d], remove: [self], of: learning(d), away: [d], gives: { code: 'unhealthy' } },
-    'one that stays is away': {
+    'an unreachable learner is not promoted': { add: [d], remove: [self], of: learning(d), away: [d], gives: { code: 'unhealthy' } },
+    'the joint change tolerates one unreachable remaining voter': {
       add: [d],
       remove: [self],
       of: learning(d),
       away: [peers[0]],
       gives: { step: 'joint', change: swap([d], [self]) }
     },
-    'too few would answer': { remove: [self], away: [peers[0]], gives: { code: 'unhealthy' } },
-    'nobody would vote': { remove: [self, ...peers], gives: { code: 'not enough started members' } },
-    'some only go': { remove: [...peers], gives: { step: 'joint', change: swap([], [...peers]) } },
-    'one only goes': { remove: [peers[0]], gives: { step: 'replaced', change: { kind: 'remove', member: peers[0] } } },
-    'one only comes': { add: [d], of: learning(d), gives: { step: 'replaced', change: { kind: 'promote', member: d } } },
-    'some only come': { add: [d, e], of: learning(d, e), gives: { step: 'joint', change: swap([d, e], []) } },
-    'a learner goes': { remove: [d], of: learning(d), gives: { step: 'replaced', change: { kind: 'remove', member: d } } },
-    'it is joint': { add: all, remove: [self], of: { ...three, outgoing: [self] }, gives: { step: 'joint', change: undefined } },
-    'it is done': { add: [self], remove: [d], of: { ...three, removed: [d] }, gives: { step: 'replaced', change: undefined } }
+    'a removal that leaves no reachable majority is rejected': { remove: [self], away: [peers[0]], gives: { code: 'unhealthy' } },
+    'removing all voters is rejected': { remove: [self, ...peers], gives: { code: 'not enough started members' } },
+    'removing several voters takes a joint change': { remove: [...peers], gives: { step: 'joint', change: swap([], [...peers]) } },
+    'removing one voter takes a simple change': {
+      remove: [peers[0]],
+      gives: { step: 'replaced', change: { kind: 'remove', member: peers[0] } }
+    },
+    'promoting one learner takes a simple change': {
+      add: [d],
+      of: learning(d),
+      gives: { step: 'replaced', change: { kind: 'promote', member: d } }
+    },
+    'promoting several learners takes a joint change': {
+      add: [d, e],
+      of: learning(d, e),
+      gives: { step: 'joint', change: swap([d, e], []) }
+    },
+    'removing a learner takes a simple change': {
+      remove: [d],
+      of: learning(d),
+      gives: { step: 'replaced', change: { kind: 'remove', member: d } }
+    },
+    'no change is proposed during joint consensus': {
+      add: all,
+      remove: [self],
+      of: { ...three, outgoing: [self] },
+      gives: { step: 'joint', change: undefined }
+    },
+    'a finished replacement needs no change': {
+      add: [self],
+      remove: [d],
+      of: { ...three, removed: [d] },
+      gives: { step: 'replaced', change: undefined }
+    }
   }
   for (const [name, { add: come = [], remove = [], of = three, away = [], behind = {}, saved = 100, gives }] of Object.entries(cases)) {
     const view = {
@@ -186,7 +228,7 @@ t.test('what is to be done next of a replacement, or why it cannot be', async t 
   }
 })
 
-t.test('three members are replaced by three others: they learn, join, and those before are gone once that is left', async t => {
+t.test('all three members can be replaced by adding learners and going through joint consensus', async t => {
   const bench = healthy({ supervisor: 'root/cluster' })
   const wish = { add: [d, e, f], remove: [self, ...peers] }
   const first = bench.put('replaceMembers', wish)
@@ -195,7 +237,7 @@ t.test('three members are replaced by three others: they learn, join, and those 
   for (const peer of peers) heardFrom(bench, peer, lastOf(bench))
   t.strictSame(addresses(bench.answer(first)), [self, ...peers, ...wish.add.map(address => `${address} (learner)`)])
   const early = bench.put('replaceMembers', wish)
-  t.hasStrict(bench.answer(early), { step: 'learning' }, 'nothing is done that need not be')
+  t.hasStrict(bench.answer(early), { step: 'learning' }, 'a repeated request stays at the same step while the learners are behind')
   const at = lastOf(bench)
   for (const learner of wish.add) heardFrom(bench, learner, at)
   const second = bench.put('replaceMembers', wish)
@@ -205,7 +247,7 @@ t.test('three members are replaced by three others: they learn, join, and those 
   t.strictSame(
     bench.answer(second).members.map(({ address, isLeaving }: any) => [address, isLeaving === true]),
     [...wish.add.map(address => [address, false]), ...[self, ...peers].map(address => [address, true])],
-    'both sides are members'
+    'both the old and the new members are listed'
   )
   t.hasStrict(bench.answer(bench.put('replaceMembers', wish)), { step: 'joint' })
   t.hasStrict(bench.failure(bench.put('removeMember', { address: peers[0] })), { code: 'overloaded', detail: 'a change is pending' })
@@ -213,19 +255,22 @@ t.test('three members are replaced by three others: they learn, join, and those 
     bench.effects.flatMap(effect =>
       effect.kind === 'tell' && effect.type === 'displace' ? [(effect.body as { address: string }).address] : []
     )
-  t.strictSame(displaced(), [], 'who votes until it is left runs until then')
+  t.strictSame(displaced(), [], 'the old voters keep running until joint consensus ends')
   const write = bench.write('a')
   commit(bench)
-  t.notOk(bench.answer(write), 'those before are not enough')
+  t.notOk(bench.answer(write), 'the old voters alone cannot commit a write')
   for (const learner of [d, e]) heardFrom(bench, learner, lastOf(bench))
   t.ok(bench.answer(write))
   heardFrom(bench, f, lastOf(bench))
   bench.tick(10)
   const told = bench.messages().findLast(message => message.type === 'timeoutNow')
-  t.ok(told !== undefined && wish.add.includes(told.to), `it hands over before it goes: ${told?.to}`)
+  t.ok(
+    told !== undefined && wish.add.includes(told.to),
+    `the leader transfers its leadership to a new member before it leaves: ${told?.to}`
+  )
 })
 
-t.test('who stays goes on leading, and ends those that were replaced', async t => {
+t.test('a leader that is not replaced keeps leading, and stops the replaced members', async t => {
   const bench = healthy({ supervisor: 'root/cluster' })
   const wish = { add: [d, e], remove: [...peers] }
   bench.put('replaceMembers', wish)
@@ -257,7 +302,7 @@ t.test('who stays goes on leading, and ends those that were replaced', async t =
   t.hasStrict(bench.effects.at(-1), { kind: 'tell', to: peers[0], type: 'removed' })
 })
 
-t.test('members outlive a restart, in the log and in a snapshot', async t => {
+t.test('the membership survives a restart, both from the log and from a snapshot', async t => {
   for (const entriesMax of [1, 1000]) {
     const disk = new BenchDisk()
     const args = { snapshots: { entriesMax, bytesMax: 1 << 20 } }
@@ -275,14 +320,14 @@ t.test('members outlive a restart, in the log and in a snapshot', async t => {
   }
 })
 
-// Only it knew that its removal was decided: it tells the others before it steps down.
-t.test('a leader that was removed answers, says what is committed, and stops; its next life does not begin', async t => {
+// Only the leader knows that its removal is committed, so it notifies the other members before it steps down.
+t.test('a removed leader responds, announces the commit, stops, and cannot be restarted', async t => {
   const disk = new BenchDisk()
   const bench = new Bench([self, ...peers], disk, { supervisor: 'root/cluster', beside: [{ actor: 'etcd', args: 'its' }] })
   bench.tick(60)
   for (const type of ['preVote', 'vote'] as const) {
     const request = bench.messages().findLast(message => message.type === type)
-    if (request?.type !== type) return t.fail('no campaign')
+    if (request?.type !== type) return t.fail('the member did not start an election')
     const { term, campaign } = request
     bench.raft({ type: `${type}Response`, from: peers[0], to: self, term, campaign, granted: true })
     bench.settle()
@@ -291,10 +336,10 @@ t.test('a leader that was removed answers, says what is committed, and stops; it
     bench.effects.filter(({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === peers[1]).length
   const once = placed()
   for (let i = 0; i < 100 && placed() === once; i++) {
-    heardFrom(bench, peers[0], lastOf(bench)) // Else it leads no more.
+    heardFrom(bench, peers[0], lastOf(bench)) // Without this response, the leader would step down.
     bench.tick()
   }
-  t.ok(placed() > once, 'and asks again for one that it never hears')
+  t.ok(placed() > once, 'the leader asks the supervisor again to start a member that never responds')
   commit(bench)
   for (const [address, actor] of [
     [self, 'store'],
@@ -303,7 +348,7 @@ t.test('a leader that was removed answers, says what is committed, and stops; it
     t.hasStrict(
       bench.effects.find(({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === address),
       { to: 'root/cluster', body: { actor, thread: self } },
-      `who leads has its members run, and what is beside them in their threads: ${actor}`
+      `the leader asks the supervisor to run ${actor} in the member's thread`
     )
   const remove = bench.put('removeMember', { address: self })
   bench.settle()
@@ -312,7 +357,7 @@ t.test('a leader that was removed answers, says what is committed, and stops; it
   t.strictSame(addresses(bench.answer(remove)), [...peers])
   t.ok(
     bench.messages().some(message => message.type === 'heartbeat' && message.to === peers[0] && message.commit === at),
-    'to who can use it'
+    'the leader sends the commit index to the peer that has the entry'
   )
   t.hasStrict(bench.effects.filter(effect => effect.kind === 'tell' && effect.type === 'displace').slice(-2), [
     { to: 'root/cluster', body: { address: self } },
@@ -325,26 +370,26 @@ t.test('a leader that was removed answers, says what is committed, and stops; it
   const toldBy = ({ effects }: Bench) => effects.filter(effect => effect.kind === 'tell' && effect.type === 'decided')
   const decided = peers.map(to => ({ to, body: { index: at } }))
   // If one of two voters is removed and dies before telling the other, the other would wait for its vote forever.
-  t.hasStrict(toldBy(next), decided, 'what the life before told may have been lost')
+  t.hasStrict(toldBy(next), decided, 'the next incarnation repeats the announcement, which may have been lost')
   for (const text of [JSON.stringify(peers), '{', '{"members":[],"decided":{"index":"1"}}']) {
     disk.files.set('removed', new TextEncoder().encode(text))
-    t.strictSame(toldBy(new Bench([self, ...peers], disk, {}, 4)), [], `nothing is told by ${text}`)
+    t.strictSame(toldBy(new Bench([self, ...peers], disk, {}, 4)), [], `no commit is announced for the tombstone ${text}`)
   }
   disk.files.delete('removed')
   const later = new Bench([self, ...peers], disk, {}, 3)
   later.settle()
-  t.strictSame([later.messages(), later.logs('removed').length], [[], 1], 'its log says so, too')
-  t.hasStrict(toldBy(later), decided, 'who may not know, since it may have died before it told, hears what is decided')
+  t.strictSame([later.messages(), later.logs('removed').length], [[], 1], 'without a tombstone, the member finds its removal in the log')
+  t.hasStrict(toldBy(later), decided, 'a member that finds its removal in the log also announces the commit')
 })
 
-t.test('leadership moves to who is asked for, or the answer is that it did not', async t => {
+t.test('a leadership transfer either makes the requested member the leader or reports a timeout', async t => {
   const bench = healthy()
   const moved = bench.put('transferLeadership', { to: peers[1] })
   bench.settle()
   t.hasStrict(bench.messages().at(-1), { type: 'timeoutNow', to: peers[1] })
   const write = bench.write('a')
   bench.settle()
-  t.hasStrict(bench.failure(write), { code: 'no leader', definite: true }, 'no writes meanwhile')
+  t.hasStrict(bench.failure(write), { code: 'no leader', definite: true }, 'writes are rejected during the transfer')
   const { term } = bench.answer(bench.put('currentTerm', undefined))
   bench.raft({ type: 'heartbeat', from: peers[1], to: self, term: term + 1, commit: 0, round: 1 })
   bench.settle()

@@ -5,7 +5,7 @@ import { acknowledge, alone, Bench, BenchDisk, leading, peers, self } from './be
 
 const range = { key: 'a', end: 'z' }
 
-/** What one that rejoins is given of a leader's state, and the disk that has it by then. */
+/** Takes a snapshot on the leader, and returns its index together with a new disk that holds the file. */
 function stateOf(leader: Bench): { index: number; from: BenchDisk } {
   const { disk } = leader
   const segments = disk.segments.map(segment => ({ ...segment }))
@@ -13,18 +13,22 @@ function stateOf(leader: Bench): { index: number; from: BenchDisk } {
   leader.settle()
   const from = new BenchDisk()
   for (const [name, bytes] of disk.files) from.files.set(name, bytes)
-  disk.segments = segments // As if that had been another member.
+  disk.segments = segments // Restore the log, as if another member had taken the snapshot.
   disk.files.clear()
   return { index: leader.answer(asked).index, from }
 }
 
-t.test('group commit: the writes of a batch are one entry and one save, and told to others before it', async t => {
+t.test('a batch of writes becomes one entry and one save, and is sent to followers before it is saved', async t => {
   const bench = leading()
   const from = bench.effects.length
   const ids = Array.from({ length: 50 }, (_, at) => bench.write(`k${at}`))
-  t.strictSame(bench.words(from), [], 'nothing happens before the batch is over')
+  t.strictSame(bench.words(from), [], 'nothing is sent or saved before the batch ends')
   bench.settle()
-  t.strictSame(bench.words(from), [`append ${peers[0]}`, 'save'], 'the second peer was never heard of: one probe is out')
+  t.strictSame(
+    bench.words(from),
+    [`append ${peers[0]}`, 'save'],
+    'only the first peer gets the append, because the second has not responded to its probe'
+  )
   const told = bench.effects.length
   acknowledge(bench)
   const words = bench.words(told)
@@ -32,14 +36,14 @@ t.test('group commit: the writes of a batch are one entry and one save, and told
     words.filter(word => word.startsWith('answer')),
     ids.map(id => `answer ${id}`)
   )
-  t.notOk(words.includes('save'), 'a commit index waits for the next save')
+  t.notOk(words.includes('save'), 'a new commit index alone does not cause a save')
   t.strictSame(
     ids.map(id => bench.answer(id).revision),
     ids.map((_, at) => at + 2)
   )
 })
 
-t.test('a member alone answers after its save', async t => {
+t.test('a single member responds to a write only after saving it', async t => {
   const bench = alone()
   const from = bench.effects.length
   const id = bench.write('a')
@@ -47,17 +51,17 @@ t.test('a member alone answers after its save', async t => {
   t.strictSame(bench.words(from), ['save', `answer ${id}`])
 })
 
-t.test('a member alone shows how far its log goes, also if it is never idle', async t => {
+t.test('a single member publishes its log index even if it is never idle', async t => {
   const bench = alone()
   for (let write = 0; write < 10; write++) {
     bench.write('a')
     bench.tick(10)
   }
   const shown = bench.effects.flatMap(effect => (effect.kind === 'show' ? [Number(effect.facts.logIndex)] : []))
-  t.ok((shown.at(-1) ?? 0) > 5, `${shown}`)
+  t.ok((shown.at(-1) ?? 0) > 5, `the published log index advances: ${shown}`)
 })
 
-t.test('a transaction whose compares fail is answered with what there was as it was applied, whatever came behind it', async t => {
+t.test('the failure branch of a transaction does not see later writes of the same batch', async t => {
   const bench = alone()
   const value = new Uint8Array([1])
   const creation = {
@@ -76,7 +80,7 @@ t.test('a transaction whose compares fail is answered with what there was as it 
   t.match(bench.answer(second), { succeeded: false, revision: 2, results: [found, { type: 'range', kvs: { length: 0 }, count: 0 }] })
 })
 
-t.test('history over its length is forgotten, whatever the clock says', async t => {
+t.test('a history with too many revisions is compacted regardless of its age', async t => {
   const bench = alone()
   for (let batch = 0; batch < 62; batch++) {
     for (let i = 0; i < 1000; i++) bench.write('a')
@@ -86,10 +90,13 @@ t.test('history over its length is forgotten, whatever the clock says', async t 
   const id = bench.put('hash', { revision: 0 })
   const { compactRevision, revision } = bench.answer(id) as { compactRevision: number; revision: number }
   t.equal(revision, 62_001)
-  t.ok(compactRevision > 35_000 && compactRevision < revision - 19_000, `compacted to ${compactRevision}`)
+  t.ok(
+    compactRevision > 35_000 && compactRevision < revision - 19_000,
+    `about 20,000 revisions are retained (compacted to ${compactRevision})`
+  )
 })
 
-t.test('history over its bytes is forgotten, but for the newest quarter', async t => {
+t.test('a history over its size limit is compacted to its newest quarter', async t => {
   const bench = new Bench([self], undefined, { historyBytesMax: 100_000 })
   bench.tick(20)
   bench.settle()
@@ -105,16 +112,16 @@ t.test('history over its bytes is forgotten, but for the newest quarter', async 
     bench.settle()
   }
   write(100)
-  t.equal(facts().compactRevision, 0, 'as much as there may be')
+  t.equal(facts().compactRevision, 0, 'a history at the limit is not compacted')
   write(2)
-  t.equal(facts().revision - facts().compactRevision, 25, `${JSON.stringify(facts())}`)
+  t.equal(facts().revision - facts().compactRevision, 25, `a quarter of the history is retained: ${JSON.stringify(facts())}`)
   write(50)
-  t.equal(facts().revision - facts().compactRevision, 75, 'once')
+  t.equal(facts().revision - facts().compactRevision, 75, 'the history is not compacted again below the limit')
   write(100)
-  t.ok(facts().revision - facts().compactRevision < 101, 'and again')
+  t.ok(facts().revision - facts().compactRevision < 101, 'the history is compacted again above the limit')
 })
 
-t.test('a follower acknowledges after its save', async t => {
+t.test('a follower acknowledges entries and grants votes only after saving them', async t => {
   const bench = new Bench([self, ...peers])
   bench.settle()
   const from = bench.effects.length
@@ -125,7 +132,7 @@ t.test('a follower acknowledges after its save', async t => {
   const voted = bench.effects.length
   bench.raft({ type: 'vote', from: peers[1], to: self, term: 2, campaign: 1, lastIndex: 1, lastTerm: 1 })
   bench.settle()
-  t.strictSame(bench.words(voted), [], 'it stands by its leader')
+  t.strictSame(bench.words(voted), [], 'a follower with an active leader ignores a vote request')
   bench.tick(30)
   const free = bench.effects.length
   bench.raft({ type: 'vote', from: peers[1], to: self, term: 2, campaign: 9, lastIndex: 1, lastTerm: 1 })
@@ -134,20 +141,20 @@ t.test('a follower acknowledges after its save', async t => {
   t.hasStrict(bench.messages().at(-1), { granted: true, campaign: 9 })
 })
 
-t.test('the reads of a batch share a round, and are answered once a majority confirmed it', async t => {
+t.test('the reads of a batch share one heartbeat round, and complete once a majority confirms it', async t => {
   const bench = leading()
   const from = bench.effects.length
   const ids = [bench.put('range', range), bench.put('range', { ...range, countOnly: true }), bench.put('revision', undefined)]
   bench.settle()
   t.strictSame(bench.words(from).sort(), [`heartbeat ${peers[0]}`, `heartbeat ${peers[1]}`])
   const beat = bench.messages().at(-1)
-  if (beat?.type !== 'heartbeat') return t.fail('no heartbeat')
+  if (beat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat')
   const { term, round } = beat
   bench.raft({ type: 'heartbeatResponse', from: peers[1], to: self, term, round: round - 1 })
   bench.settle()
   t.notOk(
     bench.words(from).some(word => word.startsWith('answer')),
-    'an answer to a round before proves nothing'
+    'a response to an earlier round does not confirm the reads'
   )
   bench.raft({ type: 'heartbeatResponse', from: peers[1], to: self, term, round })
   bench.settle()
@@ -156,17 +163,17 @@ t.test('the reads of a batch share a round, and are answered once a majority con
     ids.map(id => `answer ${id}`)
   )
   const old = bench.put('range', { ...range, serializable: true })
-  t.match(bench.answer(old), { kvs: { length: 0 }, revision: 1 }, 'a serializable one is answered at once')
+  t.match(bench.answer(old), { kvs: { length: 0 }, revision: 1 }, 'a serializable read completes immediately')
 })
 
-// A member that starts again must not answer before it has applied again what it had.
-t.test('a serializable read waits until its life has what the lives before had, and then for nobody', async t => {
+// A restarted member must not serve reads until it has reapplied all entries that it had applied before.
+t.test('the first serializable read waits until the member has caught up, and later ones complete immediately', async t => {
   const bench = leading()
   const from = bench.effects.length
   const first = bench.put('range', { ...range, serializable: true })
   bench.settle()
   const beat = bench.messages().at(-1)
-  if (beat?.type !== 'heartbeat') return t.fail('no heartbeat: it was not confirmed')
+  if (beat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat to confirm the first read')
   t.notOk(bench.words(from).includes(`answer ${first}`))
   bench.raft({ type: 'heartbeatResponse', from: peers[1], to: self, term: beat.term, round: beat.round })
   bench.settle()
@@ -176,7 +183,7 @@ t.test('a serializable read waits until its life has what the lives before had, 
   t.strictSame(bench.words(then), [`answer ${second}`])
 })
 
-t.test('what cannot be done is refused, definitely', async t => {
+t.test('a request is rejected definitely if there is no leader, it is too large, or its revision is unavailable', async t => {
   const bench = new Bench([self, ...peers])
   bench.settle()
   const noLeader = [
@@ -205,7 +212,7 @@ t.test('what cannot be done is refused, definitely', async t => {
   for (const id of [past, watch]) t.hasStrict(lone.failure(id), { code: 'compacted' })
 })
 
-t.test('a leader that is deposed leaves its writes in doubt', async t => {
+t.test('a deposed leader reports its pending writes as indeterminate', async t => {
   const bench = leading()
   const id = bench.write('a')
   bench.settle()
@@ -213,13 +220,13 @@ t.test('a leader that is deposed leaves its writes in doubt', async t => {
   bench.settle()
   t.hasStrict(bench.failure(id), { code: 'leader lost', definite: false })
   t.equal(bench.put('txn', { compares: [], success: [], failure: [] }), id + 1)
-  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: peers[1], type: 'propose' }, 'and passes on what is asked now')
+  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: peers[1], type: 'propose' }, 'the deposed leader forwards new writes')
   bench.reply(peers[1], 'propose', { succeeded: true, revision: 5, results: [] })
-  t.strictSame(bench.answer(id + 1), { succeeded: true, revision: 5, results: [], leader: peers[1] }, 'and says who leads')
+  t.strictSame(bench.answer(id + 1), { succeeded: true, revision: 5, results: [], leader: peers[1] }, 'the response names the new leader')
 })
 
-// Also segments that a snapshot’s mark began, and those after a torn one.
-t.test('a snapshot lets the log before it go, and the next life begins with it', async t => {
+// This includes segments that start with a snapshot marker, and segments that follow a torn one.
+t.test('a member deletes the log segments that a snapshot covers, and restarts from that snapshot', async t => {
   const disk = new BenchDisk()
   const args = { snapshots: { entriesMax: 10, bytesMax: 1 << 20 }, segmentBytesMax: 500 }
   const bench = alone(disk, args)
@@ -229,16 +236,19 @@ t.test('a snapshot lets the log before it go, and the next life begins with it',
   }
   t.ok(bench.logs('snapshot taken').length >= 5)
   t.equal(disk.files.size, 1, 'one snapshot is kept')
-  t.ok(disk.segments.length <= 3 && (disk.segments[0]?.sequence ?? 0) > 3, `segments ${disk.segments.map(({ sequence }) => sequence)}`)
+  t.ok(
+    disk.segments.length <= 3 && (disk.segments[0]?.sequence ?? 0) > 3,
+    `only the latest segments remain: ${disk.segments.map(({ sequence }) => sequence)}`
+  )
   const calls = disk.calls.filter(call => ['commitFile', 'release'].includes(call))
-  t.equal(calls[0], 'commitFile', 'the file before the log goes')
+  t.equal(calls[0], 'commitFile', 'the snapshot file is committed before the log is deleted')
   const next = alone(disk, args, 2)
   const id = next.put('range', { key: 'a' })
   next.settle()
   t.hasStrict(next.answer(id), { revision: 61, kvs: [{ modRevision: 61, version: 60 }] })
 })
 
-t.test('the larger the state, the longer the log between two snapshots, up to a limit', async t => {
+t.test('the interval between snapshots grows with the size of the state, up to a limit', async t => {
   const MiB = 1 << 20
   const table: [stateMiB: number, entries: number, logMiB: number, isDue: boolean][] = [
     [1, 19_999, 31, false],
@@ -271,8 +281,8 @@ t.test('no snapshot starts while another is being written', async t => {
   t.equal(started.length, 1)
 })
 
-t.test('a large snapshot is of the state at its beginning, and takes several turns, in which the member goes on', async t => {
-  // A real disk answers at once: its port is an actor of the member's own thread.
+t.test('a large snapshot captures the state at its start, and the member keeps serving while it is written', async t => {
+  // A real disk replies immediately, because its port is an actor in the member's own thread.
   for (const slow of [true, false]) {
     const disk = new BenchDisk()
     const args = { snapshots: { entriesMax: 1000, bytesMax: 9 << 20 } }
@@ -286,7 +296,7 @@ t.test('a large snapshot is of the state at its beginning, and takes several tur
     t.strictSame(bench.logs('snapshot taken'), [])
     const id = bench.write('key-0', 'later')
     bench.settle()
-    t.ok(bench.answer(id), 'a write is answered meanwhile')
+    t.ok(bench.answer(id), 'a write completes while the snapshot is being written')
     t.equal(disk.files.size, 0)
     bench.tick(20)
     t.hasStrict(bench.logs('snapshot taken'), [{ index: 10 }])
@@ -298,13 +308,13 @@ t.test('a large snapshot is of the state at its beginning, and takes several tur
     t.strictSame(
       values.map(({ length }) => length),
       [5, ...Array(8).fill(1 << 20)],
-      'the next life has both'
+      "the restarted member has both the snapshot's values and the later write"
     )
   }
 })
 
-// The leader must be told, or the follower stays behind.
-t.test('a snapshot that cannot be kept is told to who sent it, after a while', async t => {
+// Unless the leader is notified, the follower stays behind.
+t.test('a follower that cannot store a snapshot notifies the sender after a delay', async t => {
   const former = alone()
   former.write('a')
   former.settle()
@@ -332,8 +342,8 @@ t.test('a snapshot that cannot be kept is told to who sent it, after a while', a
   t.hasStrict(bench.messages().at(-1), { type: 'appendResponse', index })
 })
 
-// Tried again after a second: a leader whose disk refuses must not serialise its whole state every turn.
-t.test('a snapshot of its own that cannot be written is tried again, not at once', async t => {
+// The retry comes after a second, so that a leader with a failing disk does not serialize its whole state in every turn.
+t.test('a member retries a failed snapshot write after a delay', async t => {
   const disk = new BenchDisk()
   const bench = alone(disk, { snapshots: { entriesMax: 1, bytesMax: 1 << 20 } })
   const before = bench.logs('snapshot taken').length
@@ -347,7 +357,7 @@ t.test('a snapshot of its own that cannot be written is tried again, not at once
   t.ok(bench.logs('snapshot taken').length > before)
 })
 
-t.test('status, and standing on each change of it', async t => {
+t.test('a member reports its status and streams each leadership change', async t => {
   const bench = new Bench([self, ...peers])
   bench.settle()
   const open = bench.put('standing', [256, undefined], 'root/client', 'open')
@@ -362,7 +372,7 @@ t.test('status, and standing on each change of it', async t => {
   t.match(status, { address: self, leader: peers[0], term: 3, revision: 1, isLearner: false, errors: { length: 0 } })
 })
 
-/** What a watch was sent, in a word each batch: its events' keys, and the revision up to which it has all. */
+/** Summarizes each batch that a watch has received as one string, with its events and its revision. */
 function batchesOf(bench: Bench, id: number): string[] {
   return bench.effects
     .filter(effect => effect.kind === 'items' && effect.id === id)
@@ -372,7 +382,7 @@ function batchesOf(bench: Bench, id: number): string[] {
 const watchOf = (bench: Bench, of: object, window = 256): number =>
   bench.put('watch', [window, { ...range, startRevision: 0, ...of }], 'root/client', 'open')
 
-t.test('watches are filtered, and told their progress on request and by timer, and never too much', async t => {
+t.test('watches get filtered events, and progress notifications on request and by timer that never run ahead of their events', async t => {
   const bench = alone(undefined, { watchProgressEveryMs: 60_000 })
   const write = (key: string): void => {
     bench.write(key)
@@ -389,25 +399,25 @@ t.test('watches are filtered, and told their progress on request and by timer, a
   write('b')
   t.strictSame(batchesOf(bench, puts), ['put b, 3', 'put b, 5'])
   t.strictSame(batchesOf(bench, deletes), ['delete a, 4'])
-  t.strictSame(batchesOf(bench, narrow), ['put b, 3'], 'it has no credit for the next, and nobody waits for it')
+  t.strictSame(batchesOf(bench, narrow), ['put b, 3'], 'a watch without credit is paused and does not block the others')
   t.strictSame(bench.answer(bench.put('requestProgress', { group: 'g' })), { watches: 3 })
   bench.settle()
   t.equal(batchesOf(bench, puts).at(-1), '5')
-  t.equal(batchesOf(bench, deletes).at(-1), '5', 'what it does not want is not to come')
-  t.equal(batchesOf(bench, narrow).length, 1, 'nothing is told to one that is behind')
+  t.equal(batchesOf(bench, deletes).at(-1), '5', 'progress advances past events that were filtered out')
+  t.equal(batchesOf(bench, narrow).length, 1, 'a watch that is behind gets no progress notification')
   bench.cell.receive({ kind: 'credit', from: 'root/client', to: self, life: 7, id: narrow, type: '', body: undefined, count: 1 })
   bench.settle()
-  t.strictSame(batchesOf(bench, narrow), ['put b, 3', 'put b, 5'], 'first what it had not seen')
+  t.strictSame(batchesOf(bench, narrow), ['put b, 3', 'put b, 5'], 'a resumed watch first gets the events that it missed')
   bench.cell.receive({ kind: 'credit', from: 'root/client', to: self, life: 7, id: narrow, type: '', body: undefined, count: 2 })
   bench.settle()
-  t.strictSame(batchesOf(bench, narrow).at(-1), '5', 'then the progress')
+  t.strictSame(batchesOf(bench, narrow).at(-1), '5', 'the progress notification follows the missed events')
   const before = batchesOf(bench, puts).length
   bench.tick(2 * 2400 + 10)
-  t.ok(batchesOf(bench, puts).length > before, 'by timer')
-  t.equal(batchesOf(bench, deletes).filter(word => word === '5').length, 1, 'who did not ask for it is not told')
+  t.ok(batchesOf(bench, puts).length > before, 'the timer sends a progress notification')
+  t.equal(batchesOf(bench, deletes).filter(word => word === '5').length, 1, 'a watch that did not request periodic progress gets none')
 })
 
-t.test('a watch that rests gets at once what came meanwhile, in order, and nothing twice', async t => {
+t.test('a throttled watch gets the events from its pause in one batch, in order and without duplicates', async t => {
   const bench = alone()
   const write = (key: string): void => {
     bench.write(key)
@@ -418,14 +428,14 @@ t.test('a watch that rests gets at once what came meanwhile, in order, and nothi
   const other = watchOf(bench, {})
   bench.settle()
   for (const key of ['a', 'b', 'c']) write(key)
-  t.strictSame(batchesOf(bench, resting), ['put a, 2'], 'the first does not wait')
-  t.equal(batchesOf(bench, other).length, 3, 'nobody else waits')
+  t.strictSame(batchesOf(bench, resting), ['put a, 2'], 'the first event is not delayed')
+  t.equal(batchesOf(bench, other).length, 3, 'an unthrottled watch is not delayed')
   bench.tick(2)
   write('d')
-  t.equal(batchesOf(bench, resting).length, 1, 'half of the time')
+  t.equal(batchesOf(bench, resting).length, 1, 'no events are sent halfway through the pause')
   bench.tick(3)
   t.strictSame(batchesOf(bench, resting).slice(1), ['put b, put c, put d, 5'])
-  t.equal(batchesOf(bench, narrow).length, 1, 'it has no credit')
+  t.equal(batchesOf(bench, narrow).length, 1, 'a watch without credit gets no events after the pause')
   write('e')
   bench.tick(5)
   t.strictSame(batchesOf(bench, resting).slice(2), ['put e, 6'])
@@ -434,5 +444,5 @@ t.test('a watch that rests gets at once what came meanwhile, in order, and nothi
   t.strictSame(batchesOf(bench, narrow), ['put a, 2', 'put b, put c, put d, put e, 6'])
   bench.tick(20)
   write('f')
-  t.strictSame(batchesOf(bench, resting).slice(3), ['put f, 7'], 'after a quiet time the next does not wait either')
+  t.strictSame(batchesOf(bench, resting).slice(3), ['put f, 7'], 'the first event after an idle period is not delayed')
 })

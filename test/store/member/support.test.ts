@@ -1,4 +1,4 @@
-// Support: where reads rest on leases, when a member is free to support another leader.
+// Tests when a member may take part in electing a new leader if reads rely on the leader's lease.
 
 import t from 'tap'
 import { alone, Bench, BenchDisk, peers, self } from './bench.js'
@@ -6,7 +6,7 @@ import { alone, Bench, BenchDisk, peers, self } from './bench.js'
 const leased = { leaseReads: true, supervisor: 'root/cluster' }
 const machine = 'root/control-0'
 
-/** What a member of three has on its disk that ran before. */
+/** Creates the disk of a member that has already run in a three-member store. */
 function formerly(): BenchDisk {
   const disk = new BenchDisk()
   const former = new Bench([self, ...peers], disk, leased)
@@ -26,28 +26,28 @@ const born = (cluster: number, own: number): Bench => {
   return bench
 }
 
-t.test('a cluster that starts again elects at once, a member that does waits: its life before may have heard a leader', async t => {
-  t.ok(asksForVotes(born(0, 0)), 'with its cluster')
+t.test("a restarted member waits for the leader's lease to expire before it campaigns, unless the whole cluster restarted", async t => {
+  t.ok(asksForVotes(born(0, 0)), 'the member campaigns immediately after a restart of the whole cluster')
   for (const [cluster, own, what] of [
     [0, 1, 'alone'],
-    [1, 0, 'with its machine']
+    [1, 0, 'the member waits after a restart of its machine']
   ] as const) {
     const bench = born(cluster, own)
     t.notOk(asksForVotes(bench), what)
     bench.tick(60)
-    t.ok(asksForVotes(bench), 'but not for ever')
+    t.ok(asksForVotes(bench), 'the member campaigns once the lease has expired')
   }
 })
 
-t.test('who never ran, or is alone, has promised nothing', async t => {
+t.test("a new member or a single member is not bound by an earlier leader's lease", async t => {
   const bench = new Bench([self, ...peers], new BenchDisk(), leased)
-  t.equal(bench.reply(machine, 'children', []), false, 'and asks nobody')
+  t.equal(bench.reply(machine, 'children', []), false, 'a new member does not ask its supervisor about restarts')
   const disk = new BenchDisk()
   alone(disk, leased)
   t.equal(new Bench([self], disk, leased, 2).reply(machine, 'children', []), false)
 })
 
-t.test('a notice of death frees a member only if who is at that address does not lead', async t => {
+t.test('a follower campaigns early after its leader is reported dead only if the actor at that address does not lead', async t => {
   for (const [leads, isFree] of [
     [false, true],
     [true, false]
@@ -58,11 +58,11 @@ t.test('a notice of death frees a member only if who is at that address does not
     bench.dies(peers[0])
     t.ok(bench.reply(peers[0], 'leads', { leads }))
     bench.tick(3)
-    t.equal(asksForVotes(bench), isFree, `it says ${leads}`)
+    t.equal(asksForVotes(bench), isFree, `the follower campaigns only if the peer does not lead (leads: ${leads})`)
   }
 })
 
-t.test('a member says whether it leads in a term', async t => {
+t.test('a member reports whether it is the leader in a given term', async t => {
   const bench = alone(undefined, leased)
   const { term } = bench.answer(bench.put('currentTerm', undefined))
   t.strictSame(bench.answer(bench.put('leads', { term })), { leads: true })

@@ -1,4 +1,5 @@
-// A naive store: every version of every key in one array, searched from one end to the other. And commands for it at random.
+// A naive reference implementation of the MVCC store, and a generator of random commands for it. It keeps every version
+// of every key in one array, which it searches linearly.
 
 import { integerBelow, type Random } from '../../../lib/runtime/std/index.js'
 import {
@@ -38,7 +39,7 @@ export class Model {
     return keys.map(key => this.at(key, revision)).filter(kv => kv !== undefined)
   }
 
-  /** Range at `current` where none is named. */
+  /** Reads at the revision `current` if the query specifies none. */
   range(query: RangeQuery, current = this.revision) {
     const revision = query.revision || current
     if (query.key === '') return failed('emptyKey')
@@ -51,7 +52,7 @@ export class Model {
     return { kvs: cut.map(kv => (query.keysOnly ? { ...kv, value: new Uint8Array(0) } : kv)), count, more: cut.length < kvs.length }
   }
 
-  /** Sorted by comparing every pair: as often as something is out of place, it is moved. */
+  /** Filters the results and sorts them with a simple bubble sort. */
   #chosen(query: RangeQuery, all: KeyValue[]): KeyValue[] {
     const { sortOrder = 'none', sortTarget = 'key' } = query
     const bounds = [query.minModRevision, query.maxModRevision, query.minCreateRevision, query.maxCreateRevision].map(bound => bound || 0)
@@ -80,7 +81,7 @@ export class Model {
     return kvs
   }
 
-  /** What a watch from `from` must see up to `to`. */
+  /** Returns the events that a watch must receive for the revisions `from` through `to`. */
   events(range: KeyRange & { noPut?: boolean; noDelete?: boolean }, from: number, to: number): Event[] {
     return this.versions
       .filter(kv => kv.modRevision >= from && kv.modRevision <= to && contains(range, kv.key))
@@ -178,13 +179,16 @@ export class Model {
     return this.#branch(txn, before) as CommandResult
   }
 
-  /** What will be done, nested ones in their place: all that decides is there before anything is. */
+  /**
+   * Returns the operations that will run, with nested transactions flattened. All comparisons are evaluated before any
+   * operation runs.
+   */
   #taken({ compares, success, failure }: Txn): Op[] {
     const ops = compares.every(compare => this.#holds(compare)) ? success : failure
     return ops.flatMap(op => (op.type === 'txn' ? this.#taken(op) : [op]))
   }
 
-  /** `before`: how many versions there were before the outermost began; compares are of that. */
+  /** `before` is the number of versions before the outermost transaction started. Comparisons are evaluated against that state. */
   #branch({ compares, success, failure }: Txn, before: number): OpResult {
     const since = this.versions.splice(before)
     const succeeded = compares.every(compare => this.#holds(compare))
@@ -231,7 +235,7 @@ export class Model {
   }
 }
 
-/** An operation of any branch, however deep, and which branch it takes of which transactions to come to it. */
+/** An operation at any depth of a transaction. `path` has the branch of each enclosing transaction that leads to it. */
 interface Placed {
   readonly op: Exclude<Op, Txn>
   readonly path: ReadonlyMap<Txn, string>
@@ -247,7 +251,7 @@ function* placed(txn: Txn, path: ReadonlyMap<Txn, string> = new Map()): Generato
   }
 }
 
-/** Whether both may happen, and both change a key, and one puts it. */
+/** Returns whether both operations can run in one execution and change the same key, and at least one of them is a put. */
 function areDouble(one: Placed, other: Placed): boolean {
   if ([...one.path].some(([txn, branch]) => (other.path.get(txn) ?? branch) !== branch)) return false
   const [a, b] = [one.op, other.op]

@@ -31,12 +31,12 @@ const all = { key: '\0', end: '\0' }
 /** Deep equality in which an absent field and one that is undefined are the same. */
 function agree(a: unknown, b: unknown): void {
   const [one, other] = [textOf(a), textOf(b)]
-  if (one !== other) deepStrictEqual(JSON.parse(one), JSON.parse(other)) // Their fields may have another order.
+  if (one !== other) deepStrictEqual(JSON.parse(one), JSON.parse(other)) // The texts may differ only in the order of their fields.
 }
 const textOf = (data: unknown): string =>
   JSON.stringify(data, (_key, part: unknown) => (part instanceof Uint8Array ? Buffer.from(part).toString('hex') : part))
 
-t.test('agrees with a naive store, through encoding, compaction and restoration', async t => {
+t.test('the MVCC store agrees with the reference model across encoding, compaction and restores', async t => {
   const seen = new Map<string, number>()
   for (let seed = 0; seed < 60; seed++) {
     const chance = new Chance(seededRandom(seed))
@@ -91,11 +91,11 @@ t.test('agrees with a naive store, through encoding, compaction and restoration'
     'noSpace',
     'corrupt'
   ]) {
-    t.ok((seen.get(name) ?? 0) > 20, `${name}: ${seen.get(name)}`)
+    t.ok((seen.get(name) ?? 0) > 20, `the result ${name} is exercised often enough (${seen.get(name)} times)`)
   }
 })
 
-/** A transaction in the words of the store's protocol; leases are left out, of which the checker's model knows nothing. */
+/** Converts a transaction to the store's protocol. Leases are dropped, because the checker's model does not support them. */
 function asStoreTxn({ compares, success, failure }: Txn): StoreTxn {
   const opOf = (op: Op): StoreOp => {
     if (op.type === 'txn') return { type: 'txn', ...asStoreTxn(op) }
@@ -109,18 +109,19 @@ function asStoreTxn({ compares, success, failure }: Txn): StoreTxn {
   return { compares: compares.map(compareOf), success: success.map(opOf), failure: failure.map(opOf) }
 }
 
-t.test('the model of the checker agrees, on nested transactions, sorted ranges, and whatever else there is', async t => {
+t.test("the checker's model agrees with the MVCC store on random transactions, including nested ones and sorted ranges", async t => {
   let done = 0
   let nested = 0
   for (let seed = 0; seed < 60; seed++) {
     const chance = new Chance(seededRandom(1000 + seed))
-    const naive = new Model() // Only for revisions to draw from.
+    const naive = new Model() // This model only supplies the revision for generating commands.
     const store = new Mvcc()
     const checker = new CheckerModel()
     for (let step = 0; step < 150; step++) {
       const txn = asStoreTxn(chance.txn(naive))
       const result = store.apply(toTxnCommand(txn))
-      if (result.type === 'failed') continue // Nothing happened; whether rightly, the other test says.
+      // A failed transaction changes nothing. The previous test checks that failures are correct.
+      if (result.type === 'failed') continue
       if (result.type !== 'txn') return t.fail(result.type)
       done++
       if ([...txn.success, ...txn.failure].some(({ type }) => type === 'txn')) nested++
@@ -128,10 +129,10 @@ t.test('the model of the checker agrees, on nested transactions, sorted ranges, 
       agree(checker.apply(txn), { succeeded: result.succeeded, revision: store.revision, results: result.results })
     }
   }
-  t.ok(done > 3000 && nested > 500, `${done}, ${nested} of them nested`)
+  t.ok(done > 3000 && nested > 500, `enough transactions succeed (${done}, of which ${nested} are nested)`)
 })
 
-t.test('revisions, versions and the words of etcd', async t => {
+t.test("revisions, versions and error messages match etcd's", async t => {
   const store = new Mvcc({ txnOpsMax: 2 })
   t.equal(store.revision, 1, 'an empty store is at revision 1')
   const compact = (revision: number): Command => ({ type: 'compact', revision })
@@ -166,14 +167,14 @@ t.test('revisions, versions and the words of etcd', async t => {
   t.hasStrict(
     store.range({ key: 'a' }),
     { kvs: [{ createRevision: 5, version: 1 }], count: 1, more: false },
-    'a key created again begins anew'
+    'a recreated key starts again at version 1'
   )
-  t.hasStrict(store.range({ key: 'a', revision: 4 }), { count: 0 }, 'deleted at 4')
+  t.hasStrict(store.range({ key: 'a', revision: 4 }), { count: 0 }, 'the key is absent at revision 4')
   t.hasStrict(store.range({ key: 'a', revision: 3 }), { code: 'compacted' })
   t.hasStrict(store.range({ key: 'a', revision: 7 }), { code: 'future' })
 })
 
-t.test('a range of a transaction sees what was done before it, and a failing one leaves nothing', async t => {
+t.test('a range in a transaction sees the earlier operations, and a failed transaction changes nothing', async t => {
   const store = new Mvcc()
   store.apply(put('a', 1))
   const txn = (...success: object[]): Command => ({ type: 'txn', compares: [], success: success as never, failure: [] })
@@ -185,7 +186,7 @@ t.test('a range of a transaction sees what was done before it, and a failing one
   t.strictSame([...snapshot(store)], before)
 })
 
-t.test('a revoked lease takes its keys in one revision, and only those it still has', async t => {
+t.test('revoking a lease deletes the keys still attached to it, in one revision', async t => {
   const store = new Mvcc()
   const leased = (key: string, lease: number): Command => ({ type: 'put', key, value: value(), lease })
   for (const id of [1, 2]) store.apply({ type: 'leaseGrant', id, ttlSeconds: 10 })
@@ -197,12 +198,12 @@ t.test('a revoked lease takes its keys in one revision, and only those it still 
   t.hasStrict(store.range({ ...all, keysOnly: true }), { kvs: [{ key: 'b' }, { key: 'd' }] })
   store.apply({ type: 'leaseGrant', id: 3, ttlSeconds: 10 })
   store.apply({ type: 'leaseRevoke', id: 3 })
-  t.equal(store.revision, revision + 1, 'without keys there is no new revision')
+  t.equal(store.revision, revision + 1, 'revoking a lease without keys creates no revision')
   const restored = restore([...snapshot(store)])
   t.strictSame([...(restored.leases.get(2)?.keys ?? [])], ['b'], 'a restored lease knows its keys')
 })
 
-t.test('a restored store goes on after the last revision, even if nothing of it is left', async t => {
+t.test('a restored store continues from the last revision, even if all keys were deleted and compacted', async t => {
   const store = new Mvcc()
   for (const command of [put('a', 1), put('b', 1), { type: 'delete', key: 'b' }, put('a', 2), { type: 'delete', key: 'a' }] as Command[])
     store.apply(command)
@@ -215,19 +216,19 @@ t.test('a restored store goes on after the last revision, even if nothing of it 
   t.hasStrict(restored.range({ key: 'n' }), { kvs: [{ createRevision: 9, modRevision: 9 }] })
 })
 
-t.test('a snapshot that is cut short or changed is refused; one cut anywhere else is read', async t => {
+t.test('a truncated or corrupted snapshot is rejected, and an intact one is read in chunks of any size', async t => {
   const store = new Mvcc()
   store.apply({ type: 'leaseGrant', id: 5, ttlSeconds: 5 })
   for (let i = 0; i < 2000; i++)
     store.apply({ type: 'put', key: `k${i % 50}`, value: new Uint8Array(1500).fill(i), lease: i % 7 === 0 ? 5 : 0 })
   store.apply({ type: 'compact', revision: 1000 })
   const chunks = [...snapshot(store)]
-  t.ok(chunks.length > 4, `${chunks.length} chunks`)
+  t.ok(chunks.length > 4, `the snapshot has several chunks (${chunks.length})`)
   const bytes = Buffer.concat(chunks)
   const pieces = Array.from({ length: Math.ceil(bytes.length / 1000) }, (_, i) => bytes.subarray(i * 1000, i * 1000 + 1000))
   const restored = restore(pieces)
   t.strictSame(hashOf(restored), hashOf(store))
-  t.ok(Buffer.concat([...snapshot(restored)]).equals(bytes), 'byte for byte')
+  t.ok(Buffer.concat([...snapshot(restored)]).equals(bytes), 'the restored store produces an identical snapshot')
   for (const cut of [0, 7, 100, bytes.length - 1, bytes.length - 12, (chunks[0] as Uint8Array).length]) {
     t.throws(() => restore([bytes.subarray(0, cut)]), `cut at ${cut}`)
   }
@@ -239,7 +240,7 @@ t.test('a snapshot that is cut short or changed is refused; one cut anywhere els
   }
 })
 
-t.test('a snapshot is of the store as it was when it was asked for', async t => {
+t.test('a snapshot is not affected by writes that happen while it is read', async t => {
   const store = new Mvcc()
   for (let i = 0; i < 3000; i++) store.apply({ type: 'put', key: `k${i % 700}`, value: new Uint8Array(1000).fill(i) })
   store.apply({ type: 'leaseGrant', id: 1, ttlSeconds: 3 })
@@ -256,21 +257,21 @@ t.test('a snapshot is of the store as it was when it was asked for', async t => 
   t.ok(Buffer.concat(pieces).equals(atOnce))
 })
 
-t.test('what is left after a compaction keeps nothing else of its entry alive', async t => {
+t.test('after a compaction, a value does not keep the rest of its log entry in memory', async t => {
   const writer = new CommandWriter('life')
   writer.add(1, put('small', 1, 2, 3))
   writer.add(2, { type: 'put', key: 'large', value: new Uint8Array(1 << 20) })
   const store = new Mvcc()
   store.applyEntry(writer.take())
   const kept = (): number | undefined => store.keyspace.current('small')?.value.buffer.byteLength
-  t.ok((kept() ?? 0) > 1 << 20, 'until then it is a view of the entry')
+  t.ok((kept() ?? 0) > 1 << 20, 'before the compaction, the value is a view into the entry')
   store.apply(put('other'))
   store.apply(put('other'))
   store.apply({ type: 'compact', revision: store.revision })
   t.strictSame([kept(), store.keyspace.current('small')?.value], [3, value(1, 2, 3)])
 })
 
-t.test('a key that was deleted and made again keeps what came after the compaction', async t => {
+t.test('compaction keeps the later versions of a key that was deleted and recreated', async t => {
   const store = new Mvcc()
   for (const command of [put('a', 1), { type: 'delete', key: 'a' }, put('b', 1), put('a', 2), put('a', 3)] as Command[])
     store.apply(command)
@@ -279,7 +280,7 @@ t.test('a key that was deleted and made again keeps what came after the compacti
   t.hasStrict(store.range({ key: 'a' }), { kvs: [{ value: value(3), version: 2 }] })
 })
 
-t.test('the hash at a revision is the same however much came after it', async t => {
+t.test('the hash at a revision is not affected by later writes', async t => {
   const store = new Mvcc()
   for (let i = 0; i < 10; i++) store.apply(put('a', i))
   const then = hashOf(store)
@@ -289,7 +290,7 @@ t.test('the hash at a revision is the same however much came after it', async t 
   t.not(hashOf(store).hash, then.hash)
 })
 
-t.test('keys are bytes, in the order of bytes', async t => {
+t.test('keys round-trip as bytes and sort in byte order', async t => {
   const texts = ['a', 'é', '日本', '\uffee', '\u{1F600}', '']
   for (const text of texts) {
     t.equal(textOfKey(keyOfText(text)), text)
@@ -309,7 +310,7 @@ t.test('keys are bytes, in the order of bytes', async t => {
   for (const [prefix, end] of ends) t.equal(prefixEnd(prefix), end)
 })
 
-t.test('keys that share a place among the recent ones are not mixed up', async t => {
+t.test('keys that collide in the cache of recent keys are not confused', async t => {
   const keys = Array.from({ length: 20_000 }, (_, i) => `key-${100_000 + i}`)
   const writer = new CommandWriter('x')
   for (const [at, key] of keys.entries()) writer.add(at, put(key))
@@ -321,11 +322,11 @@ t.test('keys that share a place among the recent ones are not mixed up', async t
   )
 })
 
-t.test('batches of commands: joined, numbered, refused', async t => {
+t.test('command batches can be concatenated and keep their numbers, and invalid ones are rejected', async t => {
   const one = new CommandWriter('one')
   const two = new CommandWriter('two')
   one.add(2 ** 40, put('a', 1))
-  t.throws(() => one.add(2 ** 40 + 1, put('日', 1)), RangeError, 'a key that is not binary')
+  t.throws(() => one.add(2 ** 40 + 1, put('日', 1)), RangeError, 'a key that is not a byte string is rejected')
   t.throws(() => one.add(5, put('x')), 'numbers ascend')
   one.add(2 ** 40 + 7, { type: 'compact', revision: 2 ** 50 })
   two.add(3, { type: 'leaseGrant', id: 2 ** 53 - 1, ttlSeconds: 128 })

@@ -1,4 +1,4 @@
-// Values that are kept as deltas: they read as they were written, and take less.
+// Tests that values stored as deltas read back unchanged and use less memory.
 
 import t from 'tap'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
@@ -6,7 +6,7 @@ import { Codec } from '../../../lib/runtime/threads/links/codec.js'
 import { applyDelta, DeltaBase, deltaValueBytesMax } from '../../../lib/store/mvcc/delta.js'
 import { type Command, CommandWriter, hashOf, type KeyValue, Mvcc, restore, snapshot, WatchHub } from '../../../lib/store/mvcc/index.js'
 
-/** Some alphabets make words that are 0, -0 or NaN as floats. */
+/** Some of these alphabets produce 8-byte words that are 0, -0 or NaN when read as floats. */
 function bytesOf(random: Random, length: number, alphabet = integerBelow(random, 4)): Uint8Array {
   const letters = [[0, 0, 0, 0, 0, 0, 0, 128], [255, 255, 255, 127], [97, 98], undefined][alphabet]
   return new Uint8Array(length).map(() => letters?.[integerBelow(random, letters.length)] ?? integerBelow(random, 256))
@@ -26,7 +26,7 @@ const plain = ({ key, value, createRevision, modRevision, version, lease }: KeyV
   `${key} ${createRevision} ${modRevision} ${version} ${lease} ${Buffer.from(value).toString('base64')}`
 const all = { key: '\0', end: '\0' }
 
-t.test('a delta gives its value back, and keeps within its limit', async t => {
+t.test('a delta reconstructs its value and stays within its size limit', async t => {
   const random = seededRandom(1)
   const wrong: number[] = []
   let made = 0
@@ -41,10 +41,10 @@ t.test('a delta gives its value back, and keeps within its limit', async t => {
     if (delta.length > value.length / 2 || Buffer.compare(back, value) !== 0) wrong.push(round)
   }
   t.strictSame(wrong, [])
-  t.ok(made > 400, `${made} were made`)
+  t.ok(made > 400, `enough deltas are created (${made})`)
 })
 
-t.test('a store that shrinks answers as one that does not', async t => {
+t.test('a store that keeps values as deltas returns the same results as one that does not', async t => {
   const random = seededRandom(2)
   const patterns = [0, 40, 300, 2000, 2000, 5000, 40_000].map(length => bytesOf(random, length, 3))
   const [shrinking, simple] = [new Mvcc(), new Mvcc()]
@@ -79,11 +79,11 @@ t.test('a store that shrinks answers as one that does not', async t => {
   t.ok(kvs.filter(isDelta).length > kvs.length / 4)
   const envelope = { kind: 'answer', from: 'a', to: 'b', life: 1, id: 1, type: 'range', body: kvs, count: 0 } as const
   const sent = new Codec().unpack(new Codec().pack([envelope]))[0]?.body as KeyValue[]
-  t.strictSame(sent.map(plain), kvs.map(plain), 'also in another thread')
+  t.strictSame(sent.map(plain), kvs.map(plain), 'the values survive being sent to another thread')
   t.strictSame(structuredClone(kvs).map(plain), kvs.map(plain))
 })
 
-t.test('similar values become deltas, others get bytes of their own, and no call shrinks more than a part', async t => {
+t.test('similar values become deltas, other values get their own buffers, and each shrink call does limited work', async t => {
   const random = seededRandom(3)
   const pod = bytesOf(random, 4000, 3)
   const writer = new CommandWriter('life')

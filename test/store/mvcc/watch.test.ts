@@ -22,12 +22,12 @@ const all = { key: '\0', end: '\0' }
 
 interface Client {
   readonly request: WatchRequest
-  /** Has all events before this revision. */
+  /** The client has received all events before this revision. */
   cursor: number
   credit: boolean
 }
 
-/** Plays clients whose credit comes and goes, and checks each delivery against the naive store. */
+/** Simulates watch clients that randomly gain and lose flow-control credit, and checks each delivery against the reference model. */
 class Play {
   readonly chance: Chance
   readonly model = new Model()
@@ -81,7 +81,7 @@ class Play {
     }
   }
 
-  /** With credit for all, everything still open must arrive. */
+  /** Gives every client credit, and checks that all outstanding events arrive. */
   finish(): void {
     for (const [id, client] of this.clients) {
       client.credit = true
@@ -105,7 +105,7 @@ class Play {
     const client = this.clients.get(id)
     if (client === undefined) throw new Error(`a delivery to ${id}, which is gone`)
     if (refused.has(id)) {
-      // A client may say it of each.
+      // A client may pause again for each delivery that it rejects.
       if (delivery.type === 'events' && this.chance.maybe(0.5)) this.hub.pause(id, delivery.events[0]?.kv.modRevision)
       return
     }
@@ -130,14 +130,17 @@ class Play {
     this.seen.events += delivery.events.length
     if (this.chance.maybe(0.1)) {
       client.credit = false
-      // As if the rest of this take were refused: there may be more for it in it.
+      // Treat the rest of this batch as rejected, because it may hold more deliveries for this client.
       refused.add(id)
       this.hub.pause(id, client.cursor)
       this.seen.pauses++
     }
   }
 
-  /** Exactly the events between what the client has and what the delivery claims: ordered, unique, without a gap, atomic. */
+  /**
+   * Checks that the delivery has exactly the events from the client's cursor to the delivery's revision: in order,
+   * without duplicates or gaps, and with whole transactions.
+   */
   #check({ request, cursor }: Client, delivery: WatchDelivery & { type: 'events' }): void {
     const expected = this.model.events(request, cursor, delivery.revision)
     deepStrictEqual(
@@ -148,7 +151,8 @@ class Play {
     for (const [at, { kv, prev }] of delivery.events.entries()) {
       const was = request.prevKv === true ? expected[at]?.prev : undefined
       const mayBeGone = kv.modRevision <= this.model.compactRevision
-      if (prev !== undefined || !mayBeGone) deepStrictEqual(prev && { ...prev }, was, `what was before ${kv.modRevision}`)
+      if (prev !== undefined || !mayBeGone)
+        deepStrictEqual(prev && { ...prev }, was, `the previous value of the event at ${kv.modRevision} is correct`)
     }
   }
 
@@ -158,7 +162,11 @@ class Play {
     if (revision === undefined) return
     for (const id of ids) {
       const { request, cursor } = this.clients.get(id) as Client
-      deepStrictEqual(this.model.events(request, cursor, revision), [], `${id} has not had what progress ${revision} claims`)
+      deepStrictEqual(
+        this.model.events(request, cursor, revision),
+        [],
+        `${id} has received all events up to the progress revision ${revision}`
+      )
     }
   }
 
@@ -192,7 +200,7 @@ class Play {
   }
 }
 
-t.test('every watcher gets exactly its events, whatever its credit, compaction and restoration', async t => {
+t.test('every watcher gets exactly its events despite flow control, compactions and restores', async t => {
   const seen: Record<string, number> = {}
   for (let seed = 0; seed < 150; seed++) {
     const play = new Play(seed)
@@ -204,10 +212,10 @@ t.test('every watcher gets exactly its events, whatever its credit, compaction a
     }
     for (const [name, count] of Object.entries(play.seen)) seen[name] = (seen[name] ?? 0) + count
   }
-  for (const [name, count] of Object.entries(seen)) t.ok(count > 100, `${name}: ${count}`)
+  for (const [name, count] of Object.entries(seen)) t.ok(count > 100, `the case "${name}" is exercised often enough (${count} times)`)
 })
 
-t.test('a delete at the compacted revision is still seen by a watch from there', async t => {
+t.test('a watch from the compacted revision still receives a delete at that revision', async t => {
   const store = new Mvcc()
   for (const command of [put('a', 1), { type: 'delete', key: 'a' }, put('b', 1), { type: 'compact', revision: 3 }] as Command[])
     store.apply(command)
@@ -228,10 +236,10 @@ t.test('a delete at the compacted revision is still seen by a watch from there',
   t.hasStrict(deliveries(2), [{ type: 'compacted', ids: ['w'], compactRevision: 3 }])
   t.strictSame(deliveries(5), [])
   store.apply({ type: 'compact', revision: 4 })
-  t.equal(store.keyspace.keys, 1, 'and goes with the next compaction')
+  t.equal(store.keyspace.keys, 1, 'the next compaction removes the deleted key')
 })
 
-t.test('what was not taken before a compaction is not lost by it', async t => {
+t.test('a compaction does not lose events that are still waiting to be delivered', async t => {
   const store = new Mvcc()
   const hub = new WatchHub(store)
   hub.add({ id: 'w', ...all, startRevision: 0, prevKv: true })
@@ -242,7 +250,7 @@ t.test('what was not taken before a compaction is not lost by it', async t => {
   ])
 })
 
-t.test('a history of large values comes in several deliveries', async t => {
+t.test('a history of large values is split into several deliveries', async t => {
   const store = new Mvcc()
   const value = new Uint8Array(1 << 20)
   for (let count = 0; count < 10; count++) store.apply({ type: 'put', key: 'a', value })
@@ -252,7 +260,7 @@ t.test('a history of large values comes in several deliveries', async t => {
   t.strictSame(counts, [4, 4, 2])
 })
 
-t.test('a transaction is one delivery, however many its events', async t => {
+t.test('the events of a transaction are never split across deliveries', async t => {
   const store = new Mvcc()
   const hub = new WatchHub(store, { ...watchLimits, deliveryEventsMax: 3 })
   hub.add({ id: 'w', ...all, startRevision: 0 })
@@ -280,7 +288,7 @@ t.test('a transaction is one delivery, however many its events', async t => {
   t.notOk(hub.behind)
 })
 
-t.test('watchers of the same share their events; one without credit keeps nothing', async t => {
+t.test('identical watchers share a delivery, and a paused watcher catches up after it resumes', async t => {
   const store = new Mvcc()
   const hub = new WatchHub(store)
   for (let i = 0; i < 100; i++) hub.add({ id: `w${i}`, key: 'a', end: 'b', startRevision: 0 })
@@ -292,7 +300,7 @@ t.test('watchers of the same share their events; one without credit keeps nothin
   t.hasStrict([first?.ids.length, second?.ids.length, third?.ids.length].sort(), [1, 1, 99])
   t.strictSame(more, [])
   const events = [first, second, third].map(delivery => (delivery?.type === 'events' ? delivery.events[0]?.kv : undefined))
-  t.ok(events[0] === events[1] && events[1] === events[2], 'the same key-value')
+  t.ok(events[0] === events[1] && events[1] === events[2], 'all deliveries share one key-value object')
   for (let i = 0; i < 5000; i++) store.apply(put('a', i))
   t.ok(hub.take().every(delivery => !delivery.ids.includes('w7')))
   t.equal(hub.progress(['w7']), undefined)
@@ -307,7 +315,7 @@ t.test('watchers of the same share their events; one without credit keeps nothin
   t.equal(hub.size, 2)
 })
 
-t.test('the range index agrees with looking at every range', async t => {
+t.test('the range index finds the same ranges as a linear search', async t => {
   const chance = new Chance(seededRandom(5))
   const index = new RangeIndex<{ key: string; end?: string | undefined }>()
   let ranges: { key: string; end?: string | undefined }[] = []
@@ -336,12 +344,13 @@ t.test('the range index agrees with looking at every range', async t => {
     const key = random()
     const found = new Set(index.find(key))
     const expected = ranges.filter(range => contains(range, key))
-    if (found.size !== expected.length || expected.some(range => !found.has(range))) return t.fail(`step ${step}, key ${key}`)
+    if (found.size !== expected.length || expected.some(range => !found.has(range)))
+      return t.fail(`the index should find the right ranges for key ${key} at step ${step}`)
   }
-  t.pass(`6000 steps, ${ranges.length} ranges left`)
+  t.pass(`the index is correct for 6000 steps (${ranges.length} ranges remain)`)
 })
 
-t.test('leases end on the clock of the leader', async t => {
+t.test("leases expire by the leader's clock", async t => {
   const clock = LeaseClock.promoted(
     [
       { id: 1, ttlSeconds: 10, remainingTtlSeconds: 0, keys: new Set() },
@@ -354,20 +363,20 @@ t.test('leases end on the clock of the leader', async t => {
   t.equal(clock.nextMs, 3000)
   t.strictSame(clock.due(2999, 10, 100), [])
   t.equal(clock.keepAlive(3, 2999), 2)
-  t.strictSame(clock.due(4998, 10, 100), [], 'renewed')
+  t.strictSame(clock.due(4998, 10, 100), [], 'a renewed lease is not due')
   t.strictSame(clock.due(5000, 10, 100), [3])
-  t.equal(clock.keepAlive(3, 5001), undefined, 'too late')
-  t.strictSame(clock.due(5050, 10, 100), [], 'its revocation is under way')
-  t.strictSame(clock.due(5100, 10, 100), [3], 'but it may have been lost')
+  t.equal(clock.keepAlive(3, 5001), undefined, 'an expired lease cannot be renewed')
+  t.strictSame(clock.due(5050, 10, 100), [], 'a lease is not due again while its revocation is in progress')
+  t.strictSame(clock.due(5100, 10, 100), [3], 'the revocation is retried later, in case it was lost')
   clock.revoked(3)
-  t.equal(clock.remainingMs(2, 5000), 500, 'what the checkpoint left, and the extension')
-  t.strictSame(clock.due(20_000, 1, 100), [2], 'at most so many')
+  t.equal(clock.remainingMs(2, 5000), 500, 'the remaining time is the checkpointed TTL plus the extension')
+  t.strictSame(clock.due(20_000, 1, 100), [2], 'the number of due leases is limited')
   t.strictSame(clock.due(20_000, 5, 100), [1])
   t.equal(clock.keepAlive(9, 0), undefined)
   t.equal(clock.keepAlive(1, 20_000), undefined)
 })
 
-t.test('what is left of a lease that nobody renews is told in good time for the next leader', async t => {
+t.test('the remaining TTL of an unrenewed lease is checkpointed regularly for the next leader', async t => {
   const clock = new LeaseClock()
   const everyMs = 300_000
   const checkpoints = (nowMs: number, max = 9): string[] =>
@@ -381,15 +390,15 @@ t.test('what is left of a lease that nobody renews is told in good time for the 
     clock.granted(id, ttlSeconds, 0)
   clock.keepAlive(2, 0)
   t.strictSame(checkpoints(999), [])
-  t.strictSame(checkpoints(1_000), ['3: 1'], 'no more often than every second')
-  t.strictSame(checkpoints(6_000), ['1: 54'], 'after a tenth of its time')
+  t.strictSame(checkpoints(1_000), ['3: 1'], 'a lease is checkpointed at most once per second')
+  t.strictSame(checkpoints(6_000), ['1: 54'], 'a lease is checkpointed after a tenth of its TTL')
   t.strictSame(checkpoints(12_000), ['1: 48'])
   clock.keepAlive(2, 20_000)
-  t.strictSame(checkpoints(49_999), ['1: 11'], 'who renews after a third of it costs nothing')
-  t.strictSame(checkpoints(50_000), ['2: 30'], 'but it is late after half')
-  t.strictSame(checkpoints(56_000), ['1: 4', '2: 24'], 'and from then on nobody renews it')
+  t.strictSame(checkpoints(49_999), ['1: 11'], 'a lease that is renewed after a third of its TTL needs no checkpoint')
+  t.strictSame(checkpoints(50_000), ['2: 30'], 'a renewed lease is checkpointed once half of its TTL has passed')
+  t.strictSame(checkpoints(56_000), ['1: 4', '2: 24'], 'from then on it is checkpointed like an unrenewed lease')
   t.strictSame(checkpoints(299_999), [])
-  t.strictSame(checkpoints(300_000), ['4: 35700'], 'long ones: as etcd')
+  t.strictSame(checkpoints(300_000), ['4: 35700'], 'a long lease is checkpointed every five minutes, as in etcd')
   for (const id of [5, 6, 7]) clock.granted(id, 60, 400_000)
   t.strictSame(
     [checkpoints(406_000, 2), checkpoints(412_000, 2)],
@@ -397,6 +406,6 @@ t.test('what is left of a lease that nobody renews is told in good time for the 
       ['5: 54', '6: 54'],
       ['7: 48', '5: 48']
     ],
-    'each has its turn'
+    'leases take turns if checkpoints are limited'
   )
 })

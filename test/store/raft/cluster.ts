@@ -1,6 +1,8 @@
-// Cluster: members over a network and disks made of arrays, moved one event at a time by a test, with Raft's promises checked
-// after every event. What a member sends before its save leaves at once; the rest only when the test lets the save finish.
-// A crash keeps a beginning of an unfinished save, of the test's choosing.
+// A cluster of Raft members whose network and disks are plain arrays. A test advances it one event at a time, and
+// Raft's safety properties are checked after every event.
+//
+// Messages that a member may send before its save leave at once. The others leave only when the test lets the save
+// finish. After a crash, the disk keeps a prefix of the unfinished save, whose length the test chooses.
 
 import { assert } from '../../../lib/runtime/std/index.js'
 import {
@@ -22,7 +24,7 @@ import {
 
 export interface Disk {
   hardState: HardState
-  entries: Entry[] // From just above the snapshot, unless a tail was kept.
+  entries: Entry[] // The entries start right after the snapshot, unless a tail of older entries was kept.
   snapshot: SnapshotMeta | null
 }
 
@@ -32,24 +34,25 @@ export interface Member {
   raft: Raft | null // Null while crashed.
   saving: Ready | null
   applied: number
-  membership: Membership // As its raft said last.
-  gone: boolean // It was removed, and knows or was told: it stopped for good.
-  lost: boolean // Its disk forgot what it had synced: it takes no part before it has rejoined.
-  ghost: Disk | null // What that was.
+  membership: Membership // The membership that the member's Raft instance last reported.
+  gone: boolean // The member has learned that it was removed, and has stopped permanently.
+  lost: boolean // The member's disk lost synced data. It does not take part until it has rejoined.
+  ghost: Disk | null // The contents of the disk before it was lost.
   commit: number
-  reads: Map<number, number> // Context → what was acknowledged when it was asked.
+  reads: Map<number, number> // Maps each read context to the last acknowledged index when the read started.
   ledTerm: number
   ledLast: number
 }
 
 export interface Options {
   readonly size: number
-  readonly spares?: number // That run, and are no members until they are added.
+  readonly spares?: number // The number of extra servers that run but are not members until they are added.
   readonly leaseReads?: (id: string) => LeaseReads
   readonly limits?: Partial<RaftLimits>
   readonly random: (id: string) => () => number
   readonly asyncSave?: boolean // The test finishes saves itself.
-  readonly leaves?: boolean // Whoever knows of its removal stops for good, as a store does, and so does whoever speaks to one that knows.
+  /** If set, a removed member stops permanently, as in the real store, once it applies its removal or contacts a member that has. */
+  readonly leaves?: boolean
 }
 
 const decoder = new TextDecoder()
@@ -58,19 +61,19 @@ export class Cluster {
   readonly members: Member[]
   readonly ids: string[]
   readonly network: Message[] = []
-  readonly cut = new Set<string>() // 'a>b'
-  readonly answers = new Map<number, number>() // Read context → index.
+  readonly cut = new Set<string>() // The links that are cut, each written as 'a>b'.
+  readonly answers = new Map<number, number>() // Maps each completed read's context to its read index.
   readonly lost = new Set<number>()
-  /** The oracle: every entry anybody applied, by index. */
+  /** Every entry that any member has applied, in index order. The safety checks compare against this list. */
   readonly committed: Entry[] = []
   readonly #options: Options
   readonly #founded: Membership
   readonly #leaders = new Map<number, string>()
   readonly #votes = new Map<string, string>()
   readonly #known = new Map<string, { data: string; prevTerm: number | undefined }>()
-  /** Memberships by what was committed, oldest first, each with the index of its change. */
+  /** The committed memberships, oldest first, each with the index of its change. */
   readonly memberships: { readonly index: number; readonly membership: Membership }[]
-  #decided: Membership // By which something was decided last.
+  #decided: Membership // The membership under which the last election or commit was decided.
   readonly #sharing = new Map<string, boolean>()
   readonly #lastWords = new Map<string, { readonly members: readonly string[]; readonly decided: Decided }>()
   rejoined = 0
@@ -125,7 +128,7 @@ export class Cluster {
     return (this.memberships.at(-1) as { membership: Membership }).membership
   }
 
-  /** The index of the last change. */
+  /** The index of the last membership change. */
   get changedAt(): number {
     return (this.memberships.at(-1) as { index: number }).index
   }
@@ -144,7 +147,7 @@ export class Cluster {
     member.commit = 0
   }
 
-  /** The disk of `id` forgets everything. What it had promised is promised still. */
+  /** Wipes the member's disk. Its earlier votes and acknowledgements still count in the safety checks. */
   lose(id: string): void {
     this.crash(id)
     const member = this.member(id)
@@ -153,7 +156,10 @@ export class Cluster {
     member.lost = true
   }
 
-  /** As a store does (docs/reference/store.md): asks to be demoted, and once it is, begins anew with its leader's state. To be called again until it has. */
+  /**
+   * Rejoins a member that lost its disk, as the real store does (docs/reference/store.md). The member asks to be
+   * demoted, and then restarts from the leader's state. Call this repeatedly until it has rejoined.
+   */
   rejoin(id: string, leader: string): void {
     const member = this.member(id)
     const { raft, applied } = this.member(leader)
@@ -174,7 +180,7 @@ export class Cluster {
     }
   }
 
-  /** Whether a change may be under way. */
+  /** Whether a membership change may be in progress. */
   get isChanging(): boolean {
     if (this.membership.outgoing !== undefined) return true
     const open = ({ index, kind }: Entry): boolean => kind === 'config' && index > this.committed.length
@@ -184,7 +190,7 @@ export class Cluster {
     )
   }
 
-  /** False if refused. */
+  /** Proposes a membership change. Returns false if it is rejected. */
   change(id: string, change: ProposedChange): boolean {
     let accepted = false
     this.act(id, raft => {
@@ -193,7 +199,7 @@ export class Cluster {
     return accepted
   }
 
-  /** `kept`: how many records of the unfinished save reached the disk. */
+  /** `kept` is the number of records of the unfinished save that reached the disk. */
   crash(id: string, kept = 0): void {
     const member = this.member(id)
     if (member.saving !== null) this.#write(member, member.saving, kept)
@@ -202,7 +208,7 @@ export class Cluster {
     member.reads.clear()
   }
 
-  /** Something happened to `id`; let it act on it. */
+  /** Applies an input to the member's Raft instance, and processes the resulting output. */
   act(id: string, input: (raft: Raft) => void): void {
     const member = this.member(id)
     if (member.raft === null) return
@@ -230,7 +236,7 @@ export class Cluster {
     this.pump(id)
   }
 
-  /** Until there is nothing left to save. */
+  /** Finishes the member's saves until it has nothing left to save. */
   finishSaves(id: string): void {
     this.pump(id)
     while (this.member(id).saving !== null) this.finishSave(id)
@@ -249,7 +255,7 @@ export class Cluster {
     return accepted
   }
 
-  /** All in one batch. False if any is refused. */
+  /** Starts the reads in one batch. Returns false if any is rejected. */
   read(id: string, ...contexts: number[]): boolean {
     const member = this.member(id)
     let accepted = member.raft !== null
@@ -262,7 +268,7 @@ export class Cluster {
     return accepted
   }
 
-  /** Takes message `at` off the network, to its receiver unless the link is cut. */
+  /** Removes the message at index `at` from the network, and delivers it unless its link is cut. */
   deliver(at: number, again = false): void {
     const message = this.network[at]
     if (message === undefined) return
@@ -273,7 +279,7 @@ export class Cluster {
     else this.act(message.to, raft => raft.step(message))
   }
 
-  /** Everything in order until nobody has anything to say. */
+  /** Delivers messages in order until the network is empty. */
   settle(): void {
     for (let i = 0; this.network.length > 0; i++) {
       assert(i < 100_000, 'the network falls silent')
@@ -282,7 +288,7 @@ export class Cluster {
     }
   }
 
-  /** Time passes for all that are up. */
+  /** Advances time for all running members, delivering all messages after each tick. */
   pass(ticks: number): void {
     for (let i = 0; i < ticks; i++) {
       for (const id of this.ids) this.tick(id)
@@ -303,7 +309,7 @@ export class Cluster {
     this.cut.clear()
   }
 
-  /** A snapshot of what `id` has applied. */
+  /** Takes a snapshot of the member's applied state and compacts its log. */
   compact(id: string): void {
     const member = this.member(id)
     if (member.raft === null || member.applied === 0 || member.saving !== null) return
@@ -346,7 +352,7 @@ export class Cluster {
     member.gone = true
   }
 
-  /** In each of its lives it tells those it knows what is decided. */
+  /** Records the departing member's last committed entry. A removed member sends this to its former peers each time it starts. */
   #farewell({ raft, membership, id }: Member): void {
     if (raft === null) return
     this.#lastWords.set(id, { members: membersOf(membership), decided: raft.decided })
@@ -397,7 +403,7 @@ export class Cluster {
       return
     }
     this.committed[entry.index - 1] = entry
-    // Decided by the members as of what its leader had applied: that may not have been the last change before it.
+    // The quorum depends on the membership that the leader had applied, which may be one change behind the latest.
     const holders = this.members.filter(({ disk, ghost }) => holds(disk, entry) || holds(ghost, entry)).map(({ id }) => id)
     const held = this.memberships.slice(-2).some(({ membership }) => decides(membership, holders))
     assert(held, 'Durability: what is applied is on the disks of a majority', { index: entry.index })
@@ -412,7 +418,7 @@ export class Cluster {
     this.answers.set(context, index)
   }
 
-  /** Log matching by induction: an index and a term mean one entry, after one predecessor. */
+  /** Checks the Log Matching property by induction: an index and a term identify one entry, which has one predecessor. */
   #checkMatching(disk: Disk, entry: Entry, first: number): void {
     const before = entry.index - 1
     const prevTerm = before >= first ? disk.entries[before - first]?.term : before === disk.snapshot?.index ? disk.snapshot.term : undefined
@@ -426,7 +432,7 @@ export class Cluster {
     }
   }
 
-  /** Who leads, and what is committed, is decided by majorities of which two in a row share a member. */
+  /** Checks that the quorums of any two consecutive elections or commits share a member. */
   #checkDecision({ id, raft }: Member): void {
     const { membership } = raft as Raft
     assert(isVoterOf(membership, id), 'Only a voter decides', { id })
@@ -459,7 +465,10 @@ export class Cluster {
     member.ledLast = lastIndex
   }
 
-  /** A leader of a new term has every entry that was committed. Its log but for the opening entry is on its disk. */
+  /**
+   * Checks that a new leader has every committed entry. We can look at its disk, which holds its whole log except for
+   * the first entry of its own term.
+   */
   #checkCompleteness({ id, disk }: Member): void {
     for (const entry of this.committed.slice(disk.snapshot?.index ?? 0)) {
       assert(holds(disk, entry), 'Leader completeness: a new leader has all that was committed', { id, index: entry.index })
@@ -470,11 +479,14 @@ export class Cluster {
 const votersText = ({ voters, outgoing }: Membership): string =>
   outgoing === undefined ? voters.join(' ') : `${voters.join(' ')} and ${outgoing.join(' ')}`
 
-/** The definition (Raft §6): more than half of the voters; while they are joint, of those before and of those to come. */
+/**
+ * The definition of a quorum (Raft §6): more than half of the voters, and in a joint configuration more than half of
+ * both the old and the new voters.
+ */
 export const decides = ({ voters, outgoing = voters }: Membership, agreeing: readonly string[]): boolean =>
   [voters, outgoing].every(list => list.filter(voter => agreeing.includes(voter)).length * 2 > list.length)
 
-/** Whether there are no two groups without a common member of which each could decide. Tries all. */
+/** Returns whether every quorum of `a` shares a member with every quorum of `b`, by trying all subsets. */
 export function shareMember(a: Membership, b: Membership): boolean {
   const all = [...new Set([a, b].flatMap(({ voters, outgoing = [] }) => [...voters, ...outgoing]))]
   for (let code = 0; code < 2 ** all.length; code++) {
@@ -500,7 +512,7 @@ function holds(disk: Disk | null, entry: Entry): boolean {
   return first !== undefined && disk.entries[entry.index - first]?.term === entry.term
 }
 
-/** Who sleeps through ticks that are said to be quiet misses nothing. */
+/** Ticks once, and checks that a tick that Raft declared idle really has no effect, so that a caller can safely sleep through it. */
 function tickOnce(raft: Raft): void {
   const { quietTicks } = raft
   const before = quietTicks > 0 ? raft.status() : undefined

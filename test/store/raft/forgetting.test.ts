@@ -1,4 +1,4 @@
-// Entries that every member holds leave memory before a snapshot covers them.
+// Tests that entries that every member holds are dropped from memory before a snapshot covers them.
 
 import t from 'tap'
 import type { Cluster } from './cluster.js'
@@ -11,7 +11,7 @@ function write(made: Cluster, id: string, count: number): void {
   made.settle()
 }
 
-t.test('a short log stays, and a longer one forgets what all hold: followers when the next append says so', async t => {
+t.test('a short log is kept, and a longer one drops the entries that all members hold', async t => {
   const made = led(3, { logBytesMin: 1000 })
   write(made, 'a', 5)
   t.strictSame(firstIndexes(made, 'abc'), [1, 1, 1])
@@ -20,7 +20,7 @@ t.test('a short log stays, and a longer one forgets what all hold: followers whe
   t.ok(Math.min(...firstIndexes(made, 'abc')) > 10)
 })
 
-t.test('what a member lacks stays everywhere, so the next leader sends it no snapshot', async t => {
+t.test('entries that a member lacks are kept everywhere, so the next leader needs no snapshot for it', async t => {
   const made = led(3, { logBytesMin: 0 })
   write(made, 'a', 5)
   made.crash('c')
@@ -35,7 +35,7 @@ t.test('what a member lacks stays everywhere, so the next leader sends it no sna
   t.strictSame([made.member('b').disk.snapshot, made.member('c').disk.snapshot], [null, null])
 })
 
-t.test('a new leader that is told of a lost link goes on from what all held', async t => {
+t.test('after losing a link, a new leader resumes from the index that all members held, without a snapshot', async t => {
   const made = led(3, { logBytesMin: 0 })
   write(made, 'a', 5)
   write(made, 'a', 1)

@@ -1,9 +1,12 @@
-// Clusters of Rafts, led by whom a scenario wants.
+// Creates Raft test clusters, and elects the leader that a scenario needs.
 
 import type { Message, RaftLimits } from '../../../lib/store/raft/index.js'
 import { Cluster } from './cluster.js'
 
-/** Members draw fixed jitter, `a` the least; the first draw of each life (where its read batches start) differs. */
+/**
+ * Each member has a fixed election jitter, and `a` has the smallest. Only the first random number of each incarnation
+ * differs, because it determines where read batch ids start.
+ */
 export function cluster(size: number, limits: Partial<RaftLimits> = {}, asyncSave = false): Cluster {
   let lives = 0
   const random = (id: string): (() => number) => {
@@ -39,7 +42,7 @@ export function proposeMany(made: Cluster, id: string, count: number, size = 1):
 export const ofType = <T extends Message['type']>(messages: readonly Message[], type: T): Extract<Message, { type: T }>[] =>
   messages.filter((message): message is Extract<Message, { type: T }> => message.type === type)
 
-/** Only votes are delivered, and only until `id` has won. */
+/** Delivers only vote messages, and only until `id` has won. */
 export function win(made: Cluster, id: string): void {
   for (let i = 0; i < 5 && !made.raft(id).isLeader; i++) {
     made.act(id, raft => raft.campaign())

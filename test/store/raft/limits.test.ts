@@ -1,11 +1,11 @@
-// What a leader bounds, and what it saves: appends, snapshots, messages that nobody needs.
+// Tests the leader's limits on appends and snapshots, and that it sends no unnecessary messages.
 
 import t from 'tap'
 import { assert } from '../../../lib/runtime/std/index.js'
 import { type Append, defaultLimits } from '../../../lib/store/raft/index.js'
 import { elect, led, ofType, proposeMany } from './led.js'
 
-/** `a` leads, and its snapshot is on the way to `c`, which was away for so long that nothing else helps. */
+/** Returns a cluster in which the leader `a` has a snapshot in flight to `c`, which is too far behind to catch up from the log. */
 function sendingSnapshot(snapshotTicksMax: number) {
   const made = led(3, { tailEntriesMax: 0, snapshotTicksMax })
   made.crash('c')
@@ -21,7 +21,7 @@ function sendingSnapshot(snapshotTicksMax: number) {
   return made
 }
 
-t.test('a snapshot that is lost is sent again, by report or by timeout', async t => {
+t.test('a lost snapshot is sent again after a failure report or a timeout', async t => {
   for (const report of [true, false]) {
     const made = sendingSnapshot(50)
     made.network.length = 0
@@ -33,7 +33,7 @@ t.test('a snapshot that is lost is sent again, by report or by timeout', async t
   }
 })
 
-t.test('a dead follower costs no snapshots', async t => {
+t.test('the leader sends no snapshots to a dead follower', async t => {
   const made = led(3, { tailEntriesMax: 0, snapshotTicksMax: 5 })
   made.crash('c')
   made.pass(50)
@@ -50,7 +50,7 @@ t.test('a dead follower costs no snapshots', async t => {
   t.equal(sent, 0)
 })
 
-t.test('a tail of the log is kept for a follower a little behind, bounded in entries and bytes', async t => {
+t.test('compaction keeps a tail of the log for lagging followers, limited in entries and bytes', async t => {
   for (const [limits, firstIndex] of [
     [{ tailEntriesMax: 15 }, 7],
     [{ tailBytesMax: 10 * (64 + 2) }, 12]
@@ -73,7 +73,7 @@ t.test('a tail of the log is kept for a follower a little behind, bounded in ent
   t.equal(made.member('c').disk.snapshot, null)
 })
 
-t.test('a member that is alone keeps no tail', async t => {
+t.test('a single-member cluster keeps no tail after compaction', async t => {
   const made = led(1)
   proposeMany(made, 'a', 20)
   made.settle()
@@ -81,18 +81,18 @@ t.test('a member that is alone keeps no tail', async t => {
   t.equal(made.raft('a').status().firstIndex, 22)
 })
 
-t.test('compaction may not pass what was applied', async t => {
+t.test('compaction cannot go beyond the applied index', async t => {
   const made = led(3)
   t.throws(() => made.raft('a').compact({ ...made.raft('a').snapshotMeta(), index: 2 }), /a snapshot is of what was applied/)
 })
 
-t.test('limits: the window of appends, the bytes of one, the uncommitted tail, the committed page', async t => {
+t.test('the leader limits the appends in flight, the size of an append, and the uncommitted tail', async t => {
   const made = led(3, { appendBytesMax: 1000, inflightMessagesMax: 7, uncommittedBytesMax: 5000, committedBytesMax: 2000 })
   let accepted = 0
   while (accepted < 1000 && made.propose('a', 'x'.repeat(100))) accepted++
-  t.equal(accepted, 50, 'the tail is bounded')
+  t.equal(accepted, 50, 'the uncommitted tail is bounded')
   const appends = (to: string): Append[] => ofType(made.network, 'append').filter(message => message.to === to)
-  t.equal(appends('b').length, 7, 'the window is bounded')
+  t.equal(appends('b').length, 7, 'the number of appends in flight is bounded')
   t.equal(made.raft('a').status().peers[0]?.inflight, 7)
   made.settle()
   t.equal(made.member('b').applied, 51)
@@ -101,17 +101,17 @@ t.test('limits: the window of appends, the bytes of one, the uncommitted tail, t
   })
   t.ok(
     appends('b').every(message => message.entries.length <= 6),
-    'an append is bounded'
+    'the size of an append is bounded'
   )
   t.ok(appends('b').length >= 7)
   made.settle()
   t.equal(made.member('c').applied, 91)
-  t.ok(made.propose('a', 'x'.repeat(100_000)), 'one alone may be larger than any limit')
+  t.ok(made.propose('a', 'x'.repeat(100_000)), 'a single entry may exceed every limit')
   made.settle()
   t.equal(made.member('c').applied, 92)
 })
 
-t.test('the bytes in flight are bounded too', async t => {
+t.test('the leader limits the bytes in flight to a follower', async t => {
   const made = led(3, { appendBytesMax: 1000, inflightBytesMax: 3000 })
   made.act('a', raft => {
     for (let i = 0; i < 100; i++) raft.propose(new Uint8Array(400))
@@ -121,7 +121,7 @@ t.test('the bytes in flight are bounded too', async t => {
   t.equal(made.member('c').applied, 101)
 })
 
-t.test('a batch costs a follower one append, and news of a commit no answer', async t => {
+t.test('a batch of proposals takes one append per follower, and the commit notification needs no response', async t => {
   const made = led(3)
   made.act('a', raft => {
     for (let i = 0; i < 20; i++) raft.propose(new Uint8Array(10))
@@ -147,7 +147,7 @@ t.test('a batch costs a follower one append, and news of a commit no answer', as
   )
 })
 
-t.test('a long conflict is found in a few steps', async t => {
+t.test('the leader finds the start of a long log conflict in a few round trips', async t => {
   const made = led(5)
   for (const id of ['c', 'd', 'e']) for (const old of ['a', 'b']) made.disconnect(old, id)
   proposeMany(made, 'a', 50)
@@ -159,7 +159,7 @@ t.test('a long conflict is found in a few steps', async t => {
   made.crash('c')
   for (const id of ['d', 'e']) made.act(id, raft => raft.peerDown('c'))
   made.restart('c')
-  elect(made, 'd') // It probes a and b from its own end.
+  elect(made, 'd') // The new leader probes a and b starting from the end of its own log.
   made.heal()
   let rejections = 0
   for (let i = 0; i < 30; i++) {
@@ -170,11 +170,11 @@ t.test('a long conflict is found in a few steps', async t => {
       made.deliver(0)
     }
   }
-  t.ok(rejections > 0 && rejections <= 4, `${rejections} rejections`)
+  t.ok(rejections > 0 && rejections <= 4, `there are one to four rejections (${rejections})`)
   t.equal(made.member('b').applied, 63)
 })
 
-t.test('a follower that died while it was sent a snapshot is left alone', async t => {
+t.test('the leader stops sending snapshots to a follower that died during one', async t => {
   const made = sendingSnapshot(5)
   made.crash('c')
   made.pass(2 * defaultLimits.electionTicks)

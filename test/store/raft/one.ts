@@ -1,4 +1,4 @@
-// One: a member of a Raft cluster whose others are played by a test, message by message.
+// Runs a single Raft member. The test plays all other members, one message at a time.
 
 import {
   type Entry,
@@ -18,14 +18,14 @@ export const voters = ['a', 'b', 'c', 'd', 'e']
 export const text = new TextEncoder()
 export const entry = (index: number, term: number, data = `${index}`): Entry => ({ index, term, kind: 'normal', data: text.encode(data) })
 
-/** `1 1 2`: the terms of entries from 1 on. */
+/** Builds a log from the terms of its entries, such as `1 1 2`, starting at index 1. */
 export const log = (terms: string): Entry[] =>
   terms
     .split(' ')
     .filter(term => term !== '')
     .map((term, at) => entry(at + 1, Number(term)))
 
-/** One member, whose saves are done at once unless they are held. */
+/** One Raft member, whose saves complete immediately. */
 export class One {
   readonly raft: Raft
   readonly sent: Message[] = []
@@ -39,7 +39,7 @@ export class One {
     this.raft = new Raft({ id: 'a', membership: foundedBy(voters), random: () => 0, ...limits }, recovered)
   }
 
-  /** All that is ready, up to its save; then, in `then`, the rest. */
+  /** Processes all pending output: sends the messages, saves the state and applies the committed entries. */
   go(): this {
     while (this.raft.hasReady()) {
       const ready = this.raft.ready()
@@ -85,7 +85,7 @@ export class One {
       .join(' ')
   }
 
-  /** Elected by b and c. */
+  /** Wins an election with the votes of b and c. */
   lead(): this {
     this.raft.campaign()
     this.go()
@@ -137,10 +137,10 @@ export const several = (...changes: (readonly [MembershipChange['kind'], string]
   changes: changes.map(([kind, member]) => ({ kind, member }))
 })
 
-/** From a to e, of whom a stays, to a, f and g. */
+/** Changes the voters from a, b, c, d and e to a, f and g. */
 export const toThree = several(['remove', 'b'], ['remove', 'c'], ['remove', 'd'], ['remove', 'e'], ['addVoter', 'f'], ['addVoter', 'g'])
 
-/** A member that campaigns in the joint membership: it has applied it, and its leader is silent. */
+/** Returns a member that has applied the joint configuration, has lost its leader, and is campaigning. */
 export function candidate(change = toThree): One {
   const data = encodeChange(change, '')
   const one = new One().hear(append(1, [0, 0], [entry(1, 1), { index: 2, term: 1, kind: 'config', data }], 2))

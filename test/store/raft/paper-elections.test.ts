@@ -1,18 +1,18 @@
-// The Raft paper (the extended version) sentence by sentence, where it speaks of terms and elections: each test names one by its section and,
-// in our words, its gist.
+// Tests the statements about terms and elections in the extended Raft paper. Each title gives the section and
+// paraphrases the statement.
 
 import t from 'tap'
 import { foundedBy, type Message, majority, Raft } from '../../../lib/store/raft/index.js'
 import { append, beat, entry, has, type Of, One, vote, voters } from './one.js'
 
-// 5.1 ---------------------------------------------------------------------------------------------------------
+// Section 5.1: Raft basics.
 
-t.test('5.1: a smaller term gives way to a larger one, whoever brings it', async t => {
+t.test('5.1: a server adopts a larger term from any message', async t => {
   for (const message of [append(7, [0, 0], []), beat(7), vote(7, [0, 0]), has('b', 7, 0)])
     t.equal(new One({ term: 3 }).hear(message).raft.term, 7)
 })
 
-t.test('5.1: a candidate or leader that sees a larger term is a follower at once', async t => {
+t.test('5.1: a candidate or leader that sees a larger term immediately becomes a follower', async t => {
   const leader = new One({ term: 3 }).lead()
   t.ok(leader.raft.isLeader)
   leader.hear(has('b', 9, 0))
@@ -23,27 +23,27 @@ t.test('5.1: a candidate or leader that sees a larger term is a follower at once
   t.strictSame([candidate.raft.status().role, candidate.raft.leader], ['follower', 'b'])
 })
 
-t.test('5.1: a request of a stale term is rejected', async t => {
+t.test('5.1: a request with a stale term is rejected', async t => {
   const one = new One({ term: 5, log: '1' })
   one.hear(append(4, [1, 1], [entry(2, 4)]))
-  t.strictSame([one.terms, one.last('appendResponse')?.term], ['1', 5], 'it takes nothing, and tells its term')
+  t.strictSame([one.terms, one.last('appendResponse')?.term], ['1', 5], 'the server appends nothing and responds with its own term')
   one.hear(vote(4, [9, 4]))
   t.equal(one.said('voteResponse').length, 0)
 })
 
-// 5.2 ---------------------------------------------------------------------------------------------------------
+// Section 5.2: leader election.
 
 t.test('5.2: a server begins as a follower', async t => {
   t.equal(new One({ term: 4, vote: 'a', log: '1' }).raft.status().role, 'follower')
 })
 
-t.test('5.2: it stays one as long as it hears a leader', async t => {
+t.test('5.2: a server stays a follower as long as it receives messages from a leader', async t => {
   const one = new One({ term: 1 })
   for (let i = 0; i < 50; i++) one.hear(beat(1)).tick(10)
   t.strictSame([one.raft.status().role, one.raft.leader, one.said('preVote').length], ['follower', 'b', 0])
 })
 
-t.test('5.2: a leader sends heartbeats to all, so that none of them begins an election', async t => {
+t.test('5.2: a leader sends heartbeats to all followers to prevent elections', async t => {
   const one = new One().lead()
   one.sent.length = 0
   one.tick(5)
@@ -53,14 +53,14 @@ t.test('5.2: a leader sends heartbeats to all, so that none of them begins an el
   )
 })
 
-t.test('5.2: one that hears nothing for an election timeout begins an election', async t => {
+t.test('5.2: a follower that receives nothing for an election timeout starts an election', async t => {
   const one = new One({ term: 1 }).hear(beat(1)).tick(39)
   t.equal(one.said('preVote').length, 0)
   one.tick(1)
   t.equal(one.said('preVote').length, 4)
 })
 
-t.test('5.2: to begin one, it increments its term, votes for itself and asks all others', async t => {
+t.test('5.2: a candidate increments its term, votes for itself and requests votes from all others', async t => {
   const one = new One({ term: 6 })
   one.raft.campaign()
   one.go()
@@ -73,7 +73,7 @@ t.test('5.2: to begin one, it increments its term, votes for itself and asks all
   )
 })
 
-t.test('5.2: it wins with the votes of a majority in one term, and not with fewer', async t => {
+t.test('5.2: a candidate wins with the votes of a majority, and not with fewer', async t => {
   const one = new One()
   one.raft.campaign()
   one.go()
@@ -81,8 +81,8 @@ t.test('5.2: it wins with the votes of a majority in one term, and not with fewe
     const asked = one.last('vote') ?? (one.last('preVote') as Of<'preVote'>)
     return { type: `${asked.type}Response`, from, to: 'a', term: asked.term, campaign: asked.campaign, granted: true }
   }
-  for (const from of ['b', 'c', 'b', 'b']) one.hear(grant(from)) // The first two are of the pre-vote.
-  t.notOk(one.raft.isLeader, 'two of five, however often they say so')
+  for (const from of ['b', 'c', 'b', 'b']) one.hear(grant(from)) // The first two responses are for the pre-vote.
+  t.notOk(one.raft.isLeader, 'two of five votes are not enough, even if one is repeated')
   one.hear(grant('d'))
   t.ok(one.raft.isLeader)
 })
@@ -94,14 +94,14 @@ t.test('5.2: a server votes for at most one candidate in a term, first come firs
     ['b true', 'c false', 'b true']
   )
   const again = new One({ term: 3, vote: 'b' }).hear(vote(3, [0, 0], 'c'))
-  t.equal(again.last('voteResponse')?.granted, false, 'nor in its next life')
+  t.equal(again.last('voteResponse')?.granted, false, 'a server does not vote again after a restart')
 })
 
-t.test('5.2: of any two majorities one server is in both, so a term has one leader', async t => {
+t.test('5.2: any two majorities share a server, so a term has at most one leader', async t => {
   for (let size = 1; size < 10; size++) t.ok(2 * majority(size) > size)
 })
 
-t.test('5.2: a candidate that hears a leader of its term or a later one accepts it; of an earlier one it does not', async t => {
+t.test('5.2: a candidate accepts a leader of the same or a later term, but not of an earlier term', async t => {
   for (const [term, role] of [
     [6, 'preCandidate'],
     [7, 'follower'],
@@ -113,14 +113,14 @@ t.test('5.2: a candidate that hears a leader of its term or a later one accepts 
   }
 })
 
-t.test('5.2: with split votes a candidate times out and begins another', async t => {
+t.test('5.2: after a split vote, a candidate times out and starts a new election', async t => {
   const one = new One({ term: 1 })
   one.raft.campaign()
   one.go().tick(10)
   t.equal(one.said('preVote').length, 8)
 })
 
-t.test('5.2: timeouts are drawn at random, so that votes seldom split', async t => {
+t.test('5.2: election timeouts are randomized, so that split votes are rare', async t => {
   const first = (draw: number): number => {
     const raft = new Raft({ id: 'a', membership: foundedBy(voters), random: () => draw })
     let ticks = 0

@@ -1,4 +1,4 @@
-// Majorities against the definition, exhaustively for small groups.
+// Checks the quorum calculations against their definition, exhaustively for small groups.
 
 import t from 'tap'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
@@ -23,12 +23,12 @@ const sizes = [1, 2, 3, 4, 5, 6, 7]
 
 t.test('two majorities always share a member, and a majority survives the loss of any minority', async t => {
   for (const size of sizes) {
-    t.ok(2 * majority(size) > size, `two of ${size}`)
-    t.ok(2 * (majority(size) - 1) <= size, `no more than needed of ${size}`)
+    t.ok(2 * majority(size) > size, `two majorities of ${size} overlap`)
+    t.ok(2 * (majority(size) - 1) <= size, `the majority of ${size} is minimal`)
   }
 })
 
-t.test('the value a majority reached is the greatest that more than half have', async t => {
+t.test('the value that a majority has reached is the greatest that more than half of the members have', async t => {
   const random = seededRandom(3)
   for (const size of sizes) {
     for (let round = 0; round < 300; round++) {
@@ -36,10 +36,10 @@ t.test('the value a majority reached is the greatest that more than half have', 
       const reached = (floor: number): boolean => values.filter(value => value >= floor).length * 2 > size
       const naive = Math.max(...values.filter(reached))
       const mine = reachedByMajority([...values])
-      if (mine !== naive) t.fail(`${values}: ${mine}, not ${naive}`)
+      if (mine !== naive) t.fail(`the majority value of ${values} should be ${naive}, but is ${mine}`)
     }
   }
-  t.pass('all agree')
+  t.pass('all results match the definition')
 })
 
 t.test('an election is decided exactly when no further vote can change it', async t => {
@@ -54,13 +54,15 @@ t.test('an election is decided exactly when no further vote can change it', asyn
       const granted = voters.filter(voter => votes.get(voter) === true).length
       const open = voters.filter(voter => !votes.has(voter)).length
       const naive: Verdict = granted * 2 > size ? 'won' : (granted + open) * 2 > size ? 'open' : 'lost'
-      if (verdict(votes, voters) !== naive) t.fail(`${granted} of ${size}, ${open} open: ${verdict(votes, voters)}, not ${naive}`)
+      if (verdict(votes, voters) !== naive)
+        t.fail(`with ${granted} of ${size} votes and ${open} pending, the result should be ${naive}, but is ${verdict(votes, voters)}`)
     }
   }
-  t.pass('all agree')
+  t.pass('all results match the definition')
 })
 
-// Joint memberships: `decides` and `shareMember` of cluster.ts are the definition, tried on all groups of members.
+// For joint configurations, the definition is given by `decides` and `shareMember` in `test/store/raft/cluster.ts`,
+// which try all subsets of members.
 
 const drawn = (random: Random, most = 5): string[] =>
   ['a', 'b', 'c', 'd', 'e', 'f', 'g'].filter(() => random() < 0.6).slice(0, 1 + integerBelow(random, most))
@@ -81,10 +83,10 @@ t.test('a joint election is decided exactly when no further vote can change it',
       const naive: Verdict = decides(membership, granted) ? 'won' : decides(membership, mayGrant) ? 'open' : 'lost'
       if (naive === 'open') open++
       const mine = verdict(votes, voters, outgoing)
-      if (mine !== naive) t.fail(`${granted} of ${voters} and ${outgoing}: ${mine}, not ${naive}`)
+      if (mine !== naive) t.fail(`with the votes ${granted} among ${voters} and ${outgoing}, the result should be ${naive}, but is ${mine}`)
     }
   }
-  t.ok(open > 1000, 'many are open')
+  t.ok(open > 1000, 'enough undecided elections are tested')
 })
 
 const kinds = ['addVoter', 'addLearner', 'promote', 'demote', 'remove'] as const
@@ -101,13 +103,13 @@ function drawChange(random: Random, membership: Membership): ProposedChange {
   return { kind: 'joint', changes }
 }
 
-/** By itself, but for that it takes the only voter. */
+/** Returns whether the change is valid on its own, or fails only because it removes the only voter. */
 const fits = (membership: Membership, change: MembershipChange): boolean => {
   const misfit = misfitOfChange(membership, change)
   return misfit === undefined || misfit === 'is the only voter'
 }
 
-t.test('whatever the changes, decisions before and after one share a member, and a member is one thing at a time', async t => {
+t.test('the quorums before and after any membership change overlap, and each member has one role', async t => {
   const random = seededRandom(11)
   let joint = 0
   let swapped = 0
@@ -118,26 +120,28 @@ t.test('whatever the changes, decisions before and after one share a member, and
       const isJoint = before.outgoing !== undefined
       const change = isJoint && random() < 0.5 ? ({ kind: 'leave' } as const) : drawChange(random, before)
       if (misfitOfChange(before, change) !== undefined) continue
-      if (isJoint && change.kind !== 'leave') t.fail('a joint membership is left before anything else')
+      if (isJoint && change.kind !== 'leave') t.fail('a joint configuration should be left before any other change')
       membership = changedBy(before, decodeChange(encodeChange(change, 'x')).change)
       const text = `${JSON.stringify(change)} on ${JSON.stringify(before)}`
-      if (!shareMember(before, membership)) t.fail(`disjoint decisions: ${text}`)
-      if (new Set(membersOf(membership)).size < membersOf(membership).length) t.fail(`a member twice: ${text}`)
-      if (membership.voters.length === 0) t.fail(`no voter: ${text}`)
-      if (membersOf(membership).some(member => membership.removed.includes(member))) t.fail(`a member that was removed: ${text}`)
+      if (!shareMember(before, membership)) t.fail(`the quorums should overlap: ${text}`)
+      if (new Set(membersOf(membership)).size < membersOf(membership).length) t.fail(`no member should be listed twice: ${text}`)
+      if (membership.voters.length === 0) t.fail(`a voter should remain: ${text}`)
+      if (membersOf(membership).some(member => membership.removed.includes(member)))
+        t.fail(`a removed server should not be a member: ${text}`)
       const lost = membersOf(before).filter(member => !membersOf(membership).includes(member) && !membership.removed.includes(member))
-      if (lost.length > 0) t.fail(`who was a member is one or was removed: ${text}`)
-      if (!before.removed.every(member => membership.removed.includes(member))) t.fail(`forgotten that it was removed: ${text}`)
+      if (lost.length > 0) t.fail(`every former member should be a member or be listed as removed: ${text}`)
+      if (!before.removed.every(member => membership.removed.includes(member)))
+        t.fail(`a removed server should stay listed as removed: ${text}`)
       if (change.kind !== 'joint') continue
       joint++
       if (!shareMember(before, foundedBy(membership.voters))) swapped++
     }
   }
   t.comment(`${joint} joint changes, ${swapped} between memberships that decide without each other`)
-  t.ok(joint > 300 && swapped > 50, 'many need the joint membership')
+  t.ok(joint > 300 && swapped > 50, 'enough of the tested changes need joint consensus')
 })
 
-t.test('what a joint change does: voters go when it is left, learners at once', async t => {
+t.test('a joint change removes learners immediately, and voters when the joint configuration is left', async t => {
   const from: Membership = { voters: ['a', 'b', 'c'], learners: ['d', 'e', 'f'], removed: ['z'], returning: ['e'] }
   const change = {
     kind: 'joint',
@@ -162,7 +166,7 @@ t.test('what a joint change does: voters go when it is left, learners at once', 
   t.strictSame(changedBy(joint, { kind: 'leave' }), { voters: ['c', 'd', 'e', 'g'], learners: ['h', 'b'], removed: ['z', 'f', 'a'] })
 })
 
-t.test('what does not fit, and the bytes of what does', async t => {
+t.test('invalid membership changes are rejected, and valid ones have a stable encoding', async t => {
   const plain: Membership = { voters: ['a', 'b'], learners: ['c'], removed: ['z'] }
   const joint = (...changes: (readonly [MembershipChange['kind'], string])[]): ProposedChange => ({
     kind: 'joint',
@@ -190,7 +194,11 @@ t.test('what does not fit, and the bytes of what does', async t => {
   t.equal(misfitOfChange(many, joint(['remove', 'a'], ['remove', 'c'])), 'too many were removed')
 
   const bytes = (change: Parameters<typeof encodeChange>[0]): string => new TextDecoder().decode(encodeChange(change, 'life'))
-  t.equal(bytes({ kind: 'promote', member: 'c' }), '{"kind":"promote","member":"c","context":"life"}', 'as before there were joint ones')
+  t.equal(
+    bytes({ kind: 'promote', member: 'c' }),
+    '{"kind":"promote","member":"c","context":"life"}',
+    'a single change has the same encoding as in earlier releases'
+  )
   t.equal(
     bytes(joint(['promote', 'c'], ['remove', 'a'])),
     '{"kind":"joint","changes":[{"kind":"promote","member":"c"},{"kind":"remove","member":"a"}],"context":"life"}'

@@ -1,25 +1,25 @@
-// Reads of whole clusters that are answered by no log entry: what they wait for, and when they are refused.
+// Tests ReadIndex reads, which need no log entry, on whole clusters: what they wait for and when they are rejected.
 
 import t from 'tap'
 import { defaultLimits } from '../../../lib/store/raft/index.js'
 import { elect, led, ofType, win } from './led.js'
 
-t.test('reads: many share one heartbeat round, and wait for a quorum', async t => {
+t.test('many reads share one heartbeat round and wait for a quorum', async t => {
   const made = led(5)
   made.read('a', ...Array.from({ length: 100 }, (_, context) => context))
-  t.equal(made.network.length, 4, 'one heartbeat a follower')
+  t.equal(made.network.length, 4, 'each follower gets one heartbeat')
   t.strictSame(
     ofType(made.network, 'heartbeat').map(message => message.to),
     ['b', 'c', 'd', 'e']
   )
   made.deliver(0)
-  made.deliver(3) // The answer of b.
-  t.equal(made.answers.size, 0, 'two of five are no quorum')
+  made.deliver(3) // This is the response from b.
+  t.equal(made.answers.size, 0, 'two of five members are not a quorum')
   made.settle()
   t.equal(made.answers.size, 100)
 })
 
-t.test('reads: a deposed leader answers none', async t => {
+t.test('a deposed leader serves no reads', async t => {
   const made = led(3)
   made.isolate('a')
   made.act('b', raft => raft.peerDown('a'))
@@ -28,7 +28,7 @@ t.test('reads: a deposed leader answers none', async t => {
   made.propose('b', 'new')
   made.settle()
   t.equal(made.acknowledged, 3)
-  t.ok(made.raft('a').isLeader, 'a does not know yet')
+  t.ok(made.raft('a').isLeader, 'a does not yet know that it was deposed')
   t.ok(made.read('a', 1))
   made.settle()
   made.heal()
@@ -37,9 +37,9 @@ t.test('reads: a deposed leader answers none', async t => {
   t.ok(made.lost.has(1))
 })
 
-t.test('reads: none before the leader committed an entry of its term', async t => {
+t.test('a new leader serves no reads until it has committed an entry of its term', async t => {
   const made = led(3)
-  made.propose('a', 'x') // On all disks, committed at a; the others were not told.
+  made.propose('a', 'x') // The entry reaches all disks and is committed at a, but the others do not learn of the commit.
   for (const message of ofType(made.network.splice(0), 'append')) made.act(message.to, raft => raft.step(message))
   for (const message of ofType(made.network.splice(0), 'appendResponse')) made.act('a', raft => raft.step(message))
   t.equal(made.acknowledged, 2)
@@ -48,12 +48,12 @@ t.test('reads: none before the leader committed an entry of its term', async t =
   for (const id of ['b', 'c']) made.act(id, raft => raft.peerDown('a'))
   win(made, 'b')
   made.read('b', 1)
-  t.equal(ofType(made.network, 'heartbeat').length, 0, 'no round is begun')
+  t.equal(ofType(made.network, 'heartbeat').length, 0, 'no heartbeat round is started')
   made.settle()
   t.equal(made.answers.get(1), 3)
 })
 
-t.test('reads: a follower asks its leader, and one that knows none refuses', async t => {
+t.test('a follower forwards reads to its leader, and rejects them if it has none', async t => {
   const made = led(3)
   made.read('c', ...Array.from({ length: 50 }, (_, context) => context))
   t.strictSame(
@@ -65,12 +65,12 @@ t.test('reads: a follower asks its leader, and one that knows none refuses', asy
   made.isolate('c')
   t.ok(made.read('c', 99))
   made.pass(defaultLimits.electionTicks)
-  t.ok(made.lost.has(99), 'what is not answered within an election timeout is given back')
+  t.ok(made.lost.has(99), 'a read without a response within an election timeout is reported as lost')
   made.pass(defaultLimits.electionTicks)
-  t.notOk(made.read('c', 100), 'a member without a leader refuses')
+  t.notOk(made.read('c', 100), 'a member without a leader rejects reads')
 })
 
-t.test('reads: an answer to a former life does not answer this one', async t => {
+t.test('a read response from before a restart does not complete a new read', async t => {
   const made = led(3)
   made.read('c', 1)
   while (ofType(made.network, 'readIndexResponse').length === 0) made.deliver(0)
@@ -88,7 +88,7 @@ t.test('reads: an answer to a former life does not answer this one', async t => 
   t.equal(made.answers.get(2), 2)
 })
 
-t.test('a bounded number of reads waits', async t => {
+t.test('the number of pending reads is bounded', async t => {
   const made = led(3, { readsMax: 3 })
   made.isolate('a')
   t.strictSame(
@@ -97,7 +97,7 @@ t.test('a bounded number of reads waits', async t => {
   )
 })
 
-t.test('reads: an answer to an earlier round proves nothing about a later read', async t => {
+t.test('heartbeat responses from an earlier round do not confirm a later read', async t => {
   const made = led(3)
   made.tick('a', defaultLimits.heartbeatTicks)
   while (ofType(made.network, 'heartbeatResponse').length < 2) made.deliver(0)

@@ -1,6 +1,6 @@
-// The sentences of the Raft paper's figure 3, and the promises built on them, under everything a network and a power switch can do.
-// Cluster checks each after every event; here is what happens. A safety phase full of faults, then a liveness phase in which
-// a healed cluster must converge.
+// Tests the properties in figure 3 of the Raft paper, and the guarantees built on them, under random network faults and
+// crashes. The test cluster checks them after every event. Each seed has a safety phase with faults, and then a
+// liveness phase in which the healed cluster must converge.
 
 import t from 'tap'
 import { isLong } from '../../long.js'
@@ -11,7 +11,7 @@ const seeds = Number(process.env.RAFT_SEEDS ?? (isLong ? 1000 : 150))
 const first = Number(process.env.RAFT_SEED ?? 1)
 const last = process.env.RAFT_SEED === undefined ? seeds : first
 
-t.test('the same while members come, go, learn, lose their disks and hand over', async t => {
+t.test('Raft stays safe and converges under random faults, membership changes, disk losses and leadership transfers', async t => {
   let committed = 0
   let answered = 0
   let changed = 0
@@ -34,13 +34,13 @@ t.test('the same while members come, go, learn, lose their disks and hand over',
   t.comment(`${committed} entries committed, ${answered} reads answered, ${changed} changes, ${joint} of them joint, ${rejoined} rejoined`)
   if (process.env.RAFT_SEED !== undefined) return
   t.ok(committed > seeds * 10, 'entries are committed')
-  t.ok(answered > seeds * 3, 'reads are answered')
-  t.ok(changed > seeds * 2, 'members change')
-  t.ok(joint > seeds / 6, 'several at once')
+  t.ok(answered > seeds * 3, 'reads complete')
+  t.ok(changed > seeds * 2, 'the membership changes')
+  t.ok(joint > seeds / 6, 'joint changes occur')
   t.ok(rejoined > seeds / 10, 'members rejoin')
 })
 
-t.test('safety under storms, convergence after them', async t => {
+t.test('Raft stays safe under random faults, and converges after they end', async t => {
   let committed = 0
   let answered = 0
   let terms = 0
@@ -60,9 +60,9 @@ t.test('safety under storms, convergence after them', async t => {
   }
   t.comment(`${committed} entries committed, ${answered} reads answered, ${terms} terms, ${snapshots} members with snapshots`)
   if (process.env.RAFT_SEED !== undefined) return
-  // A storm in which nothing happens would prove nothing.
+  // A run in which nothing happens would prove nothing.
   t.ok(committed > seeds * 10, 'entries are committed')
-  t.ok(answered > seeds * 3, 'reads are answered')
+  t.ok(answered > seeds * 3, 'reads complete')
   t.ok(terms > seeds * 3, 'leaders change')
   t.ok(snapshots > seeds, 'snapshots are taken')
 })

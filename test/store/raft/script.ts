@@ -1,11 +1,13 @@
-// Script: a scenario as text: commands to a cluster, each followed by what came of it. What is expected is recorded, and read by people.
+// Runs a Raft scenario that is written as text. The expected output is recorded, and then reviewed by people.
 //
-//   # comment
-//   command arguments
-//   ----
-//   output, up to an empty line
+// A script consists of blocks separated by empty lines. Each block has:
+// - optional comment lines that start with `#`
+// - a command with its arguments
+// - the line `----`
+// - the command's output
 //
-// The network is moved by hand; members draw fixed jitter, `a` the least, and saves are done at once.
+// Messages are delivered only on command, and saves complete immediately. Each member has a fixed election jitter, and
+// `a` has the smallest.
 
 import {
   type DecidedChange,
@@ -18,7 +20,7 @@ import {
 } from '../../../lib/store/raft/index.js'
 import { Cluster } from './cluster.js'
 
-/** The script with the output it gives now. */
+/** Runs a script, and returns its text with the actual output filled in. */
 export function play(script: string): string {
   const stage = new Stage()
   return `${script
@@ -83,7 +85,7 @@ function changeText(data: Uint8Array): string {
   return change.kind === 'leave' ? change.kind : single(change)
 }
 
-/** Commands of which only what members say then is told. */
+/** The commands whose only output is the messages that members send as a result. */
 const silently: Readonly<Record<string, (cluster: Cluster, args: readonly string[]) => void>> = {
   campaign: (cluster, [id = '']) => cluster.act(id, raft => raft.campaign()),
   down: (cluster, [id = '', peer = '']) => cluster.act(id, raft => raft.peerDown(peer)),
@@ -209,7 +211,7 @@ class Stage {
     return text
   }
 
-  /** All, or those of a link `a>b`. */
+  /** Drops all messages, or those on the link `a>b`. */
   #drop([link]: readonly string[]): string[] {
     const { network } = this.#made
     const gone = network.filter(({ from, to }) => link === undefined || link === `${from}>${to}`)
@@ -241,7 +243,7 @@ class Stage {
     return fresh
   }
 
-  /** Those that are members by their own account, were, or have been told anything. */
+  /** Formats the status of each server, except for spare servers that have not been contacted yet. */
   #status(): string[] {
     return this.#made.members.flatMap(({ id, raft, lost }) => {
       if (raft === null) return [`${id} ${lost ? 'lost its past' : 'down'}`]

@@ -1,4 +1,5 @@
-// Scripts: every scenario of test/store/raft/scenarios gives what is written in it. `KABUKI_RECORD=1` writes what it gives now: read the difference.
+// Checks that every scenario in test/store/raft/scenarios produces its recorded output. Set `KABUKI_RECORD=1` to record
+// the current output, and then review the diff.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
@@ -17,9 +18,9 @@ for (const file of readdirSync(directory).filter(name => name.endsWith('.txt')))
   })
 }
 
-t.test('what is written is what is compared', async t => {
+t.test('the script runner replaces recorded output with actual output, and rejects unknown commands', async t => {
   const script = 'new size=1\n\ncampaign a\n\nstatus\n----\na leader term 7\n'
   t.match(play(script), /status\n----\na leader term 1 /)
-  t.equal(play(play(script)), play(script), 'playing again changes nothing')
+  t.equal(play(play(script)), play(script), 'running a script on its own output changes nothing')
   t.throws(() => play('sing\n'), /begins with|no command/)
 })

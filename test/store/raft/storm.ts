@@ -1,5 +1,6 @@
-// Storm: a cluster of bare Rafts under everything a network and a power switch can do, as the seed says; and whether it converges once
-// all is healed. Cluster checks the promises after every event: a storm that breaks one throws.
+// Runs a cluster of bare Raft instances under random network faults and crashes, derived from a seed, and checks that
+// it converges once they are healed. The test cluster checks the safety properties after every event, and throws if one
+// is violated.
 
 import { forkSeed, integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import { type JointChange, type MembershipChange, membersOf, type ProposedChange, type RaftLimits } from '../../../lib/store/raft/index.js'
@@ -7,21 +8,21 @@ import { Cluster } from './cluster.js'
 
 const stepsMax = 4000
 const networkMax = 120
-const moversSalt = 0x5bd1e995 // Who moves draws apart, so that a storm in which nobody does is what it always was.
+const moversSalt = 0x5bd1e995 // Membership changes use a separate random sequence, so that they do not alter the runs that have none.
 
 interface Weather {
   readonly loss: number
   readonly duplication: number
-  readonly disorder: number // How far from the front a message may be taken.
+  readonly disorder: number // The next message to deliver is picked from this many at the front of the queue.
   readonly crashes: number
-  readonly restarts: number // How soon what crashed is started again.
+  readonly restarts: number // The probability of restarting a crashed member.
   readonly cuts: number
   readonly hints: number
-  readonly tears: number // A save under way dies with its member, and nothing of it was written.
-  readonly coups: number // A leader is cut off, or dies, and what it had sent with it.
-  readonly changes: number // A membership change is proposed.
-  readonly joints: number // A proposed change affects several members at once.
-  readonly losses: number // A disk forgets everything.
+  readonly tears: number // The probability that a member crashes during a save, before any of it is written.
+  readonly coups: number // The probability that the leader is isolated or crashes, and its messages in flight are lost.
+  readonly changes: number // The probability of proposing a membership change.
+  readonly joints: number // The probability that a proposed change affects several members at once.
+  readonly losses: number // The probability that a member loses its disk.
   readonly transfers: number
 }
 
@@ -45,7 +46,7 @@ function forecast(random: Random): Weather {
   }
 }
 
-/** What a storm in which members come and go is told. */
+/** Returns the options for a run with membership changes. */
 export function migration(seed: number): StormPlan {
   const random = seededRandom(~seed)
   return {
@@ -61,7 +62,7 @@ export function migration(seed: number): StormPlan {
   }
 }
 
-/** What a storm may be told beside its seed. */
+/** Options that override the values derived from the seed. */
 export interface StormPlan extends Partial<Weather> {
   readonly size?: number
   readonly spares?: number
@@ -145,7 +146,7 @@ function fault(cluster: Cluster, weather: Weather, random: Random, id: string): 
   if (weather.coups > 0 && random() < weather.coups) overthrow(cluster, random)
 }
 
-/** Members come, go, lose their disks and hand over. */
+/** Randomly changes the membership, transfers leadership, wipes disks and rejoins members. */
 function move(cluster: Cluster, { changes, joints, losses, transfers }: Weather, random: Random): void {
   if (changes > 0 && random() < changes) {
     const leader = pick(random, cluster.leaders.length === 0 ? cluster.ids : cluster.leaders)
@@ -161,7 +162,7 @@ function move(cluster: Cluster, { changes, joints, losses, transfers }: Weather,
     if (member.lost && random() < 0.05) for (const leader of cluster.leaders) cluster.rejoin(member.id, leader)
 }
 
-/** Any number of voters go, and any number comes; now and then one becomes a learner. Mostly it fits. */
+/** Generates a joint change that removes, demotes, promotes and adds any number of members. It is usually valid. */
 function drawJoint(cluster: Cluster, random: Random): JointChange {
   const { voters, learners } = cluster.membership
   const share = pick(random, [0.3, 0.6, 1])
@@ -174,13 +175,13 @@ function drawJoint(cluster: Cluster, random: Random): JointChange {
   return { kind: 'joint', changes }
 }
 
-/** Whoever is to be counted has a past. */
+/** Prevents changes after which a quorum could depend on a member that has lost its disk. */
 function mayChange(cluster: Cluster, change: ProposedChange, isLossy: boolean): boolean {
   if (change.kind === 'joint') return !isLossy || canLose(cluster, undefined)
   return change.kind === 'remove' ? canLose(cluster, change.member) : !cluster.member(change.member).lost
 }
 
-/** Mostly one that fits. */
+/** Generates a single change, which is usually valid. */
 function drawChange(cluster: Cluster, random: Random): MembershipChange {
   const { voters, learners } = cluster.membership
   const member = pick(random, cluster.ids)
@@ -191,13 +192,15 @@ function drawChange(cluster: Cluster, random: Random): MembershipChange {
 }
 
 /**
- * Whether there will be a majority with a past of whatever the members may be by then: more than that no protocol can give. Those that
- * take no part forgot it, or were removed. Undefined: several members may go, and others come.
+ * Returns whether a majority with intact disks remains if `id` loses its disk or is removed, under any membership that
+ * may apply by then. No protocol could recover otherwise. `id` is undefined for a joint change, which may remove and
+ * add several members.
  */
 function canLose(cluster: Cluster, id: string | undefined): boolean {
   const { voters } = cluster.membership
   if (cluster.members.some(member => member.lost) || cluster.isChanging) return false
-  if (voters.some(voter => cluster.member(voter).applied < cluster.changedAt)) return false // Who does not know counts by the members before.
+  // A voter that has not applied the last change still computes quorums from the previous membership.
+  if (voters.some(voter => cluster.member(voter).applied < cluster.changedAt)) return false
   return id === undefined || voters.length > 2 || !voters.includes(id)
 }
 
@@ -209,7 +212,7 @@ function overthrow(cluster: Cluster, random: Random): void {
   cluster.network.splice(0, cluster.network.length, ...cluster.network.filter(({ from }) => from !== leader))
 }
 
-/** Undefined if the healed cluster converged. */
+/** Heals all faults and runs the cluster. Returns undefined if it converges, and otherwise the status of its members. */
 export function stuck(cluster: Cluster): string | undefined {
   cluster.heal()
   for (const member of cluster.members) if (member.raft === null) cluster.restart(member.id)

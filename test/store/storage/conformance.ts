@@ -1,4 +1,5 @@
-// Conformance: what the apiserver needs of any storage that speaks StoreProtocol, ours or a real etcd.
+// The conformance suite for storage backends. It tests what the API server needs from any implementation of
+// `StoreProtocol`, whether our store or a real etcd.
 
 import t from 'tap'
 import { featureCases } from './features.js'
@@ -13,7 +14,7 @@ export function storageConformance(name: string, start: () => Promise<StorageHar
   t.test(name, { timeout: timeoutMs }, async t => {
     const storage = await start()
     try {
-      await storage.until('it answers', async () => (await storage.ask('revision')).ok)
+      await storage.until('the storage responds', async () => (await storage.ask('revision')).ok)
       for (const { name, run } of [...requestCases, ...watchCases, ...featureCases, ...packedCases]) {
         await t.test(name, { timeout: timeoutMs }, async t => run(t, storage, await scopeOf(storage)))
       }

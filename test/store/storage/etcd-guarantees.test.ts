@@ -1,4 +1,4 @@
-// What a real etcd may do to its client: go back to a backup, let it use one prefix only, have no leader.
+// Tests how the etcd client handles a real etcd that is restored from a backup, grants access to only one prefix, or has no leader.
 
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -34,7 +34,7 @@ async function storageOf(t: Test, servers: readonly string[], more: object = {})
 }
 
 const factsOf = (storage: Storage) => storage.runtime.facts.of(address) ?? {}
-const isReady = (storage: Storage): Promise<void> => storage.until('it is ready', async () => factsOf(storage).ready === true)
+const isReady = (storage: Storage): Promise<void> => storage.until('the storage is ready', async () => factsOf(storage).ready === true)
 const commit = async (storage: Storage, key: string, value: string): Promise<number> =>
   (await must(storage, ...write(put(key, value)))).revision
 const control = (...args: string[]): string =>
@@ -45,7 +45,7 @@ const control = (...args: string[]): string =>
   })
 
 t.test(
-  'an etcd that starts again is used again; one that went back to a backup is not, even if others have moved it on',
+  'a restarted etcd is used again, but one restored from a backup is rejected even if its revision has caught up',
   options,
   async t => {
     const etcd = await etcdOf(t, 1)
@@ -54,14 +54,14 @@ t.test(
     await Promise.all([isReady(plain), isReady(overtaken)])
     await commit(plain, '/registry/kept', '1')
     const restore = await etcd.backUp(url)
-    await plain.until('it answers again', async () => (await plain.ask('revision')).ok)
-    await overtaken.until('it watches again', async () => (await overtaken.watch('all', everyKey)).ok)
+    await plain.until('the storage responds again', async () => (await plain.ask('revision')).ok)
+    await overtaken.until('the watch opens again', async () => (await overtaken.watch('all', everyKey)).ok)
     await plain.watch('all', everyKey)
     const lost = await commit(plain, '/registry/lost', '1')
-    await overtaken.until('the event', async () => linesOf(await overtaken.seen('all')).length > 0)
+    await overtaken.until('the event arrives', async () => linesOf(await overtaken.seen('all')).length > 0)
     await restore()
 
-    await plain.until('a verdict', async () => !(await plain.ask('revision')).ok && factsOf(plain).fatal === true)
+    await plain.until('the storage reports a fatal problem', async () => !(await plain.ask('revision')).ok && factsOf(plain).fatal === true)
     t.match(factsOf(plain).problem, new RegExp(`went back from ${lost} to ${lost - 1}.*Stop the cluster and start it again`))
     t.hasStrict(await plain.ask(...write(put('/registry/a', '1'))), { ok: false, error: { code: 'restored', definite: true } })
 
@@ -72,7 +72,7 @@ t.test(
   }
 )
 
-t.test('a user needs to read and write the prefix, and nothing else', options, async t => {
+t.test("the etcd user needs only read and write access to the cluster's prefix", options, async t => {
   const directory = t.testdir()
   const pki = await ensurePki({ directory: path.join(directory, 'pki'), hosts: ['127.0.0.1'], nowMs: Date.now() })
   const file = (name: string, pem: string): string => {
@@ -83,7 +83,7 @@ t.test('a user needs to read and write the prefix, and nothing else', options, a
   const etcd = await etcdOf(t, 1, files)
   const flags = ['--cacert', files.caFile, '--cert', file('admin', pki.admin.certPem), '--key', file('admin-key', pki.admin.keyPem)]
   const as = (...args: string[]): string => control('--endpoints', etcd.urls.join(), ...flags, ...args)
-  await etcd.until('it serves', () =>
+  await etcd.until('etcd is serving', () =>
     Promise.resolve()
       .then(() => as('endpoint', 'health'))
       .then(
@@ -110,19 +110,24 @@ t.test('a user needs to read and write the prefix, and nothing else', options, a
   as('put', '/foreign', '1')
   const { revision } = await must(storage, 'revision')
   t.equal(revision, own + 1)
-  await storage.until('the watch is there too', async () => ((await storage.seen('all')).batches.at(-1)?.revision ?? 0) >= revision)
+  await storage.until(
+    'the watch reaches the latest revision',
+    async () => ((await storage.seen('all')).batches.at(-1)?.revision ?? 0) >= revision
+  )
   t.equal(linesOf(await storage.seen('all'))[0], `put /registry/a 1 @${own}`)
-  await reader.until('a verdict', async () => factsOf(reader).fatal === true)
+  await reader.until('the storage reports a fatal problem', async () => factsOf(reader).fatal === true)
   t.match(factsOf(reader).problem, /denies write access to the keys under \/readable\/: .*Grant readwrite/)
 })
 
-t.test('an etcd without a leader is waited for', { ...options, skip: unlessLong || options.skip }, async t => {
+t.test('the storage waits for an etcd that has no leader', { ...options, skip: unlessLong || options.skip }, async t => {
   const etcd = await etcdOf(t, 2)
   await etcd.whole()
   const [own, other] = etcd.urls as [string, string]
   etcd.pause(other, true)
   const storage = await storageOf(t, [own])
-  await storage.until('it says why it waits', async () => /a majority of its members/.test(String(factsOf(storage).problem)))
+  await storage.until('the storage reports why it is waiting', async () =>
+    /a majority of its members/.test(String(factsOf(storage).problem))
+  )
   t.equal(factsOf(storage).fatal, undefined)
   etcd.pause(other, false)
   await isReady(storage)

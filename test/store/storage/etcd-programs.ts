@@ -1,4 +1,4 @@
-// Etcd programs: etcd and etcdctl for tests. Those on the PATH are taken, or else Debian's.
+// Finds etcd and etcdctl for tests, on the PATH or else in Debian's packages.
 
 import { spawnSync } from 'node:child_process'
 import * as path from 'node:path'
@@ -8,7 +8,7 @@ type Found = { readonly path: string } | { readonly missing: string }
 
 const packages = { etcd: 'etcd-server', etcdctl: 'etcd-client' } as const
 
-/** Where the program is, or why there is none, which a test is skipped with. */
+/** Returns the program's path, or the reason why it is unavailable, which tests use as their skip message. */
 export function findProgram(name: keyof typeof packages): Found {
   const runs = (file: string): boolean => spawnSync(file, ['--help']).error === undefined
   if (runs(name)) return { path: name }

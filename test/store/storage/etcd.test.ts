@@ -1,5 +1,5 @@
-// A real etcd of three members, by the actor that speaks for it: the conformance suite, two clusters on one etcd, compaction agreed upon,
-// members that die or hold still.
+// Tests the `etcd-storage` actor against a real three-member etcd. It covers the conformance suite, two clusters on one
+// etcd, coordinated compaction, and members that die or hang.
 
 import t from 'tap'
 import { storageConformance } from './conformance.js'
@@ -10,7 +10,7 @@ import { findEtcd, RealEtcd } from './real-etcd.js'
 
 const found = findEtcd()
 const timeoutMs = 600_000
-/** As the apiserver's first attempt. */
+/** This equals the timeout of the API server's first attempt. */
 const attemptMs = 1_000
 const everyKey = { key: '\0', end: '\0', startRevision: 0 }
 
@@ -23,9 +23,10 @@ async function commit(storage: StorageHarness, key: string, value: string): Prom
   return (await must(storage, type, body)).revision
 }
 
-const answers = (storage: StorageHarness): Promise<void> => storage.until('it answers', async () => (await storage.ask('revision')).ok)
+const answers = (storage: StorageHarness): Promise<void> =>
+  storage.until('the storage responds', async () => (await storage.ask('revision')).ok)
 
-/** Writes until told to stop, as an apiserver does: what may have happened is looked for before it is written again. */
+/** Writes until `stopping` returns true. Like an API server, it checks whether an indeterminate write happened before it retries. */
 async function writeOn(storage: StorageHarness, key: string, stopping: () => boolean): Promise<number> {
   for (let at = 1; ; at++) {
     const revision = (await storage.ask('range', { key }, attemptMs)) as {
@@ -41,14 +42,14 @@ async function writeOn(storage: StorageHarness, key: string, stopping: () => boo
   }
 }
 
-/** A watch of one key that is opened again where it ended, as the apiserver's. */
+/** A watch on one key that reopens where it left off, as the API server's does. */
 class Follower {
   readonly lines: string[] = []
   opened = 0
   readonly #storage: StorageHarness
   readonly #key: string
   #revision: number
-  #read = 0 // Batches of the watch that is open.
+  #read = 0 // The number of batches already read from the current watch.
 
   constructor(storage: StorageHarness, key: string, revision: number) {
     this.#storage = storage
@@ -86,9 +87,9 @@ class Follower {
   }
 }
 
-if ('missing' in found) t.test('a real etcd', { skip: found.missing }, async () => undefined)
+if ('missing' in found) t.test('the storage works on a real etcd', { skip: found.missing }, async () => undefined)
 else {
-  storageConformance('a real etcd', async () => {
+  storageConformance('a real etcd passes the storage conformance suite', async () => {
     const etcd = await RealEtcd.start(found.etcd, 3)
     const storage = await storageOf(etcd.urls)
     const close = async (): Promise<void> => {
@@ -98,7 +99,7 @@ else {
     return { ...storage, close }
   })
 
-  t.test('others on the same etcd, and compaction', { timeout: timeoutMs }, async t => {
+  t.test('two clusters can share one etcd and its compaction', { timeout: timeoutMs }, async t => {
     const etcd = await RealEtcd.start(found.etcd, 3)
     const compactEveryMs = 400
     const [one, two] = await Promise.all([storageOf(etcd.urls, '/registry', compactEveryMs), storageOf(etcd.urls, '/two', compactEveryMs)])
@@ -108,36 +109,39 @@ else {
     })
     await Promise.all([answers(one), answers(two)])
 
-    await t.test('what another prefix has is not told, but that there is a newer revision', async t => {
+    await t.test("a write under another prefix advances a watch's revision but produces no event", async t => {
       await one.watch('one', everyKey)
       const mine = await commit(one, '/registry/a', '1')
       const theirs = await commit(two, '/registry/a', '2')
       t.equal((await must(one, 'revision')).revision >= theirs, true)
-      await one.until(`a watch at ${theirs}`, async () => ((await one.seen('one')).batches.at(-1)?.revision ?? 0) >= theirs)
+      await one.until(`the watch reaches revision ${theirs}`, async () => ((await one.seen('one')).batches.at(-1)?.revision ?? 0) >= theirs)
       t.strictSame(linesOf(await one.seen('one')), [`put /registry/a 1 @${mine}`])
       t.match((await must(one, 'range', { key: '/registry/', end: '/registry0' })).count, 1)
       t.hasStrict(await one.ask('range', { key: '/two/a' }), { ok: false, error: { code: 'invalid', definite: true } })
     })
 
-    await t.test('what is larger than etcd takes is refused', async t => {
+    await t.test("a request above etcd's size limit is rejected", async t => {
       for (const bytes of [1.6e6, 4e6]) {
         const large = { type: 'put', key: '/registry/large', value: new Uint8Array(bytes) }
         const outcome = await one.ask('txn', { compares: [], success: [large], failure: [] })
-        t.hasStrict(outcome, { ok: false, error: { code: 'request too large', definite: true } }, `${bytes} bytes`)
+        t.hasStrict(outcome, { ok: false, error: { code: 'request too large', definite: true } }, `a value of ${bytes} bytes is rejected`)
       }
       t.hasStrict(await one.ask('range', { key: '/registry/large' }), { ok: true, value: { count: 0 } })
     })
 
-    await t.test('what is older than a period is compacted, while two take turns', async t => {
+    await t.test('revisions older than the compaction interval are compacted while two clusters share that job', async t => {
       const first = await commit(one, '/registry/b', '1')
-      await one.until('compacted', async () => !(await one.ask('range', { key: '/registry/b', revision: first - 1 })).ok)
+      await one.until(
+        'the old revision is compacted',
+        async () => !(await one.ask('range', { key: '/registry/b', revision: first - 1 })).ok
+      )
       t.hasStrict(await one.ask('range', { key: '/registry/b', revision: first - 1 }), { error: { code: 'compacted' } })
       t.hasStrict(await one.ask('range', { key: '/registry/b' }), { ok: true, value: { count: 1 } })
     })
   })
 
   t.test(
-    'members that die or hold still: writes go on, and a watch that is opened again misses and repeats nothing',
+    'when etcd members die or hang, writes continue and a reopened watch neither misses nor repeats events',
     {
       timeout: timeoutMs
     },
@@ -172,7 +176,7 @@ else {
         t.strictSame(
           follower.lines.map(line => Number(line.split(' ')[2])),
           Array.from({ length: total }, (_, at) => at + 1),
-          `${what}: ${total} writes, ${follower.opened} watches`
+          `${what}: all ${total} writes are seen once, across ${follower.opened} watches`
         )
         if (isKilled) etcd.restart(struck)
         else etcd.pause(struck, false)
@@ -181,48 +185,64 @@ else {
     }
   )
 
-  t.test('what cannot be used is not, and says why; what may have happened is told so', { timeout: timeoutMs }, async t => {
-    const old = await fakeEtcd('3.3.10')
-    const [a, b, guarded] = await Promise.all([RealEtcd.start(found.etcd, 1), RealEtcd.start(found.etcd, 1), RealEtcd.start(found.etcd, 1)])
-    const [urlA, urlB] = [a.urls[0] as string, b.urls[0] as string]
-    await guarded.demandUsers()
-    const [tooOld, both, other, denied] = await Promise.all([
-      storageOf([old.url]),
-      storageOf([urlA, urlB]),
-      storageOf([urlB]),
-      storageOf(guarded.urls)
-    ])
-    t.teardown(async () => {
-      old.stop()
-      await Promise.all([tooOld.close(), both.close(), other.close(), denied.close()])
-      await Promise.all([a.stop(), b.stop(), guarded.stop()])
-    })
-    await tooOld.until('a verdict', async () => tooOld.runtime.facts.of(address)?.fatal === true)
-    t.match(tooOld.runtime.facts.of(address), { ready: false, problem: /it is version 3\.3\.10, and at least 3\.4\.0 is needed/ })
-    t.hasStrict(await tooOld.ask('revision'), { error: { code: 'unavailable', definite: true } })
+  t.test(
+    'an unusable etcd is rejected with the reason, and a write that may have happened is reported as indefinite',
+    { timeout: timeoutMs },
+    async t => {
+      const old = await fakeEtcd('3.3.10')
+      const [a, b, guarded] = await Promise.all([
+        RealEtcd.start(found.etcd, 1),
+        RealEtcd.start(found.etcd, 1),
+        RealEtcd.start(found.etcd, 1)
+      ])
+      const [urlA, urlB] = [a.urls[0] as string, b.urls[0] as string]
+      await guarded.demandUsers()
+      const [tooOld, both, other, denied] = await Promise.all([
+        storageOf([old.url]),
+        storageOf([urlA, urlB]),
+        storageOf([urlB]),
+        storageOf(guarded.urls)
+      ])
+      t.teardown(async () => {
+        old.stop()
+        await Promise.all([tooOld.close(), both.close(), other.close(), denied.close()])
+        await Promise.all([a.stop(), b.stop(), guarded.stop()])
+      })
+      await tooOld.until('the storage reports a fatal problem', async () => tooOld.runtime.facts.of(address)?.fatal === true)
+      t.match(tooOld.runtime.facts.of(address), { ready: false, problem: /it is version 3\.3\.10, and at least 3\.4\.0 is needed/ })
+      t.hasStrict(await tooOld.ask('revision'), { error: { code: 'unavailable', definite: true } })
 
-    await denied.until('a verdict', async () => denied.runtime.facts.of(address)?.fatal === true)
-    t.match(denied.runtime.facts.of(address), {
-      ready: false,
-      problem: /denies read access .*: etcdserver: user name is empty/
-    })
+      await denied.until('the storage reports a fatal problem', async () => denied.runtime.facts.of(address)?.fatal === true)
+      t.match(denied.runtime.facts.of(address), {
+        ready: false,
+        problem: /denies read access .*: etcdserver: user name is empty/
+      })
 
-    await Promise.all([answers(both), answers(other)])
-    const inUse = String(both.runtime.facts.of(address)?.endpoint)
-    t.ok([urlA, urlB].includes(inUse))
-    const [used, unused] = inUse === urlA ? [a, b] : [b, a]
-    const { revision } = await must(both, 'revision')
-    used.pause(inUse, true)
-    const [type, body] = write(put('/registry/a', '1'))
-    t.hasStrict(await both.ask(type, body, attemptMs), { ok: false, error: { definite: false } }, 'nobody knows')
-    t.hasStrict(await both.ask(type, body), { ok: false, error: { code: 'unavailable', definite: true } }, 'the other is not asked')
-    used.pause(inUse, false)
-    await answers(both)
-    t.equal(both.runtime.facts.of(address)?.endpoint, inUse)
-    t.ok((await must(both, 'revision')).revision <= revision + 1)
-    const untouched = await storageOf(unused.urls)
-    await answers(untouched)
-    t.hasStrict(await untouched.ask('range', { key: '/registry/a' }), { ok: true, value: { count: 0, revision: 1 } })
-    await untouched.close()
-  })
+      await Promise.all([answers(both), answers(other)])
+      const inUse = String(both.runtime.facts.of(address)?.endpoint)
+      t.ok([urlA, urlB].includes(inUse))
+      const [used, unused] = inUse === urlA ? [a, b] : [b, a]
+      const { revision } = await must(both, 'revision')
+      used.pause(inUse, true)
+      const [type, body] = write(put('/registry/a', '1'))
+      t.hasStrict(
+        await both.ask(type, body, attemptMs),
+        { ok: false, error: { definite: false } },
+        'a write to a paused member fails indefinitely'
+      )
+      t.hasStrict(
+        await both.ask(type, body),
+        { ok: false, error: { code: 'unavailable', definite: true } },
+        'the storage does not fail over to a different etcd cluster'
+      )
+      used.pause(inUse, false)
+      await answers(both)
+      t.equal(both.runtime.facts.of(address)?.endpoint, inUse)
+      t.ok((await must(both, 'revision')).revision <= revision + 1)
+      const untouched = await storageOf(unused.urls)
+      await answers(untouched)
+      t.hasStrict(await untouched.ask('range', { key: '/registry/a' }), { ok: true, value: { count: 0, revision: 1 } })
+      await untouched.close()
+    }
+  )
 }

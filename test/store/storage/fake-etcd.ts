@@ -1,4 +1,4 @@
-// A server that says of itself that it is an etcd of some version, and can do nothing else.
+// A fake etcd server that only reports a given version.
 
 import { readFileSync } from 'node:fs'
 import * as grpc from '@grpc/grpc-js'

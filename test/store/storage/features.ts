@@ -1,5 +1,5 @@
-// What etcd's API has beyond what the apiserver uses today, and StorageProtocol with it: sorted and bounded ranges, comparisons over ranges,
-// puts that keep a part of what was there, transactions in transactions, filters of watches.
+// Conformance cases for the parts of etcd's API, and of `StorageProtocol`, that the API server does not use: sorted and
+// bounded ranges, comparisons over ranges, puts that keep the existing value, nested transactions and watch filters.
 
 import {
   compare,
@@ -20,7 +20,7 @@ import {
   write
 } from './harness.js'
 
-/** Three keys whose names, values, versions, creations and changes are each in another order. */
+/** Writes three keys whose order depends on whether they are sorted by name, value, version, create revision or mod revision. */
 const three = ({ key, revision: r }: Scope) => {
   const steps: Step[] = [
     [write(put(key('b'), 'x')), gives({ revision: r + 1 })],
@@ -37,7 +37,7 @@ const three = ({ key, revision: r }: Scope) => {
 }
 
 const ranges: readonly StorageCase[] = [
-  script('a range sorted by each target, up and down', scope => {
+  script('a range can be sorted by each target, ascending or descending', scope => {
     const { steps, a, b, c } = three(scope)
     const sorted = (sortTarget: string, sortOrder: string, more: object = {}) =>
       range(scope.all.key, { end: scope.all.end, sortTarget, sortOrder, ...more })
@@ -53,7 +53,7 @@ const ranges: readonly StorageCase[] = [
       [sorted('create', 'ascend', { limit: 1 }), gives({ kvs: [b], count: 3, more: true })]
     ]
   }),
-  script('a range bounded by revisions gives fewer, and counts all', scope => {
+  script("revision bounds filter a range's results but not its count", scope => {
     const { steps, a, b, c } = three(scope)
     const { revision: r, all } = scope
     const bounded = (more: object) => range(all.key, { end: all.end, ...more })
@@ -68,7 +68,7 @@ const ranges: readonly StorageCase[] = [
 ]
 
 const txns: readonly StorageCase[] = [
-  script('a comparison over a range holds for every key there is', ({ key, all, revision: r }) => {
+  script('a comparison over a range must hold for every existing key', ({ key, all, revision: r }) => {
     const over = (target: 'version' | 'create', result: 'equal' | 'greater', operand: number) => ({
       ...compare(all.key, target, result, operand),
       end: all.end
@@ -83,7 +83,7 @@ const txns: readonly StorageCase[] = [
       [txn([over('create', 'greater', r)], []), gives({ succeeded: true })]
     ]
   }),
-  script('a put tells what was there, and keeps the value that is there', ({ key, revision: r }) => {
+  script('a put can return the previous value, or keep the existing value', ({ key, revision: r }) => {
     const ignoring = { type: 'put', key: key('a'), value: new Uint8Array(0), ignoreValue: true } as const
     const first = kv(key('a'), '1', r + 1, r + 1, 1)
     return [
@@ -97,46 +97,43 @@ const txns: readonly StorageCase[] = [
       [range(key('a')), gives({ kvs: [kv(key('a'), '2', r + 1, r + 3, 3)], revision: r + 3 })]
     ]
   }),
-  script(
-    'a transaction in a transaction: its comparisons are of the state before, its branch is one of the ops',
-    ({ key, revision: r }) => {
-      const nested = (value: string) => ({
-        type: 'txn' as const,
-        compares: [compare(key('a'), 'value', 'equal', '1')],
-        success: [put(key('b'), `yes ${value}`)],
-        failure: [put(key('b'), `no ${value}`), get(key('a'))]
-      })
-      return [
-        [write(put(key('a'), '1')), gives({ revision: r + 1 })],
-        [
-          write(put(key('a'), '2'), nested('x')),
-          gives({ revision: r + 2, results: [{ type: 'put' }, { type: 'txn', succeeded: true, results: [{ type: 'put' }] }] })
-        ],
-        [range(key('b')), gives({ kvs: [kv(key('b'), 'yes x', r + 2, r + 2, 1)] })],
-        [
-          write(nested('y'), del(key('a'))),
-          gives({
-            revision: r + 3,
-            results: [
-              {
-                type: 'txn',
-                succeeded: false,
-                results: [{ type: 'put' }, { type: 'range', kvs: [kv(key('a'), '2', r + 1, r + 2, 2)], count: 1, more: false }]
-              },
-              { type: 'delete', deleted: 1 }
-            ]
-          })
-        ],
-        [write(put(key('b'), 'w'), nested('z')), refused('duplicate key')],
-        [range(key('b')), gives({ kvs: [kv(key('b'), 'no y', r + 2, r + 3, 2)], revision: r + 3 })]
-      ]
-    }
-  )
+  script('a nested transaction compares against the state before the outer one, and runs its branch in place', ({ key, revision: r }) => {
+    const nested = (value: string) => ({
+      type: 'txn' as const,
+      compares: [compare(key('a'), 'value', 'equal', '1')],
+      success: [put(key('b'), `yes ${value}`)],
+      failure: [put(key('b'), `no ${value}`), get(key('a'))]
+    })
+    return [
+      [write(put(key('a'), '1')), gives({ revision: r + 1 })],
+      [
+        write(put(key('a'), '2'), nested('x')),
+        gives({ revision: r + 2, results: [{ type: 'put' }, { type: 'txn', succeeded: true, results: [{ type: 'put' }] }] })
+      ],
+      [range(key('b')), gives({ kvs: [kv(key('b'), 'yes x', r + 2, r + 2, 1)] })],
+      [
+        write(nested('y'), del(key('a'))),
+        gives({
+          revision: r + 3,
+          results: [
+            {
+              type: 'txn',
+              succeeded: false,
+              results: [{ type: 'put' }, { type: 'range', kvs: [kv(key('a'), '2', r + 1, r + 2, 2)], count: 1, more: false }]
+            },
+            { type: 'delete', deleted: 1 }
+          ]
+        })
+      ],
+      [write(put(key('b'), 'w'), nested('z')), refused('duplicate key')],
+      [range(key('b')), gives({ kvs: [kv(key('b'), 'no y', r + 2, r + 3, 2)], revision: r + 3 })]
+    ]
+  })
 ]
 
 const watches: readonly StorageCase[] = [
   {
-    name: 'a watch can leave out puts, or deletes',
+    name: 'a watch can filter out puts or deletes',
     async run(t, storage, { key, all, revision: r }) {
       await storage.watch('deletes', { ...all, startRevision: r + 1, noPut: true })
       await storage.watch('puts', { ...all, startRevision: r + 1, noDelete: true })

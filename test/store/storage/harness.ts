@@ -1,6 +1,7 @@
-// Harness: what the conformance suite needs of a storage, ours or a real etcd; and the words its cases are written in.
+// Defines the interface through which the conformance suite uses a storage backend, and the builders that its cases are
+// written with.
 //
-// A storage may be shared: each case has keys and a revision of its own to begin at, and nobody else writes meanwhile.
+// Cases can share one backend. Each has its own keys and starting revision, and no other client writes while it runs.
 
 import type { Test } from 'tap'
 import type { Failure, Outcome } from '../../../lib/runtime/actor/index.js'
@@ -13,15 +14,15 @@ export interface StorageHarness {
   release(name: string): Promise<void>
   closeWatch(name: string): Promise<void>
   seen(name: string): Promise<Seen>
-  /** Waits until it holds; rejects, naming `what`, if it does not within a generous limit. */
+  /** Waits until the condition holds. After a generous timeout, it rejects with an error that includes `what`. */
   until(what: string, holds: () => Promise<boolean>): Promise<void>
   close(): Promise<void>
 }
 
-/** Where a case begins. */
+/** The key prefix and the starting revision of one case. */
 export interface Scope {
   key(name: string): string
-  /** All keys of the case. */
+  /** The range that covers all keys of the case. */
   readonly all: { readonly key: string; readonly end: string }
   /** The storage's revision when the case began. */
   readonly revision: number
@@ -49,23 +50,23 @@ export async function must(storage: StorageHarness, type: string, body?: unknown
   return outcome.value
 }
 
-// Requests and answers -------------------------------------------------------------------------------
+// Requests and responses.
 
 export type Step = readonly [request: readonly [type: string, body?: unknown], gives: unknown]
 
-/** A case that is a list of requests, and what each gives. */
+/** Builds a case from a list of requests and their expected outcomes. */
 export const script = (name: string, steps: (scope: Scope) => readonly Step[]): StorageCase => ({
   name,
   async run(t, storage, scope) {
     for (const [[type, body], gives] of steps(scope)) {
       const outcome = legible(await storage.ask(type, body))
-      t.strictSame(projected(outcome, gives), gives, `${type} ${JSON.stringify(legible(body))}`)
+      t.strictSame(projected(outcome, gives), gives, `${type} ${JSON.stringify(legible(body))} has the expected outcome`)
     }
   }
 })
 
 export const gives = (value: unknown) => ({ ok: true, value })
-/** Refused, and nothing happened. */
+/** The expected outcome of a request that is rejected without any effect. */
 export const refused = (code: string, detail?: string) => ({
   ok: false,
   error: { code, definite: true, ...(detail === undefined ? {} : { detail }) }
@@ -87,7 +88,7 @@ type Result = StoreCompare['result']
 export const compare = (key: string, target: Target, result: Result, operand: number | string): StoreCompare =>
   (typeof operand === 'string' ? { key, target, result, operand: bytes(operand) } : { key, target, result, operand }) as StoreCompare
 
-/** A key and its value as an answer has it, in legible form. */
+/** An expected key-value pair in a response, with its value as text. */
 export const kv = (key: string, value: string, createRevision: number, modRevision: number, version: number, lease = 0) => ({
   key,
   value,
@@ -97,7 +98,7 @@ export const kv = (key: string, value: string, createRevision: number, modRevisi
   lease
 })
 
-/** Bytes as text, so that what is expected can be read. */
+/** Converts all byte arrays in a value to strings, so that expectations are readable. */
 export function legible(value: unknown): unknown {
   if (value instanceof Uint8Array) return String.fromCharCode(...value)
   if (Array.isArray(value)) return value.map(legible)
@@ -105,7 +106,7 @@ export function legible(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, legible(member)]))
 }
 
-/** What `pattern` speaks of: of objects only the members it has, of lists every item. */
+/** Reduces a value to the fields that `pattern` has. Arrays keep all their items. */
 export function projected(value: unknown, pattern: unknown): unknown {
   if (Array.isArray(value) && Array.isArray(pattern)) return value.map((item, at) => projected(item, pattern[at]))
   if (typeof value !== 'object' || value === null || typeof pattern !== 'object' || pattern === null || Array.isArray(value)) return value
@@ -115,7 +116,7 @@ export function projected(value: unknown, pattern: unknown): unknown {
 
 // Watches --------------------------------------------------------------------------------------------
 
-/** One event as text: `put /key v1 @5`, `delete /key @6`. */
+/** Formats an event, such as `put /key v1 @5` or `delete /key @6`. */
 export const line = ({ type, kv: { key, value, modRevision } }: StoreWatchBatch['events'][number]): string =>
   type === 'put' ? `put ${key} ${legible(value)} @${modRevision}` : `delete ${key} @${modRevision}`
 
@@ -123,13 +124,13 @@ export const linesOf = ({ batches }: Seen): string[] => batches.flatMap(batch =>
 
 export const endOf = async (storage: StorageHarness, name: string): Promise<Failure | 'end' | null> => (await storage.seen(name)).end
 
-/** Waits for so many events and shows them. */
+/** Waits for at least `count` events, and returns all events so far as text. */
 export async function eventsOf(storage: StorageHarness, name: string, count: number): Promise<string[]> {
-  await storage.until(`${count} events of ${name}`, async () => linesOf(await storage.seen(name)).length >= count)
+  await storage.until(`the watch ${name} receives ${count} events`, async () => linesOf(await storage.seen(name)).length >= count)
   return linesOf(await storage.seen(name))
 }
 
-/** What a watch of every key promises beside its events: it reaches every revision, and says nothing twice or out of order. */
+/** Returns a description of each event or batch that a watch delivered twice or out of order. */
 export function disorderOf({ batches }: Seen): string[] {
   const found: string[] = []
   let told = 0

@@ -1,4 +1,4 @@
-// What the conformance suite starts on worker threads.
+// The actor catalog for running the conformance suite on worker threads.
 
 import { load as loadActor } from '../../../actors/roster.js'
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'

@@ -1,4 +1,4 @@
-// A storage on worker threads behind the face of the suite.
+// Implements the conformance suite's harness for a storage backend on worker threads.
 
 import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
@@ -13,10 +13,13 @@ export interface StorageActor {
 
 const limitMs = 60_000
 const probeAddress = 'client-0/probe' as string as Ref<ProbeProtocol>
-/** As compiled, not bundled: the etcd's messages are found beside it, in `dist/resources`. */
+/**
+ * We use the compiled module instead of a bundle, because it locates etcd's message descriptors in `dist/resources` by
+ * a relative path.
+ */
 const rosterUrl = new URL('./host-roster.js', import.meta.url).href
 
-/** Starts the actors, each in a thread of its own; the suite speaks to the first, unless told to whom. */
+/** Starts each actor in its own thread. Requests go to the actor `to`, which defaults to the first. */
 export async function hostStorage(
   actors: readonly StorageActor[],
   to = actors[0]?.address as string

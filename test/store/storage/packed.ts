@@ -1,4 +1,5 @@
-// Large values may be packed on their way to a storage and back. Whoever does not ask for that sees them as they were.
+// Conformance cases for compression. Large values may be compressed on their way to and from a storage backend, but a
+// client that does not ask for that sees the original values.
 
 import { packed, packedFromBytes, unpacked } from '../../../lib/runtime/std/index.js'
 import { must, type StorageCase, write } from './harness.js'
@@ -10,7 +11,7 @@ const text = (value: Uint8Array): string => Buffer.from(value).toString('latin1'
 
 export const packedCases: readonly StorageCase[] = [
   {
-    name: 'what was packed is told as it was, or packed if that was asked for',
+    name: 'a value that was written compressed is returned uncompressed, unless the reader asks for compression',
     async run(t, storage, { key, all, revision: r }) {
       const [, body] = write({ type: 'put', key: key('a'), value: small })
       await must(storage, 'txn', { ...body, packed: true })
@@ -18,7 +19,7 @@ export const packedCases: readonly StorageCase[] = [
       const compares = [{ key: key('a'), target: 'value', result: 'equal', operand: large }]
       const success = [last, { type: 'range', key: key('a') }, { type: 'delete', key: key('a'), prevKv: true }]
       const { succeeded, results } = await must(storage, 'txn', { compares, success, failure: [] })
-      t.ok(succeeded, 'it is compared as it was')
+      t.ok(succeeded, 'comparisons use the uncompressed value')
       t.strictSame([text(results[1].kvs[0].value), text(results[2].prevs[0].value)], [text(large), text(large)])
       const past = { key: key('a'), revision: r + 1 }
       t.equal(text((await must(storage, 'range', past)).kvs[0].value), text(large))
@@ -27,14 +28,14 @@ export const packedCases: readonly StorageCase[] = [
         const name = `packed ${packed}`
         await storage.watch(name, { ...all, startRevision: r + 1, packed })
         const events = async () => (await storage.seen(name)).batches.flatMap(batch => batch.events)
-        await storage.until('three events', async () => (await events()).length === 3)
+        await storage.until('three events arrive', async () => (await events()).length === 3)
         const value = (await events())[0]?.kv.value ?? small
         t.equal(text(packed ? unpacked(value) : value), text(large), name)
       }
     }
   },
   {
-    name: 'what only looks packed is what it is',
+    name: 'a value that merely looks compressed is returned unchanged',
     async run(t, storage, { key }) {
       for (const value of [small, small.subarray(0, 12)]) {
         await must(storage, ...write({ type: 'put', key: key('a'), value }))

@@ -1,4 +1,4 @@
-// What the translation to etcd is made of, as data: keys, versions, failures.
+// Tests the translation of keys, versions and failures between our storage protocol and etcd.
 
 import t from 'tap'
 import { isOfMember, isOfTls, refusalOf } from '../../../lib/store/etcd-storage/failures.js'
@@ -7,7 +7,7 @@ import { KeyPrefix, Translation } from '../../../lib/store/etcd-storage/index.js
 import { type Call, verify } from '../../../lib/store/etcd-storage/verification.js'
 import { misfitOfVersion, progressIsReliable } from '../../../lib/store/etcd-storage/version.js'
 
-t.test('keys: ours are under the prefix, with and without slashes around it', async t => {
+t.test('keys are mapped under the etcd prefix, with or without slashes around it', async t => {
   const table: readonly (readonly [prefix: string, key: string, inEtcd: string | undefined])[] = [
     ['/registry', '/registry/pods/a', '/registry/pods/a'],
     ['registry/', '/registry/pods/a', '/registry/pods/a'],
@@ -17,31 +17,33 @@ t.test('keys: ours are under the prefix, with and without slashes around it', as
     ['/a', '', ''],
     ['/a', '/elsewhere', undefined]
   ]
-  for (const [prefix, key, inEtcd] of table) t.equal(new KeyPrefix(prefix).toEtcd(key), inEtcd, `${prefix} ${key}`)
+  for (const [prefix, key, inEtcd] of table)
+    t.equal(new KeyPrefix(prefix).toEtcd(key), inEtcd, `the key ${key} is mapped correctly under the prefix ${prefix}`)
   const prefix = new KeyPrefix('/a')
   t.equal(prefix.fromEtcd('/a/pods/b'), '/registry/pods/b')
-  t.equal(prefix.fromEtcd('/ab/pods/b'), undefined, 'another that begins alike')
+  t.equal(prefix.fromEtcd('/ab/pods/b'), undefined, 'a longer prefix with the same start does not match')
   t.equal(prefix.fromEtcd('compact_rev_key'), undefined)
-  t.strictSame(prefix.rangeToEtcd('\0', '\0'), { key: '/a/', end: '/a0' }, 'every key is every one of ours')
+  t.strictSame(prefix.rangeToEtcd('\0', '\0'), { key: '/a/', end: '/a0' }, 'the range of all keys maps to the prefix only')
   t.strictSame(prefix.rangeToEtcd('/registry/', '/registry0'), { key: '/a/', end: '/a0' })
-  t.equal(prefix.rangeToEtcd('/registry/', '\0'), undefined, 'no end would be more than ours')
+  t.equal(prefix.rangeToEtcd('/registry/', '\0'), undefined, 'an open-ended range is rejected because it would exceed the prefix')
   const translation = new Translation(prefix)
   const inTxn = { compares: [], success: [{ type: 'put', key: '/elsewhere', value: new Uint8Array(0) }], failure: [] } as const
   for (const refused of [translation.rangeRequest({ key: '/elsewhere' }), translation.txnRequest(inTxn)])
     t.match(refused, { code: 'invalid', definite: true, detail: /elsewhere/ })
 })
 
-t.test('a watch of all of etcd tells ours, and the revision of what is not', async t => {
+t.test('a watch on all of etcd returns only our events, but advances its revision past the others', async t => {
   const kv = (key: string, modRevision: number) => ({ key, modRevision, createRevision: 0, version: 1, value: new Uint8Array(0), lease: 0 })
   const events = [kv('/a/pods/b', 7), kv('/other/pods/b', 8)].map(kv => ({ type: 0, kv }))
-  const header = { clusterId: 1n, memberId: 1n, revision: 20 } // A watch that catches up is told the newest revision with old events.
+  // While a watch catches up, etcd sends old events with the newest revision in the header.
+  const header = { clusterId: 1n, memberId: 1n, revision: 20 }
   const response = { header, created: false, canceled: false, compactRevision: 0, cancelReason: '', events }
   const translation = new Translation(new KeyPrefix('/a'))
   t.match(translation.watchBatch(response), { revision: 8, events: { length: 1, 0: { kv: { key: '/registry/pods/b' } } } })
   t.strictSame(translation.watchBatch({ ...response, events: [] }), { revision: 20, events: [] })
 })
 
-t.test('versions', async t => {
+t.test('the etcd version determines whether it is usable and whether its progress notifications are reliable', async t => {
   const table: readonly (readonly [version: string, usable: boolean, progress: boolean])[] = [
     ['2.3.8', false, false],
     ['3.3.27', false, false],
@@ -56,12 +58,12 @@ t.test('versions', async t => {
     ['', false, false]
   ]
   for (const [version, usable, progress] of table) {
-    t.equal(misfitOfVersion(version) === undefined, usable, `${version} can be used`)
-    t.equal(progressIsReliable(version), progress, `${version} tells its progress`)
+    t.equal(misfitOfVersion(version) === undefined, usable, `version ${version} is accepted or rejected correctly`)
+    t.equal(progressIsReliable(version), progress, `the progress notifications of version ${version} are classified correctly`)
   }
 })
 
-t.test('failures: what they are called, whether anything may have happened, whether another member may do better', async t => {
+t.test('each etcd failure maps to an error code, to definite or indefinite, and to whether another member is tried', async t => {
   const table: readonly (readonly [code: string, detail: string, sent: boolean, called: string, definite: boolean, another: boolean])[] = [
     ['OUT_OF_RANGE', 'etcdserver: mvcc: required revision has been compacted', true, 'compacted', true, false],
     ['INVALID_ARGUMENT', 'etcdserver: request is too large', true, 'request too large', true, false],
@@ -80,7 +82,7 @@ t.test('failures: what they are called, whether anything may have happened, whet
     const definiteHere = !sent || code === 'OUT_OF_RANGE' || code === 'INVALID_ARGUMENT'
     const failure = { code, detail, definite: definiteHere }
     t.hasStrict(refusalOf(failure), { code: called, definite }, detail)
-    t.equal(isOfMember(failure), another, `another member after ${detail}`)
+    t.equal(isOfMember(failure), another, `the failover decision is correct for "${detail}"`)
   }
   for (const detail of [
     'self-signed certificate',
@@ -92,7 +94,7 @@ t.test('failures: what they are called, whether anything may have happened, whet
   t.notOk(isOfTls({ code: 'UNAVAILABLE', detail: 'connect ECONNREFUSED 127.0.0.1:1', definite: true }))
 })
 
-t.test('a member that tells its version to root alone is fit; so is one that has compacted what was last seen', async t => {
+t.test('an etcd member is accepted even if it hides its version from non-root users and has compacted the last seen revision', async t => {
   const history = new History()
   const kv = { key: '/registry/a', createRevision: 5, modRevision: 5, version: 1, value: new Uint8Array(1), lease: 0 }
   history.watched({ created: false, canceled: false, compactRevision: 0, cancelReason: '', events: [{ type: 0, kv }] })

@@ -1,4 +1,4 @@
-// Probe: an actor that asks a storage what it is told, and keeps what its watches brought, for the conformance suite.
+// The client actor of the conformance suite. It forwards requests to a storage backend, and records what its watches receive.
 
 import {
   type Actor,

@@ -1,4 +1,4 @@
-// A real etcd: Debian's etcd-server, members on loopback in a temporary directory, each ended by its pid.
+// Runs a real etcd cluster for tests. Its members listen on loopback, keep their data in a temporary directory, and are killed by pid.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
@@ -12,7 +12,7 @@ const startTimeoutMs = 60_000
 const statusTimeoutMs = 1_000
 const pollMs = 20
 
-/** Which etcd to run: the one that `KABUKI_TEST_ETCD` names, or the one that is found. Otherwise why there is none. */
+/** Returns the etcd binary that `KABUKI_TEST_ETCD` names, or else an available one. If there is none, returns the reason. */
 export function findEtcd(): { readonly etcd: string } | { readonly missing: string } {
   const found = process.env.KABUKI_TEST_ETCD ? { path: process.env.KABUKI_TEST_ETCD } : findProgram('etcd')
   return 'path' in found ? { etcd: found.path } : found
@@ -32,7 +32,7 @@ interface Member {
   output: string
 }
 
-// A test that fails must not leave them behind.
+// Kill all members at exit, so that a failing test leaves none running.
 const allMembers: Member[] = []
 process.once('exit', () => {
   for (const member of allMembers) member.process.kill('SIGKILL')
@@ -49,7 +49,7 @@ export class RealEtcd {
     this.#members = members
   }
 
-  /** With `tls`, clients must show a certificate of that authority. Members talk to each other in the clear. */
+  /** With `tls`, clients must present a certificate from that CA. Traffic between members is not encrypted. */
   static async start(etcd: string, count: number, tls?: EtcdTls): Promise<RealEtcd> {
     const directory = mkdtempSync(path.join(tmpdir(), 'kabuki-etcd-'))
     const ports = await freePorts(2 * count)
@@ -78,10 +78,10 @@ export class RealEtcd {
     return this.#members.map(({ url }) => url)
   }
 
-  /** Which member leads. Over plain HTTP. */
+  /** Returns the URL of the leader. This works only without TLS. */
   async leader(): Promise<string> {
     let found: string | undefined
-    await this.until('a leader', async () => {
+    await this.until('a leader is elected', async () => {
       for (const { url, process } of this.#members) {
         if (process.exitCode !== null || process.signalCode !== null) continue
         const status = await this.#status(url)
@@ -92,7 +92,7 @@ export class RealEtcd {
     return found as string
   }
 
-  /** Asks for users and passwords from now on. Over plain HTTP. */
+  /** Enables authentication. This works only without TLS. */
   async demandUsers(): Promise<void> {
     const url = await this.leader()
     const user = { name: 'root', password: 'secret' }
@@ -107,9 +107,9 @@ export class RealEtcd {
     }
   }
 
-  /** Waits until every member follows a leader. Over plain HTTP. */
+  /** Waits until all members follow the same leader. This works only without TLS. */
   whole(): Promise<void> {
-    return this.until('a leader that all follow', async () => {
+    return this.until('all members follow the same leader', async () => {
       const leaders = await Promise.all(this.#members.map(async ({ url }) => (await this.#status(url))?.leader))
       return leaders[0] !== undefined && leaders.every(leader => leader === leaders[0] && leader !== '0')
     })
@@ -125,7 +125,7 @@ export class RealEtcd {
     }
   }
 
-  /** At once, as a loss of power of its machine. */
+  /** Kills a member immediately, as a power loss would. */
   async kill(url: string): Promise<void> {
     const { process } = this.#memberAt(url)
     const gone = new Promise(resolve => process.once('exit', resolve))
@@ -137,7 +137,7 @@ export class RealEtcd {
     this.#run(this.#memberAt(url))
   }
 
-  /** Copies a member's files, for which it is stopped. Gives what puts them back. Over plain HTTP. */
+  /** Stops a member briefly to copy its files. Returns a function that restores that copy. This works only without TLS. */
   async backUp(url: string): Promise<() => Promise<void>> {
     const files = path.join(this.#directory, this.#memberAt(url).name)
     const stopped = async (work: () => void): Promise<void> => {
@@ -154,7 +154,7 @@ export class RealEtcd {
       })
   }
 
-  /** Holds it still, or lets it go on. */
+  /** Pauses or resumes a member's process. */
   pause(url: string, paused: boolean): void {
     this.#memberAt(url).process.kill(paused ? 'SIGSTOP' : 'SIGCONT')
   }
@@ -171,7 +171,7 @@ export class RealEtcd {
   }
 
   #run(member: Member): void {
-    const env = { PATH: process.env.PATH, HOME: this.#directory } // No ETCD_* of this machine's.
+    const env = { PATH: process.env.PATH, HOME: this.#directory } // Do not inherit any ETCD_* variables from this machine.
     member.process = spawn(this.#etcd, member.args, { env, stdio: ['ignore', 'pipe', 'pipe'] })
     for (const stream of [member.process.stdout, member.process.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
@@ -180,7 +180,7 @@ export class RealEtcd {
     }
   }
 
-  /** Waits until it holds; shows what the members said if it does not. */
+  /** Waits until the condition holds. The timeout error includes the members' output. */
   async until(what: string, holds: () => Promise<boolean>): Promise<void> {
     const untilMs = performance.now() + startTimeoutMs
     while (!(await holds())) {
@@ -192,7 +192,7 @@ export class RealEtcd {
 
 let portNext = 13_000 + (process.pid % 200) * 15
 
-/** Each is given once. The system gives those from 32,768 on to whoever connects. */
+/** Returns ports that this process has not handed out before. They are below the ephemeral range, which starts at 32,768. */
 async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   while (ports.length < count) {

@@ -1,16 +1,16 @@
-// What the apiserver relies on of ranges, transactions and compaction: one promise a case, as requests and what they give.
-// The words are etcd's (api/v3rpc/rpctypes): clients compare them.
+// Conformance cases for the guarantees that the API server needs from ranges, transactions and compaction. The error
+// messages are etcd's (api/v3rpc/rpctypes), because clients compare them.
 
 import { compare, del, get, gives, kv, put, range, refused, type Scope, type StorageCase, script, txn, write } from './harness.js'
 
 const none = { kvs: [], count: 0, more: false }
 
 const ranges: readonly StorageCase[] = [
-  script('a key that is not there is an empty answer', ({ key, all, revision: r }) => [
+  script('reading a missing key returns an empty result', ({ key, all, revision: r }) => [
     [range(key('a')), gives({ ...none, revision: r })],
     [range(all.key, { end: all.end }), gives({ ...none, revision: r })]
   ]),
-  script('a put makes one revision; create, mod and version count', ({ key, revision: r }) => [
+  script("each put creates one revision, and updates the key's create revision, mod revision and version", ({ key, revision: r }) => [
     [write(put(key('a'), '1')), gives({ succeeded: true, revision: r + 1 })],
     [range(key('a')), gives({ kvs: [kv(key('a'), '1', r + 1, r + 1, 1)], count: 1, more: false, revision: r + 1 })],
     [write(put(key('a'), '2')), gives({ succeeded: true, revision: r + 2 })],
@@ -20,7 +20,7 @@ const ranges: readonly StorageCase[] = [
     [write(put(key('a'), '3')), gives({ revision: r + 4 })],
     [range(key('a')), gives({ kvs: [kv(key('a'), '3', r + 4, r + 4, 1)] })]
   ]),
-  script('keys come in the order of their bytes, from the first on, the end not included', ({ key, all, revision: r }) => {
+  script('a range returns keys in byte order, including its start and excluding its end', ({ key, all, revision: r }) => {
     const at = r + 1
     const b = kv(key('b'), '1', at, at, 1)
     const b0 = kv(`${key('b')}\0`, '2', at, at, 1)
@@ -36,7 +36,7 @@ const ranges: readonly StorageCase[] = [
       [range(key('c'), { end: key('b') }), gives(none)]
     ]
   }),
-  script('a limit cuts the answer, not the count; pages go on after the last key', ({ key, all, revision: r }) => [
+  script('a limit truncates the results but not the count, and the next page starts after the last key', ({ key, all, revision: r }) => [
     [write(put(key('a')), put(key('b')), put(key('c'))), gives({ revision: r + 1 })],
     [
       range(all.key, { end: all.end, limit: 2 }),
@@ -47,7 +47,7 @@ const ranges: readonly StorageCase[] = [
     [range(all.key, { end: all.end, countOnly: true }), gives(counted(3, r + 1))],
     [range(all.key, { end: all.end, limit: 1, keysOnly: true }), gives({ kvs: [kv(key('a'), '', r + 1, r + 1, 1)], count: 3, more: true })]
   ]),
-  script('a revision that was not compacted reads the same for ever', ({ key, all, revision: r }) => [
+  script('a read at an uncompacted revision is not affected by later writes', ({ key, all, revision: r }) => [
     [write(put(key('a'), '1'), put(key('b'), '1')), gives({ revision: r + 1 })],
     [write(put(key('a'), '2')), gives({ revision: r + 2 })],
     [write(del(key('b'))), gives({ revision: r + 3 })],
@@ -62,13 +62,13 @@ const ranges: readonly StorageCase[] = [
     [range(all.key, { end: all.end, revision: r + 3 }), gives({ kvs: [kv(key('a'), '2', r + 1, r + 2, 2)], count: 1 })],
     [range(all.key, { end: all.end, revision: 0 }), gives({ count: 1 })]
   ]),
-  script('a revision that is not there yet is refused', ({ key, revision: r }) => [
+  script('a read at a future revision is rejected', ({ key, revision: r }) => [
     [range(key('a'), { revision: r + 1 }), refused('future revision', 'etcdserver: mvcc: required revision is a future revision')],
     [write(put(key('a'))), gives({ revision: r + 1 })],
     [range(key('a'), { revision: r + 1 }), gives({ count: 1 })]
   ]),
   {
-    name: 'any bytes are a value, and any length',
+    name: 'a value can contain any bytes, and can be empty or large',
     async run(t, storage, { key }) {
       const every = Uint8Array.from({ length: 256 }, (_, at) => at)
       const large = new Uint8Array(1 << 20).fill(7)
@@ -76,7 +76,7 @@ const ranges: readonly StorageCase[] = [
         const put = { type: 'put', key: key('a'), value }
         t.hasStrict(await storage.ask('txn', { compares: [], success: [put], failure: [] }), { ok: true })
         const read = await storage.ask('range', { key: key('a') })
-        t.ok(read.ok && Buffer.from(read.value.kvs[0].value).equals(value), `${value.length} bytes`)
+        t.ok(read.ok && Buffer.from(read.value.kvs[0].value).equals(value), `a value of ${value.length} bytes is read back unchanged`)
       }
     }
   }
@@ -84,7 +84,10 @@ const ranges: readonly StorageCase[] = [
 
 const counted = (count: number, revision: number) => ({ kvs: [], count, revision })
 
-/** Compares for a key that was put twice, so that its numbers differ. Each row has a compare and whether it holds. */
+/**
+ * Comparisons for a key that was put twice, so that its version and revisions differ. Each row has a comparison and
+ * whether it holds.
+ */
 const comparisons = ({ key, revision: r }: Scope) => {
   const a = key('a')
   const absent = key('absent')
@@ -115,12 +118,12 @@ const comparisons = ({ key, revision: r }: Scope) => {
 }
 
 const txns: readonly StorageCase[] = [
-  script('each comparison, of a key that is there and of one that is not', scope => [
+  script('every kind of comparison works on existing and on missing keys', scope => [
     [write(put(scope.key('a'), 'one')), gives({ succeeded: true })],
     [write(put(scope.key('a'), 'two')), gives({ succeeded: true })],
     ...comparisons(scope).map(([one, holds]) => [txn([one], []), gives({ succeeded: holds, revision: scope.revision + 2 })] as const)
   ]),
-  script('all comparisons must hold; the other branch is what then happens', ({ key, revision: r }) => [
+  script('a transaction runs its failure branch unless all comparisons hold', ({ key, revision: r }) => [
     [write(put(key('a'), '1')), gives({ revision: r + 1 })],
     [
       txn([compare(key('a'), 'mod', 'equal', r + 1), compare(key('b'), 'mod', 'greater', 0)], [put(key('a'), '2')], [get(key('a'))]),
@@ -138,7 +141,7 @@ const txns: readonly StorageCase[] = [
     ],
     [range(key('b')), gives({ kvs: [kv(key('b'), 'else', r + 3, r + 3, 1)] })]
   ]),
-  script('a transaction is one revision, and its ops see those before them', ({ key, all, revision: r }) => [
+  script('a transaction creates one revision, and each operation sees the earlier ones', ({ key, all, revision: r }) => [
     [
       write(put(key('a'), '1'), put(key('b'), '1'), get(all.key, { end: all.end, limit: 1 }), del(key('c')), get(key('b'))),
       gives({
@@ -154,7 +157,7 @@ const txns: readonly StorageCase[] = [
     ],
     [range(key('b')), gives({ kvs: [kv(key('b'), '1', r + 1, r + 1, 1)] })]
   ]),
-  script('deletes count what they took, and tell it if asked', ({ key, all, revision: r }) => {
+  script('a delete returns the number of deleted keys, and their previous values on request', ({ key, all, revision: r }) => {
     const a = kv(key('a'), '1', r + 1, r + 1, 1)
     const b = kv(key('b'), '2', r + 1, r + 1, 1)
     return [
@@ -168,19 +171,19 @@ const txns: readonly StorageCase[] = [
       [range(all.key, { end: all.end, revision: r + 2 }), gives({ count: 2 })]
     ]
   }),
-  script('what changes nothing makes no revision', ({ key, revision: r }) => [
+  script('a transaction that changes nothing creates no revision', ({ key, revision: r }) => [
     [write(del(key('a'))), gives({ revision: r, results: [{ type: 'delete', deleted: 0, prevs: [] }] })],
     [write(get(key('a'))), gives({ succeeded: true, revision: r })],
     [write(), gives({ succeeded: true, revision: r, results: [] })]
   ]),
-  script('a key changes once in a revision; nothing of a transaction refused has happened', ({ key, all, revision: r }) => [
+  script('a transaction with a duplicate or empty key is rejected without any effect', ({ key, all, revision: r }) => [
     [write(put(key('a')), put(key('b')), put(key('a'))), refused('duplicate key', 'etcdserver: duplicate key given in txn request')],
     [write(put(key('b')), del(all.key, { end: all.end })), refused('duplicate key')],
     [write(put(key('a')), put('')), refused('empty key', 'etcdserver: key is not provided')],
     [range(''), refused('empty key')],
     [range(all.key, { end: all.end }), gives({ ...none, revision: r })]
   ]),
-  script('up to 128 ops', ({ key, all, revision: r }) => {
+  script('a transaction can have at most 128 operations', ({ key, all, revision: r }) => {
     const puts = (count: number) => Array.from({ length: count }, (_, at) => put(key(String(at))))
     return [
       [write(...puts(129)), refused('too many ops', 'etcdserver: too many operations in txn request')],
@@ -189,7 +192,7 @@ const txns: readonly StorageCase[] = [
     ]
   }),
   {
-    name: 'of many who compare and swap, each change happens once',
+    name: 'concurrent compare-and-swap increments each apply exactly once',
     async run(t, storage, { key, revision }) {
       const counter = key('counter')
       let conflicts = 0
@@ -209,11 +212,11 @@ const txns: readonly StorageCase[] = [
       await Promise.all([increments(5), increments(5), increments(5), increments(5)])
       const read = await storage.ask('range', { key: counter })
       t.hasStrict(read.ok && read.value.kvs[0], { version: 20, createRevision: revision + 1, modRevision: revision + 20 })
-      t.equal(read.ok && Buffer.from(read.value.kvs[0].value).toString(), '20', `with ${conflicts} conflicts`)
+      t.equal(read.ok && Buffer.from(read.value.kvs[0].value).toString(), '20', `the counter is exact after ${conflicts} conflicts`)
     }
   },
   {
-    name: 'the revision is that of the newest write acknowledged, and never goes back',
+    name: 'the current revision is that of the latest acknowledged write, and never decreases',
     async run(t, storage, { key, revision: r }) {
       let last = r
       for (let at = 1; at <= 10; at++) {
@@ -222,7 +225,10 @@ const txns: readonly StorageCase[] = [
         const now = await storage.ask('revision')
         if (!asked[0].ok || !asked[1].ok || !now.ok) throw new Error(JSON.stringify([asked, now]))
         t.equal(now.value.revision, r + at)
-        t.ok(asked[1].value.revision >= last && asked[1].value.revision <= r + at, 'asked at the same time: before or after')
+        t.ok(
+          asked[1].value.revision >= last && asked[1].value.revision <= r + at,
+          'a concurrent read returns the revision before or after the write'
+        )
         last = now.value.revision
       }
     }
@@ -230,7 +236,7 @@ const txns: readonly StorageCase[] = [
 ]
 
 const compaction: readonly StorageCase[] = [
-  script('what is older than a compaction is gone, and only that', ({ key, revision: r }) => [
+  script('compaction removes only the history before its revision', ({ key, revision: r }) => [
     [write(put(key('a'), '1')), gives({ revision: r + 1 })],
     [write(put(key('a'), '2'), put(key('b'), '1')), gives({ revision: r + 2 })],
     [write(del(key('b'))), gives({ revision: r + 3 })],

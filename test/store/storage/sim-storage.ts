@@ -1,4 +1,4 @@
-// The store in the simulator behind the face of the suite.
+// Implements the conformance suite's harness for our store in the simulator.
 
 import { Packr, Unpackr } from 'msgpackr'
 import { storePorts } from '../../../lib/io/simulated/index.js'
@@ -13,7 +13,7 @@ const address = 'client-0/probe' as string as Ref<ProbeProtocol>
 const packr = new Packr({ sequential: true })
 const unpackr = new Unpackr({ sequential: true, structures: [] })
 
-/** `to`: the member that is asked. */
+/** `to` is the member that receives the requests. */
 export async function simStorage(seed: number, store: AnyActor, members: readonly string[], to: string): Promise<StorageHarness> {
   const world = new World({ seed, ports: storePorts, handover: { wireCopy: body => unpackr.unpack(packr.pack(body)), wireCopyShare: 0.5 } })
   for (const member of members) world.start(member, store, { clusterId: 'conformance', members })
@@ -23,7 +23,7 @@ export async function simStorage(seed: number, store: AnyActor, members: readonl
     if (!outcome.ok) throw new Error(`the probe does not answer: ${JSON.stringify(outcome.error)}`)
     return outcome.value as T
   }
-  // All who ask at once are under way together: none of them runs the world to its own end before the others began.
+  // Yield before running the simulation, so that concurrent requests are all sent before the first one completes.
   const together = async <T>(type: string, body: unknown): Promise<T> => {
     const pending = world.client.ask(address, limitMs, type as 'ask', body as never)
     await Promise.resolve()

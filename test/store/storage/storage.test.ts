@@ -1,5 +1,5 @@
-// Our own store under the conformance suite: on threads, where the first member leads; in the simulator, by a follower; and as an etcd: through
-// its gateways, by the actor that speaks for a real one.
+// Runs the conformance suite against our own store in three ways: on threads through the leader, in the simulator
+// through a follower, and through its etcd gateways with the `etcd-storage` actor.
 
 import type { EtcdArgs } from '../../../actors/etcd.js'
 import { load } from '../../../actors/roster.js'
@@ -12,11 +12,13 @@ const members = ['control-0/store', 'control-1/store', 'control-2/store']
 const store = await load('store')
 const args = { clusterId: 'conformance', members }
 
-storageConformance('our store, on threads', () => hostStorage(members.map(address => ({ address, actor: 'store', args }))))
-storageConformance('our store, simulated', () => simStorage(2, store, members, members[1] as string))
-storageConformance('our store, by etcd’s API', async () => {
-  // Gateways listen side by side, each its machine's number after the first.
-  let firstPort = 16_000 + (process.pid % 900) * members.length // The system gives those from 32,768 on to whoever connects.
+storageConformance('our store passes the conformance suite on worker threads', () =>
+  hostStorage(members.map(address => ({ address, actor: 'store', args })))
+)
+storageConformance('our store passes the conformance suite in the simulator', () => simStorage(2, store, members, members[1] as string))
+storageConformance('our store passes the conformance suite through its etcd API', async () => {
+  // Each gateway listens on the first port plus its machine's number.
+  let firstPort = 16_000 + (process.pid % 900) * members.length // Stay below the ephemeral port range, which starts at 32,768.
   const free = (): Promise<boolean[]> => Promise.all(members.map((_, at) => canListen('127.0.0.1', firstPort + at)))
   while (!(await free()).every(one => one)) firstPort += members.length
   const servers = members.map((_, at) => `http://127.0.0.1:${firstPort + at}`)

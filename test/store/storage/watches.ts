@@ -1,5 +1,8 @@
-// What the apiserver relies on of watches: every change of the range once, in order, from a revision on or from now on, also across an
-// interruption; a history that is gone is told; a watch of every key reaches every revision.
+// Conformance cases for the guarantees that the API server needs from watches:
+// - Every change in the range is delivered once and in order, from a given revision or from now on, even across an
+//   interruption.
+// - A watch from a compacted revision fails.
+// - A watch on all keys reaches every revision.
 
 import {
   del,
@@ -24,16 +27,19 @@ async function commit(storage: StorageHarness, ...ops: Parameters<typeof write>)
   return (await must(storage, type, body)).revision
 }
 
-/** "Now" is that of the member asked, which may be behind the one that took a write. */
+/**
+ * A watch "from now" starts at the revision of the member that serves it, which may lag behind the member that
+ * acknowledged a write.
+ */
 const reached = (storage: StorageHarness, key: string, revision: number): Promise<void> =>
-  storage.until(`the member at ${revision}`, async () => {
+  storage.until(`the member reaches revision ${revision}`, async () => {
     const read = await storage.ask('range', { key, serializable: true })
     return read.ok && read.value.revision >= revision
   })
 
 export const watchCases: readonly StorageCase[] = [
   {
-    name: 'from now on, only what comes; puts and deletes, and only of the range',
+    name: 'a watch from now receives only later puts and deletes in its range',
     async run(t, storage, { key, revision: r }) {
       await reached(storage, key('b1'), await commit(storage, put(key('b1'), 'before')))
       t.strictSame(await storage.watch('now', { key: key('b'), end: key('c'), startRevision: 0 }), ok)
@@ -51,7 +57,7 @@ export const watchCases: readonly StorageCase[] = [
     }
   },
   {
-    name: 'from a revision on: the history, then what comes, without a gap or a repetition',
+    name: 'a watch from an old revision receives the history and then new events, without gaps or duplicates',
     async run(t, storage, { key, all, revision: r }) {
       await commit(storage, put(key('a'), '1'))
       await commit(storage, put(key('a'), '2'), put(key('b'), '2'))
@@ -71,7 +77,7 @@ export const watchCases: readonly StorageCase[] = [
     }
   },
   {
-    name: 'a revision is never split, and its events come in the order of its ops',
+    name: 'a revision is never split across batches, and its events are in the order of its operations',
     async run(t, storage, { key, all, revision: r }) {
       await storage.watch('live', { ...all, startRevision: r + 1 })
       const names = Array.from({ length: 100 }, (_, at) => key(String((at * 37) % 100)))
@@ -83,13 +89,13 @@ export const watchCases: readonly StorageCase[] = [
         t.strictSame(lines, [...names.map(name => `put ${name} v @${r + 1}`), ...names.map(name => `delete ${name} @${r + 2}`)])
         for (const at of [r + 1, r + 2]) {
           const having = (await storage.seen(name)).batches.filter(batch => batch.events.some(event => event.kv.modRevision === at))
-          t.equal(having.length, 1, `${name}: ${at} is whole`)
+          t.equal(having.length, 1, `the watch ${name} receives revision ${at} in one batch`)
         }
       }
     }
   },
   {
-    name: 'events are whole: numbers of the key, and what was there before if asked',
+    name: "events include the key's revisions and version, and its previous value on request",
     async run(t, storage, { key, revision: r }) {
       await storage.watch('prev', { key: key('a'), startRevision: r + 1, prevKv: true })
       await storage.watch('plain', { key: key('a'), startRevision: r + 1 })
@@ -109,15 +115,15 @@ export const watchCases: readonly StorageCase[] = [
         { type: 'delete', kv: gone, prev: second }
       ]
       t.strictSame(projected(await events('prev'), expected), expected)
-      t.notOk((await events('prev'))[0]?.prev, 'nothing was there before the first')
+      t.notOk((await events('prev'))[0]?.prev, 'the first put has no previous value')
       t.notOk(
         (await events('plain')).some(event => event.prev),
-        'not asked for'
+        'previous values are omitted unless requested'
       )
     }
   },
   {
-    name: 'from a revision to come: nothing before it',
+    name: 'a watch from a future revision receives nothing before that revision',
     async run(t, storage, { key, all, revision: r }) {
       t.strictSame(await storage.watch('future', { ...all, startRevision: r + 3 }), ok)
       for (const value of ['1', '2', '3', '4']) await commit(storage, put(key('a'), value))
@@ -125,28 +131,28 @@ export const watchCases: readonly StorageCase[] = [
     }
   },
   {
-    name: 'a history that was compacted is refused, or ends the watch before any event; one that was not is told',
+    name: 'a watch from a compacted revision fails before any event, and one from a retained revision works',
     async run(t, storage, { key, all, revision: r }) {
       for (const value of ['1', '2', '3']) await commit(storage, put(key('a'), value))
       await must(storage, 'compact', { revision: r + 2 })
       await storage.until(
-        'the member compacted',
+        'the member has compacted',
         async () => !(await storage.ask('range', { ...all, revision: r + 1, serializable: true })).ok
       )
-      // etcd accepts it first, and then says so.
+      // etcd first accepts the watch, and then cancels it as compacted.
       const opened = await storage.watch('gone', { ...all, startRevision: r + 1 })
       if (opened.ok) {
-        await storage.until('the end of the watch', async () => (await endOf(storage, 'gone')) !== null)
+        await storage.until('the watch ends', async () => (await endOf(storage, 'gone')) !== null)
         t.hasStrict(await endOf(storage, 'gone'), { code: 'compacted' })
         t.strictSame(linesOf(await storage.seen('gone')), [])
       } else t.hasStrict(opened.error, { code: 'compacted', definite: true })
       t.strictSame(await storage.watch('there', { ...all, startRevision: r + 2 }), ok)
       t.strictSame(await eventsOf(storage, 'there', 2), [`put ${key('a')} 2 @${r + 2}`, `put ${key('a')} 3 @${r + 3}`])
-      t.equal(await endOf(storage, 'there'), null, 'and it goes on')
+      t.equal(await endOf(storage, 'there'), null, 'the watch stays open')
     }
   },
   {
-    name: 'a compaction takes nothing from a watch that has it',
+    name: 'a compaction does not affect a watch that is up to date',
     async run(t, storage, { key, all, revision: r }) {
       await storage.watch('on', { ...all, startRevision: r + 1 })
       for (const value of ['1', '2']) await commit(storage, put(key('a'), value))
@@ -157,7 +163,7 @@ export const watchCases: readonly StorageCase[] = [
     }
   },
   {
-    name: 'a watch that is opened again after the last revision told misses and repeats nothing',
+    name: 'a watch that is reopened after its last revision neither misses nor repeats events',
     async run(t, storage, { key, all, revision: r }) {
       const count = 60
       const writing = (async () => {
@@ -168,7 +174,7 @@ export const watchCases: readonly StorageCase[] = [
       for (let round = 1; from < r + count; round++) {
         const name = `round ${round}`
         await storage.watch(name, { ...all, startRevision: from + 1 }, { window: 2 })
-        await storage.until(`something in ${name}`, async () => linesOf(await storage.seen(name)).length > 0)
+        await storage.until(`the watch of ${name} receives an event`, async () => linesOf(await storage.seen(name)).length > 0)
         const seen = await storage.seen(name)
         await storage.closeWatch(name)
         t.strictSame(disorderOf(seen), [])
@@ -183,7 +189,7 @@ export const watchCases: readonly StorageCase[] = [
     }
   },
   {
-    name: 'one that does not read holds nobody up, and has everything when it reads',
+    name: 'a slow watcher does not block others, and receives everything once it reads',
     async run(t, storage, { key, all, revision: r }) {
       const count = 120
       await storage.watch('slow', { ...all, startRevision: r + 1 }, { window: 2, held: true })
@@ -206,15 +212,15 @@ export const watchCases: readonly StorageCase[] = [
     }
   },
   {
-    name: 'a watch of every key reaches every revision that was acknowledged',
+    name: 'a watch on all keys reaches every acknowledged revision',
     async run(t, storage, { key, revision: r }) {
       await storage.watch('every', { ...everyKey, startRevision: r + 1 })
       const told = async (): Promise<number> => (await storage.seen('every')).batches.at(-1)?.revision ?? 0
       for (let round = 1; round <= 3; round++) {
         await commit(storage, put(key('a'), 'x'), put(key('b'), 'y'))
         const { revision } = await must(storage, 'revision')
-        await storage.until(`revision ${revision}`, async () => (await told()) >= revision)
-        t.equal(await told(), r + round, 'and not one that is not there')
+        await storage.until(`the watch reaches revision ${revision}`, async () => (await told()) >= revision)
+        t.equal(await told(), r + round, 'the watch does not report a future revision')
       }
       t.strictSame(disorderOf(await storage.seen('every')), [])
     }

@@ -1,4 +1,4 @@
-// Recovered entries take few buffers, and do not keep their segment in memory.
+// Tests that recovered entries use few buffers, and do not keep their segment in memory.
 
 import t from 'tap'
 import { type WalEntry, type WalRecovered, WalWriter } from '../../../lib/store/wal/index.js'

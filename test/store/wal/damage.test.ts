@@ -1,11 +1,11 @@
-// Damaged logs: whatever happens to their bytes is noticed, and what a crash leaves is no damage.
+// Tests that recovery detects any corruption of the write-ahead log, and does not mistake a torn write for corruption.
 
 import t from 'tap'
 import { crc32c, integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'
 import { sectorBytes, type WalBatch, type WalEntry, type WalSegment, WalWriter } from '../../../lib/store/wal/index.js'
 import { Disk, identity, isState, recover, verdictOf, write } from './logs.js'
 
-t.test('a crash that leaves any number of bytes of the last save leaves exactly the batches before it', async t => {
+t.test('after a crash at any byte of the last save, recovery returns exactly the earlier batches', async t => {
   const { disk, states } = write(5, 16, 70, 800, 1536)
   let done = 0
   let checked = 0
@@ -20,50 +20,54 @@ t.test('a crash that leaves any number of bytes of the last save leaves exactly 
         const recovered = recover(disk.with(sequence, crash, false), identity)
         checked++
         if (recovered.verdict === (whole ? 'clean' : 'torn') && isState(recovered, states[count])) continue
-        return t.fail(`segment ${sequence} cut at ${cut}`, { recovered, ends, bytes: bytes.length })
+        return t.fail(`segment ${sequence} should be recovered when truncated at ${cut}`, { recovered, ends, bytes: bytes.length })
       }
     }
     done += ends.length
     segment = sequence
   }
-  t.ok(segment > 2, 'over several segments')
-  t.pass(`${checked} crashes`)
+  t.ok(segment > 2, 'the test covers several segments')
+  t.pass(`all ${checked} crashes are recovered`)
 })
 
-t.test('a crash that loses any sectors of the last save leaves exactly the batches before it, and the log goes on', async t => {
-  const random = seededRandom(11)
-  let torn = 0
-  for (let round = 0; round < 250; round++) {
-    const { disk, states } = write(round, 1 + integerBelow(random, 8), 1500, 1 << 20)
-    const end = (disk.ends.at(-1) as { end: number }).end
-    const start = disk.ends.at(-2)?.end ?? 0
-    const lost = (bytes: Uint8Array): Uint8Array => {
-      for (let from = start; from < end; ) {
-        const to = (Math.floor(from / sectorBytes) + 1) * sectorBytes
-        if (random() < 0.4) bytes.fill(0, from, Math.min(to, end))
-        from = to
+t.test(
+  'after a crash that loses any sectors of the last save, recovery returns the earlier batches and the log can be continued',
+  async t => {
+    const random = seededRandom(11)
+    let torn = 0
+    for (let round = 0; round < 250; round++) {
+      const { disk, states } = write(round, 1 + integerBelow(random, 8), 1500, 1 << 20)
+      const end = (disk.ends.at(-1) as { end: number }).end
+      const start = disk.ends.at(-2)?.end ?? 0
+      const lost = (bytes: Uint8Array): Uint8Array => {
+        for (let from = start; from < end; ) {
+          const to = (Math.floor(from / sectorBytes) + 1) * sectorBytes
+          if (random() < 0.4) bytes.fill(0, from, Math.min(to, end))
+          from = to
+        }
+        return bytes
       }
-      return bytes
+      const segments = disk.with(1, lost)
+      const recovered = recover(segments, identity)
+      const intact = segments[0]?.bytes.every((byte, at) => byte === disk.segments.get(1)?.[at])
+      if (!isState(recovered, states.at(intact ? -1 : -2))) return t.fail(`round ${round} should recover the expected state`, { recovered })
+      if (recovered.verdict !== 'torn') continue
+      torn++
+      if (recovered.tail.length !== start) return t.fail('the tail should be where the last save started', { recovered, start })
+      const repaired = new Disk()
+      repaired.segments.set(1, (segments[0] as WalSegment).bytes.fill(0, recovered.tail.length))
+      const member = new WalWriter(identity, recovered.tail, recovered)
+      const next = (recovered.entries.at(-1)?.index ?? recovered.snapshot?.index ?? 0) + 1
+      repaired.save(member.encode({ entries: [{ index: next, term: 99, kind: 'normal', data: new Uint8Array(700) }] }))
+      const after = recover(repaired.list(), identity)
+      if (after.verdict !== 'clean' || after.entries.at(-1)?.term !== 99)
+        return t.fail('the repaired log should accept and recover a new entry', { after })
     }
-    const segments = disk.with(1, lost)
-    const recovered = recover(segments, identity)
-    const intact = segments[0]?.bytes.every((byte, at) => byte === disk.segments.get(1)?.[at])
-    if (!isState(recovered, states.at(intact ? -1 : -2))) return t.fail(`round ${round}`, { recovered })
-    if (recovered.verdict !== 'torn') continue
-    torn++
-    if (recovered.tail.length !== start) return t.fail('the tail is not where the last save began', { recovered, start })
-    const repaired = new Disk()
-    repaired.segments.set(1, (segments[0] as WalSegment).bytes.fill(0, recovered.tail.length))
-    const member = new WalWriter(identity, recovered.tail, recovered)
-    const next = (recovered.entries.at(-1)?.index ?? recovered.snapshot?.index ?? 0) + 1
-    repaired.save(member.encode({ entries: [{ index: next, term: 99, kind: 'normal', data: new Uint8Array(700) }] }))
-    const after = recover(repaired.list(), identity)
-    if (after.verdict !== 'clean' || after.entries.at(-1)?.term !== 99) return t.fail('after the repair', { after })
+    t.ok(torn > 120, `enough saves are torn (${torn})`)
   }
-  t.ok(torn > 120, `${torn} torn`)
-})
+)
 
-t.test('every flipped bit of a log is damage', async t => {
+t.test('a flipped bit in any byte of the log is detected as corruption', async t => {
   const { disk, states } = write(5, 16, 70, 800, 1536)
   let flips = 0
   for (const [sequence] of disk.segments) {
@@ -75,16 +79,18 @@ t.test('every flipped bit of a log is damage', async t => {
         identity
       )
       flips++
-      if (recovered.verdict !== 'damaged') return t.fail(`bit ${bit} of byte ${at} of segment ${sequence}`, { recovered })
+      if (recovered.verdict !== 'damaged')
+        return t.fail(`flipping bit ${bit} of byte ${at} in segment ${sequence} should be detected`, { recovered })
     }
-    // What lies behind the end is not of the log.
+    // The bytes after the last batch are not part of the log.
     const behind = recover(
       disk.with(sequence, bytes => flip(bytes, end, 3)),
       identity
     )
-    if (behind.verdict !== 'damaged' && !isState(behind, states.at(-1))) return t.fail(`behind segment ${sequence}`)
+    if (behind.verdict !== 'damaged' && !isState(behind, states.at(-1)))
+      return t.fail(`a flipped bit after the end of segment ${sequence} should not change the recovered state`)
   }
-  t.pass(`${flips} flips`)
+  t.pass(`all ${flips} flipped bits are detected`)
 })
 
 const flip = (bytes: Uint8Array, at: number, bit: number): Uint8Array => {
@@ -92,7 +98,7 @@ const flip = (bytes: Uint8Array, at: number, bit: number): Uint8Array => {
   return bytes
 }
 
-t.test('whatever happens to batches that another one follows is damage', async t => {
+t.test('any change to a batch other than the last is detected as corruption', async t => {
   const random = seededRandom(77)
   for (let round = 0; round < 300; round++) {
     const { disk } = write(round % 20, 24, 400, 4000, 16384)
@@ -107,19 +113,24 @@ t.test('whatever happens to batches that another one follows is damage', async t
     })
     const same = segments.every(segment => segment.bytes.every((byte, at) => segment.sequence !== victim.sequence || byte === original[at]))
     const recovered = recover(segments, identity)
-    if ((recovered.verdict === 'damaged') === same) return t.fail(`round ${round}: ${from} to ${to}`, { recovered, victim })
+    if ((recovered.verdict === 'damaged') === same)
+      return t.fail(`in round ${round}, overwriting bytes ${from} to ${to} should be detected exactly if they changed`, {
+        recovered,
+        victim
+      })
   }
-  t.pass('300 damages')
+  t.pass('all 300 rounds get the right verdict')
 })
 
-t.test('a sector lost among batches that another one follows is damage', async t => {
+t.test('a lost sector before the last batch is detected as corruption', async t => {
   let lost = 0
   for (let seed = 0; seed < 15; seed++) {
     const { disk } = write(seed, 12, 250, 3000, 8192)
     const last = disk.ends.at(-1) as { sequence: number; end: number }
     for (const [sequence, original] of disk.segments) {
       const ends = disk.ends.filter(end => end.sequence === sequence)
-      // In the last segment all but its last batch; that has its header with its first one.
+      // Exclude the last batch of the last segment. If that is its only batch, this also excludes the header, which was
+      // written with it.
       const until = (sequence === last.sequence ? ends.at(-2)?.end : ends.at(-1)?.end) ?? 0
       for (let from = 0; from < until; from += sectorBytes) {
         const to = Math.min(from + sectorBytes, until)
@@ -129,14 +140,18 @@ t.test('a sector lost among batches that another one follows is damage', async t
         )
         lost++
         const same = original.subarray(from, to).every(byte => byte === 0)
-        if ((recovered.verdict === 'damaged') === same) return t.fail(`seed ${seed}, segment ${sequence}, ${from}`, { recovered })
+        if ((recovered.verdict === 'damaged') === same)
+          return t.fail(
+            `with seed ${seed}, zeroing the sector at ${from} of segment ${sequence} should be detected exactly if it held data`,
+            { recovered }
+          )
       }
     }
   }
-  t.pass(`${lost} sectors`)
+  t.pass(`all ${lost} lost sectors get the right verdict`)
 })
 
-t.test('batches of another log in the place of ours are damage', async t => {
+t.test('batches from a different log are detected as corruption', async t => {
   const log = (fill: number, segmentBytesMax: number): Disk => {
     const disk = new Disk(4096)
     const writer = new WalWriter({ ...identity, segmentBytesMax })
@@ -159,7 +174,7 @@ t.test('batches of another log in the place of ours are damage', async t => {
   }
 })
 
-t.test('a value that holds a copy of a log is not taken for one', async t => {
+t.test('an entry that contains a copy of a log is not mistaken for log batches', async t => {
   const copy = write(3, 12, 60, 1 << 20)
     .disk.segments.get(1)
     ?.slice(192, 192 + 2048) as Uint8Array
@@ -179,7 +194,7 @@ t.test('a value that holds a copy of a log is not taken for one', async t => {
   }
 })
 
-t.test('whatever happens to the last batch, it is recovered unchanged or not at all', async t => {
+t.test('a corrupted last batch is recovered either unchanged or not at all', async t => {
   const random = seededRandom(78)
   const verdicts = { clean: 0, torn: 0, damaged: 0 }
   for (let round = 0; round < 300; round++) {
@@ -195,23 +210,24 @@ t.test('whatever happens to the last batch, it is recovered unchanged or not at 
     })
     const recovered = recover(segments, identity)
     verdicts[recovered.verdict]++
-    if (recovered.verdict === 'torn' && !isState(recovered, states.at(-2))) return t.fail(`round ${round}`, { recovered })
+    if (recovered.verdict === 'torn' && !isState(recovered, states.at(-2)))
+      return t.fail(`in round ${round}, a torn log should recover the state before the last batch`, { recovered })
     if (recovered.verdict === 'clean' && !isState(recovered, states.at(-1)) && !isState(recovered, states.at(-2)))
-      return t.fail(`round ${round}`)
+      return t.fail(`in round ${round}, a clean log should recover the state before or after the last batch`)
   }
   t.ok(verdicts.torn > 30 && verdicts.damaged > 30, JSON.stringify(verdicts))
 })
 
-t.test('a lost, foreign, swapped or emptied segment is damage', async t => {
+t.test('a missing, swapped or zeroed segment, or one from another log, is detected as corruption', async t => {
   const { disk } = write(5, 24, 90, 1000, 2048)
   const segments = disk.list()
   const other = write(6, 24, 90, 1000, 2048).disk.list()
   const [one, , three] = segments as [WalSegment, WalSegment, WalSegment]
   const cases: readonly [string, readonly WalSegment[], RegExp][] = [
-    ['missing', [one, three], /segment 2 is missing/],
-    ['swapped', [one, { sequence: 2, bytes: three.bytes }, three], /says that it is segment 3/],
-    ['emptied', [one, { sequence: 2, bytes: new Uint8Array(2048) }, three], /empty and segment 3 is not/],
-    ['of another log', [one, other[1] as WalSegment, three], /does not continue|are missing|end of the segment/]
+    ['a missing segment', [one, three], /segment 2 is missing/],
+    ['a swapped segment', [one, { sequence: 2, bytes: three.bytes }, three], /says that it is segment 3/],
+    ['a zeroed segment', [one, { sequence: 2, bytes: new Uint8Array(2048) }, three], /empty and segment 3 is not/],
+    ['a segment from another log', [one, other[1] as WalSegment, three], /does not continue|are missing|end of the segment/]
   ]
   for (const [name, list, reason] of cases) t.match(recover(list, identity), { verdict: 'damaged', reason }, name)
   const lastOfFirst = disk.ends.filter(end => end.sequence === 1).at(-2)?.end as number
@@ -224,7 +240,7 @@ t.test('a lost, foreign, swapped or emptied segment is damage', async t => {
   )
 })
 
-t.test('segments of another cluster, of another member or of a later program are never taken for damaged ones', async t => {
+t.test('segments of another cluster, another member or a newer format are reported as foreign, not as corrupted', async t => {
   const segments = write(5, 24, 90, 1000, 2048).disk.list()
   t.hasStrict(verdictOf(segments, { ...identity, clusterId: 'b' }), {
     verdict: 'foreign',
@@ -235,21 +251,25 @@ t.test('segments of another cluster, of another member or of a later program are
   const { bytes } = later[2] as WalSegment
   const view = new DataView(bytes.buffer)
   view.setUint32(8, 3, true)
-  t.hasStrict(verdictOf(later), { verdict: 'damaged', sequence: 3 }, 'a version nobody wrote')
+  t.hasStrict(verdictOf(later), { verdict: 'damaged', sequence: 3 }, 'a changed version with a bad checksum is corruption')
   view.setUint32(184, crc32c(bytes, 0, 184), true)
   t.match(verdictOf(later), { verdict: 'foreign', sequence: 3, reason: /format version 3/ })
   const first = later[0] as WalSegment
   first.bytes[400] = (first.bytes[400] as number) ^ 1
-  t.hasStrict(verdictOf(later), { verdict: 'foreign', sequence: 3 }, 'whatever else is wrong')
+  t.hasStrict(verdictOf(later), { verdict: 'foreign', sequence: 3 }, 'a foreign segment is reported even if another segment is corrupted')
 })
 
-t.test('a log whose records contradict each other is damage, though its checksums are right', async t => {
+t.test('a log with contradictory records is reported as corrupted, even if its checksums are valid', async t => {
   const entry = (index: number): WalEntry => ({ index, term: 1, kind: 'normal', data: new Uint8Array(4) })
   const cases: readonly [string, readonly WalBatch[], RegExp][] = [
     ['gap', [{ entries: [entry(1)] }, { entries: [entry(3)] }], /entries up to 2 are missing/],
-    ['commit', [{ entries: [entry(1)], hardState: { term: 1, vote: null, commit: 2 } }], /before the committed entry 2/],
     [
-      'covered',
+      'a commit index beyond the last entry',
+      [{ entries: [entry(1)], hardState: { term: 1, vote: null, commit: 2 } }],
+      /before the committed entry 2/
+    ],
+    [
+      'an entry that a snapshot already covers',
       [{ entries: [entry(1)] }, { snapshot: { index: 1, term: 1, fileName: 's' } }, { entries: [entry(1)] }],
       /a snapshot that covers it/
     ]

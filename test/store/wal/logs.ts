@@ -1,4 +1,4 @@
-// Logs that were written at random, and what their readers say of them.
+// Writes random write-ahead logs for tests, and runs recovery on them.
 
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import {
@@ -20,14 +20,14 @@ export const verdictOf = (segments: readonly WalSegment[], of: WalIdentity = ide
   return recovery.finish()
 }
 
-/** The segments are its own. */
+/** Recovers the segments, and throws if they belong to another member or cluster. */
 export const recover = (segments: readonly WalSegment[], of?: WalIdentity): WalRecovered | WalDamaged => {
   const verdict = verdictOf(segments, of)
   if (verdict.verdict === 'foreign') throw new Error(verdict.reason)
   return verdict
 }
 
-/** The disk of the tests: segments of a fixed length, zeros ahead. */
+/** An in-memory disk whose segments have a fixed length and are prefilled with zeros. */
 export class Disk {
   readonly segments = new Map<number, Uint8Array>()
   readonly ends: { sequence: number; end: number }[] = []
@@ -44,7 +44,7 @@ export class Disk {
   list(): { sequence: number; bytes: Uint8Array }[] {
     return [...this.segments].map(([sequence, bytes]) => ({ sequence, bytes }))
   }
-  /** The segments with one of them replaced by what `change` makes of a copy, and those after it gone or not. */
+  /** Returns the segments, with `change` applied to a copy of one of them. If `later` is false, the segments after it are dropped. */
   with(sequence: number, change: (bytes: Uint8Array) => Uint8Array, later = true): WalSegment[] {
     return this.list()
       .filter(segment => later || segment.sequence <= sequence)
@@ -58,7 +58,7 @@ function bytesOf(random: Random, length: number): Uint8Array {
   return bytes
 }
 
-/** What a member may save: appends, overwrites of the tail, votes, snapshots. */
+/** Generates the batches that a Raft member may save: appends, overwrites of the tail, votes and snapshots. */
 export class Member {
   readonly random: Random
   state: { entries: WalEntry[]; hardState: WalBatch['hardState']; snapshot: WalBatch['snapshot'] } = {
@@ -105,7 +105,7 @@ export class Member {
 interface Log {
   readonly disk: Disk
   readonly writer: WalWriter
-  readonly states: Member['state'][] // What recovery must give after so many batches.
+  readonly states: Member['state'][] // The state at index n is the one that recovery must return after n batches.
 }
 
 export function write(seed: number, batches: number, dataMax: number, segmentBytesMax: number, length?: number): Log {

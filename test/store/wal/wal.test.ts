@@ -1,23 +1,24 @@
-// The log's bytes: what was saved is recovered, also once segments are gone.
+// Tests that the write-ahead log recovers what was saved, also after old segments are removed.
 
 import t from 'tap'
 import { emptyTail, removableSegments, type WalEntry, WalWriter } from '../../../lib/store/wal/index.js'
 import { Disk, identity, isState, Member, recover, write } from './logs.js'
 
-t.test('what was saved is recovered, and the writer goes on where the log ends', async t => {
+t.test('recovery returns what was saved, and a new writer continues at the end of the log', async t => {
   for (let seed = 0; seed < 60; seed++) {
     const { disk, writer, states } = write(seed, 40, 300, 3000)
     const recovered = recover(disk.list(), identity)
-    if (!isState(recovered, states.at(-1)) || recovered.verdict !== 'clean') return t.fail(`seed ${seed}`, { recovered })
+    if (!isState(recovered, states.at(-1)) || recovered.verdict !== 'clean')
+      return t.fail(`seed ${seed} should recover cleanly`, { recovered })
     t.strictSame(recovered.tail, writer.tail)
     if (seed % 10 > 0) continue
     const next = new WalWriter({ ...identity, segmentBytesMax: 3000 }, recovered.tail, recovered)
     const save = { entries: [{ index: 1000, term: 9, kind: 'normal', data: new Uint8Array(5) }] } as const
-    t.strictSame(next.encode(save), writer.encode(save), 'as if it had never stopped')
+    t.strictSame(next.encode(save), writer.encode(save), 'the new writer produces the same bytes as the original one')
   }
 })
 
-t.test('an empty log, and one that nobody wrote', async t => {
+t.test('an empty log recovers cleanly, and a segment of garbage is reported as corrupted', async t => {
   t.match(recover([], identity), { verdict: 'clean', entries: { length: 0 }, tail: emptyTail })
   t.hasStrict(recover([{ sequence: 1, bytes: new Uint8Array(4096) }], identity), { verdict: 'clean', tail: emptyTail })
   t.hasStrict(recover([{ sequence: 1, bytes: new Uint8Array(4096).fill(7) }], identity), {
@@ -26,7 +27,7 @@ t.test('an empty log, and one that nobody wrote', async t => {
   })
 })
 
-t.test('segments that a snapshot made needless can go', async t => {
+t.test('segments that a snapshot covers can be removed', async t => {
   const entry = (index: number): WalEntry => ({ index, term: 1, kind: 'normal', data: new Uint8Array(400) })
   const disk = new Disk()
   const writer = new WalWriter({ ...identity, segmentBytesMax: 1000 })
@@ -43,7 +44,7 @@ t.test('segments that a snapshot made needless can go', async t => {
   t.hasStrict(
     less,
     { verdict: 'clean', snapshot, hardState: { term: 1, vote: 'b', commit: 0 } },
-    'the vote, too, though its segment is gone'
+    'the vote is recovered even though its segment was removed'
   )
   t.strictSame(less.verdict !== 'damaged' && less.entries.map(one => one.index), [16, 17, 18, 19, 20])
   t.match(recover(kept.slice(1), identity), { verdict: 'damaged', reason: /are missing and no snapshot covers them/ })
@@ -51,7 +52,7 @@ t.test('segments that a snapshot made needless can go', async t => {
   t.strictSame(
     removableSegments(all.segments, 1000),
     all.segments.slice(0, -1).map(one => one.sequence),
-    'never the last'
+    'the last segment is never removable'
   )
 
   const received = new WalWriter(identity)
@@ -62,17 +63,18 @@ t.test('segments that a snapshot made needless can go', async t => {
   t.hasStrict(
     recover(own.list(), identity),
     { verdict: 'clean', entries: [{ index: 10 }], snapshot: { index: 9 } },
-    'a snapshot of the leader replaces the log'
+    'a snapshot from the leader replaces the log'
   )
 })
 
-// What a newer leader replaced may lie in a segment that is gone. That is no damage: the snapshot’s mark further on covers it.
-t.test('entries may replace some whose segments a later snapshot made needless', async t => {
+// The entries that a newer leader overwrote may be in a removed segment. That is not corruption, because a later
+// snapshot record covers them.
+t.test('entries can overwrite entries whose segment was removed after a snapshot', async t => {
   const entry = (index: number, term: number): WalEntry => ({ index, term, kind: 'normal', data: new Uint8Array(400) })
   const disk = new Disk()
   const writer = new WalWriter({ ...identity, segmentBytesMax: 1000 })
   for (let index = 1; index <= 3; index++) disk.save(writer.encode({ entries: [entry(index, 1)] }))
-  // Another leader has other entries from 2 on: the second segment begins with entry 3, and 2 comes after it.
+  // A new leader overwrites the log from index 2. So the second segment starts with the old entry 3, followed by the new entry 2.
   disk.save(writer.encode({ entries: [2, 3, 4].map(index => entry(index, 2)) }))
   const before = disk.list().filter(({ sequence }) => sequence > 1)
   t.match(recover(before, identity), { verdict: 'damaged', reason: /entries up to 1 are missing and no snapshot covers them/ })
@@ -86,7 +88,7 @@ t.test('entries may replace some whose segments a later snapshot made needless',
   t.hasStrict(recover(kept, identity), { verdict: 'clean', snapshot, entries: [{ index: 4, term: 2 }] })
 })
 
-t.test('a log whose needless segments go as snapshots are taken is recovered as if they had stayed', async t => {
+t.test('removing segments after each snapshot does not change the recovered state', async t => {
   let removed = 0
   for (let seed = 0; seed < 60; seed++) {
     const member = new Member(seed)
@@ -95,7 +97,8 @@ t.test('a log whose needless segments go as snapshots are taken is recovered as 
     for (let batch = 0; batch < 60; batch++) {
       disk.save(writer.encode(member.batch(80)))
       const recovered = recover(disk.list(), identity)
-      if (!isState(recovered, member.state)) return t.fail(`seed ${seed}, batch ${batch}: ${JSON.stringify(recovered).slice(0, 300)}`)
+      if (!isState(recovered, member.state))
+        return t.fail(`seed ${seed} should recover the state after batch ${batch}: ${JSON.stringify(recovered).slice(0, 300)}`)
       if (recovered.verdict === 'damaged') return
       for (const sequence of removableSegments(recovered.segments, member.state.snapshot?.index ?? 0)) {
         disk.segments.delete(sequence)
@@ -103,11 +106,12 @@ t.test('a log whose needless segments go as snapshots are taken is recovered as 
       }
     }
   }
-  t.ok(removed > 200, `${removed} segments`)
+  t.ok(removed > 200, `enough segments are removed (${removed})`)
 })
 
-// A loss of power right after a segment was begun: the log goes on in the empty segment, since the one before can no longer be cut.
-t.test('a segment that was begun and never written is where the log goes on', async t => {
+// This is a power loss right after a segment was created. The log must continue in that empty segment, because the
+// previous one can no longer be truncated.
+t.test('the log continues in a segment that was created but never written', async t => {
   const disk = new Disk()
   const writer = new WalWriter({ ...identity, segmentBytesMax: 300 })
   const entry = (index: number): WalEntry => ({ index, term: 1, kind: 'normal', data: new Uint8Array(400) })

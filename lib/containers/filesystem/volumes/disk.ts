@@ -1,9 +1,12 @@
-// VolumeDisk: where a machine keeps the volumes that outlast it: for each a directory of real files, and an index (docs/reference/volumes.md).
+// Stores the volumes that survive a machine's restart. Each is a directory of real files plus an index file
+// (docs/reference/volumes.md).
 //
-// A volume exists from the moment that its index does. Its directory is filled under another name before that, and takes that name again
-// before the index is removed. So after a crash a volume is there whole or not at all, and a directory or an index without the other is
-// damage. The index takes the place of the one file that a volume was in the first format, which makes migration as safe.
-// A mark outside of the machine's disk says that the volume was there, also when all of that disk is gone.
+// A volume exists exactly while its index exists. The directory is filled under a temporary name before the index is
+// written, and gets that name again before the index is removed. After a crash a volume is therefore complete or
+// absent, and a directory or an index alone means damage. Migration is equally safe, because the index replaces the
+// single file of format 1.
+//
+// A marker file outside the machine's disk records that the volume existed, even if that whole disk is lost.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -20,7 +23,7 @@ import { VolumeTree } from './tree.js'
 export interface DiskVolume {
   readonly tree: VolumeTree
   readonly was: OpenedVolume['was']
-  /** Files that were there, and that no container has removed. */
+  /** Files that have disappeared although no container removed them. */
   readonly missing: readonly string[]
 }
 
@@ -31,7 +34,7 @@ export class VolumeDisk {
   readonly #index: string
   readonly #mark: string
   readonly directory: string
-  /** What the directory is called while it is made or removed. */
+  /** The directory's name while it is being created or removed. */
   readonly #aside: string
 
   constructor(folders: VolumeFolders, name: string) {
@@ -42,7 +45,10 @@ export class VolumeDisk {
     this.#aside = this.directory + asideEnding
   }
 
-  /** `first`: what it holds if it is new. Throws an Error that says what to do, and then has changed nothing that was there. */
+  /**
+   * Opens the volume, or creates it with the content that `first` returns. On failure, it leaves existing data
+   * unchanged and throws an error with advice.
+   */
   async open(bytesMax: number, nowMs: () => number, first: () => FileTree): Promise<DiskVolume> {
     try {
       const isNew = !exists(this.#index) && !exists(this.directory)
@@ -66,7 +72,7 @@ export class VolumeDisk {
     }
   }
 
-  /** Throws if a part of the volume is not there. */
+  /** Throws if the index or the directory is missing. */
   check(): void {
     for (const part of [this.#index, this.directory]) if (!exists(part)) throw this.#damage(`the volume is damaged: ${part} is missing`)
   }
@@ -85,16 +91,16 @@ export class VolumeDisk {
     try {
       await copy(content, tree)
       await tree.sync()
-      // The folders of the machine may be new as well.
+      // Sync the parent folders too, because they may be new.
       for (const up of ['..', '../..', '../../..']) await syncPath(fs.realpathSync(path.join(this.#aside, up)))
     } catch (error) {
-      await removeAll(this.#aside) // It would keep a full disk full.
+      await removeAll(this.#aside) // Remove the partial copy, so that it does not keep the disk full.
       throw error
     }
     new VolumeIndex(this.#index).replace(tree.changes())
   }
 
-  /** Links in it are removed, not followed. */
+  /** Removes the volume without following its symlinks. */
   async remove(): Promise<void> {
     for (const mark of [this.#mark, confinementOf(this.directory)]) fs.rmSync(mark, { force: true })
     if (exists(this.directory)) {

@@ -1,13 +1,17 @@
-// VolumeFile: the first format of a volume on disk, one file of MessagePack with all that is in it. It is only read, to be migrated.
+// Reads format 1 of a volume, which is a single MessagePack file with all its content. The format is only read for
+// migration.
 //
-// It has no checksum: a cut, or a change of its structure, is noticed, and a changed byte of content is not.
+// It has no checksum, so truncation and structural damage are detected but a changed content byte is not.
 
 import { unpack } from 'msgpackr'
 import { type Access, FileTree, type Inode, root, type Special } from '../file-tree.js'
 import { isName } from '../host-nodes.js'
 import { DamagedFile } from './index-file.js'
 
-/** One for each name, a directory before what is in it. `content`: of a file, or where a link leads. `sameAs`: an earlier name. */
+/**
+ * One directory entry. A directory precedes its children. `content` is a file's data or a symlink's target. For a hard
+ * link, `sameAs` is an earlier path of the same file.
+ */
 interface Saved extends Access {
   readonly path: string
   readonly kind: Inode['kind']

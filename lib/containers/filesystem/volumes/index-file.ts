@@ -1,10 +1,11 @@
-// VolumeIndex: the file beside the directory of a volume that lists its files, with the owners and modes that containers see.
+// The index file next to a volume's directory lists its files, with the owners and modes that containers see.
 //
-// It is text: a head that says how long the file is, a line for each change, then zeros. A line is a CRC-32C and JSON. It is written
-// before its change is made and gets its line break afterwards, so after a crash only the last change is in doubt, and the files tell
-// whether it was made. An index that is full is replaced, atomically, by one that lists what is there.
+// It is a text file with a header that states its length, one line per change, and zero padding. Each line holds a
+// CRC-32C and JSON. A line is written before its change is made, and its line break afterwards. After a crash only the
+// last change is therefore indeterminate, and the files show whether it happened. A full index is atomically replaced
+// by a snapshot.
 //
-// Guarantee: an index that was cut, extended or changed is refused. It says nothing about the content of files.
+// An index that was truncated, extended or modified is rejected. The index does not cover the content of files.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -12,17 +13,17 @@ import { crc32c } from '../../../runtime/std/index.js'
 import { opened } from '../host-nodes.js'
 import { type Change, syncPath } from '../host-tree.js'
 
-/** Its message says what is wrong with the file. */
+/** Thrown when a volume's file is corrupt. The message describes the damage. */
 export class DamagedFile extends Error {}
 
 export interface IndexContent {
   readonly changes: readonly Change[]
-  /** It was begun, and may not have been made. */
+  /** A change that was started but may not have been applied. */
   readonly doubtful: Change | undefined
 }
 
 const magic = 'kabuki volume '
-const format = 2 // In the first, all of a volume was one file.
+const format = 2 // Format 1 stored a whole volume in one file.
 const bytesMin = 64 << 10
 const lineBreak = 10
 const { O_RDONLY, O_WRONLY } = fs.constants
@@ -31,7 +32,7 @@ export class VolumeIndex {
   readonly #file: string
   #bytes = 0
   #end = 0
-  /** The file does not say all that is known: it is replaced before anything is added. */
+  /** True if the file is out of date and must be rewritten before anything is appended. */
   isBehind = true
   #isSynced = true
 
@@ -39,7 +40,7 @@ export class VolumeIndex {
     this.#file = file
   }
 
-  /** Whether the file begins as an index does, of whichever format. */
+  /** Returns true if the file starts with an index header of any format version. */
   static isAt(file: string): boolean {
     const start = Buffer.alloc(magic.length)
     opened(file, O_RDONLY, descriptor => fs.readSync(descriptor, start))
@@ -71,13 +72,16 @@ export class VolumeIndex {
     return { changes, doubtful: changeOf(rest) }
   }
 
-  /** Sees that there is room for a line of that change. `all`: what makes the tree as it is. */
+  /**
+   * Ensures that there is space for a change, and rewrites the index if necessary. `all` returns the changes that
+   * recreate the current tree.
+   */
   reserve(change: Change, all: () => Iterable<Change>): void {
     const bytes = lineOf(change).length
     if (this.isBehind || this.#end + bytes > this.#bytes) this.replace(all(), bytes)
   }
 
-  /** Adds a change that there is room for, and has `act` make it. If that throws, the index is as before. */
+  /** Appends a change for which space was reserved, and calls `act` to apply it. If that throws, the line is erased. */
   add(change: Change, act: () => void): void {
     const line = lineOf(change)
     opened(this.#file, O_WRONLY, descriptor => {
@@ -86,7 +90,7 @@ export class VolumeIndex {
           done += fs.writeSync(descriptor, bytes, done, bytes.length - done, this.#end + offset + done)
       }
       this.#isSynced = false
-      this.isBehind = true // Until the line is whole, or gone again.
+      this.isBehind = true // The index is stale until the line is either complete or erased.
       write(line.subarray(0, -1), 0)
       try {
         act()
@@ -101,7 +105,7 @@ export class VolumeIndex {
     })
   }
 
-  /** It gets twice the room it needs, so that a change costs the same on average however many files there are. */
+  /** Rewrites the index with twice the space that it needs, so that the amortized cost of a change is constant. */
   replace(changes: Iterable<Change>, spareBytes = 0): void {
     const lines = Buffer.concat(Array.from(changes, lineOf))
     const bytes = Buffer.alloc(Math.max(bytesMin, 2 * (lines.length + spareBytes)))

@@ -1,8 +1,9 @@
-// VolumeTree: the directory of a claim, or of a node's hostPaths, with the index that keeps its owners and modes.
+// Combines the directory of a claim, or of a node's hostPath volumes, with the index that stores its owners and modes.
 //
-// The files are the truth: one that the index does not list is root's, and one that it lists in vain is told as missing. Real files have
-// the permissions that containers see, and at least those that let the user of this program read, write and remove them.
-// Memory grows with the number of files, which is limited, and not with their content.
+// The files on disk are authoritative. A file that is not in the index belongs to root, and an indexed file that is not
+// on disk is reported as missing. Real files have the permissions that containers see, plus those that kabuki's user
+// needs to read, write and remove them. Memory use depends on the number of files, which is limited, and not on their
+// content.
 
 import * as fs from 'node:fs'
 import * as posix from 'node:path/posix'
@@ -13,7 +14,7 @@ import { attributesOf, type HostDirectory, type HostInode, type InodeFinder, new
 import { type Change, HostTree } from '../host-tree.js'
 import type { VolumeIndex } from './index-file.js'
 
-/** A file as the index has it. Of a directory that the host made it may know only what is in it. */
+/** A file as the index records it. For a directory that the host created, the index may know only its children. */
 interface Listed {
   known?: { readonly kind: Inode['kind']; readonly inode: SharedInode }
   entries?: Map<string, Listed>
@@ -21,19 +22,19 @@ interface Listed {
 
 const filesMax = 1 << 17
 const filesPerTurnMax = 1024
-const writebackMs = 60_000 // By then Linux has written to disk what nobody synced.
+const writebackMs = 60_000 // Linux writes unsynced data to disk within this time.
 
 const find: InodeFinder = (stats, known) => known ?? newInode(attributesOf(stats))
 
 export class VolumeTree extends HostTree {
-  #index: VolumeIndex | undefined // Undefined: the tree is being made.
+  #index: VolumeIndex | undefined // This is undefined while the volume is being created.
   #files = 0
 
   constructor(folder: string, bytesMax: number, nowMs: () => number) {
     super(folder, bytesMax, nowMs, find)
   }
 
-  /** Counts what is on disk, and takes owners and modes from that index. Answers the paths that it lists and that are not there. */
+  /** Measures the files on disk, and applies the owners and modes from the index. Returns the indexed paths that are missing. */
   async load(index: VolumeIndex): Promise<readonly string[]> {
     const { changes, doubtful } = index.read()
     const top: Listed = {}
@@ -56,7 +57,7 @@ export class VolumeTree extends HostTree {
     return change.op === 'move' ? !isThere(change.from) : isThere(change.path) !== (change.op === 'remove')
   }
 
-  /** `counted`: files with several names, by their number on disk. */
+  /** Scans a directory recursively. `counted` holds the inode numbers of hard-linked files whose size was already counted. */
   async #scan(directory: HostDirectory, listed: Listed | undefined, missing: string[], counted: Set<number>): Promise<void> {
     const home = directory.path
     if (isRecent(fs.lstatSync(home))) this.unsynced.add(directory)
@@ -75,7 +76,7 @@ export class VolumeTree extends HostTree {
     for (const name of listed?.entries?.keys() ?? []) if (!directory.entries.seen.has(name)) missing.push(`${directory.inner}/${name}`)
   }
 
-  /** The changes that would make this tree. */
+  /** Yields the changes that would recreate this tree. */
   *changes(node: HostInode = this.root, path = '', names = new Map<SharedInode, string>()): Generator<Change> {
     const from = names.get(node.inode)
     yield from === undefined ? { op: 'make', path, kind: node.kind, ...node.inode.attributes } : { op: 'link', path, from }
@@ -92,7 +93,7 @@ export class VolumeTree extends HostTree {
       index.reserve(change, () => this.changes())
     } catch (error) {
       if (change.op !== 'remove' || !isFull(error)) throw error
-      // Removing files is how a full disk gets room again, so it cannot wait for room.
+      // A removal must succeed even if the index cannot be written, because removing files is how a full disk is freed.
       index.isBehind = true
       return act()
     }
@@ -106,7 +107,7 @@ export class VolumeTree extends HostTree {
     try {
       opened(path, fs.constants.O_RDONLY, descriptor => fs.fchmodSync(descriptor, real))
     } catch (error) {
-      // The file is another user's, or its filesystem has no modes: containers go by the index.
+      // Ignore the error if the file belongs to another user or its filesystem has no modes. Containers see the mode from the index.
       if (!['EPERM', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
     }
   }
@@ -122,7 +123,7 @@ export class VolumeTree extends HostTree {
   }
 }
 
-/** An earlier life of the thread may have written it, and the next `sync` has to cover that. */
+/** A recently changed file may hold unsynced writes from before the thread restarted, so the next `sync` must include it. */
 const isRecent = ({ ctimeMs }: fs.Stats): boolean => ctimeMs > Date.now() - writebackMs
 
 function replay(top: Listed, change: Change): void {
@@ -151,7 +152,7 @@ function entriesOf(listed: Listed): Map<string, Listed> {
   return listed.entries
 }
 
-/** It is listed from now on, if it was not. */
+/** Returns the index entry for a path, and creates it if it is missing. */
 function listedAt(top: Listed, path: string): Listed {
   let listed = top
   for (const name of path.split('/').filter(part => part !== '')) {

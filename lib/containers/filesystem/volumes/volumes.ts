@@ -1,5 +1,8 @@
-// Volumes: the filesystems that runs of a thread share, by name, each as a mount of the node's; what runs see are copies of these. Most are in
-// memory. Those that outlast the thread are directories on the machine's disk, and one thread of a machine opens them.
+// Manages the named volumes that the containers of one thread share. Each volume is a mount on the node, and containers
+// get copies of that mount.
+//
+// Most volumes are in memory. Those that must survive the thread are directories on the machine's disk, which only one
+// of the machine's threads opens.
 
 import * as fs from 'node:fs'
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
@@ -15,7 +18,7 @@ import { bootNode, hideOnNode, showOnNode } from '../node-root.js'
 import { copy, VolumeDisk } from './disk.js'
 
 export const volumeBytesMax = 128 << 20
-const nodeBytesMax = 100 * 2 ** 30 // The `ephemeral-storage` that a node says it has.
+const nodeBytesMax = 100 * 2 ** 30 // The `ephemeral-storage` capacity that a node reports.
 const volumesMax = 4096
 const missingToldMax = 3
 const linkToData = '..data'
@@ -25,7 +28,7 @@ const nothingToTell: OpenedVolume = { was: 'there', missingCount: 0, missing: []
 
 export interface VolumesMachine {
   readonly nowMs: () => number
-  /** The cluster has real containers too, which mount the same claims, hostPaths and folders. */
+  /** True if the cluster also has real containers, which mount the same claims, hostPaths and folders. */
   readonly hasRealContainers?: boolean
   folders(): VolumeFolders
   podsFolder(): string
@@ -38,10 +41,10 @@ export class ShellVolumes {
   #node: Mount | undefined
   readonly #nowMs: () => number
   readonly #machine: VolumesMachine
-  /** Those that are open on disk, with what was found then and nobody was told yet. */
+  /** The open on-disk volumes, each with any findings from opening it that have not been reported yet. */
   readonly #onDisk = new Map<string, OpenedVolume>()
-  readonly #emptyDirs = new Set<string>() // Those in their pod's folder, which the kubelet removes.
-  readonly #moved = new Map<string, string>() // The directories of those that were in memory.
+  readonly #emptyDirs = new Set<string>() // The volumes that are stored in their pod's folder, which the kubelet removes.
+  readonly #moved = new Map<string, string>() // The directories of the volumes that were moved from memory to disk.
   readonly #busy = new Map<string, Promise<unknown>>()
 
   constructor(machine: VolumesMachine) {
@@ -53,7 +56,7 @@ export class ShellVolumes {
     return this.#mounts.get(name)
   }
 
-  /** Makes it, or puts other content into it. Rejects with why it cannot be used. Only a volume that lasts takes a while. */
+  /** Creates a volume or replaces its content. Rejects if the volume cannot be used. Only on-disk volumes wait for I/O. */
   async set(volume: ShellVolume): Promise<Mount> {
     const { name, folder, lasts = false, isOnPodDisk = false, isOfOtherThread = false } = volume
     if (!this.#mounts.has(name) && this.#mounts.size >= volumesMax) throw new Error('there are too many volumes')
@@ -66,7 +69,7 @@ export class ShellVolumes {
     return this.#queued(name, () => this.#lasting(volume))
   }
 
-  /** As `set`. What was found when it was read from disk is told once. */
+  /** Like `set`, but also reports the state in which the volume was found on disk. That state is reported only once. */
   async open(volume: ShellVolume): Promise<OpenedVolume> {
     await this.set(volume)
     const found = this.#onDisk.get(volume.name)
@@ -75,8 +78,9 @@ export class ShellVolumes {
   }
 
   /**
-   * Its directory on the host, for a program there. One that is in memory moves to a new directory in `scratch`; runs that have mounted it
-   * before keep what is in memory. Rejects with why it cannot be given.
+   * Returns the volume's directory on the host, for use by a host program. An in-memory volume is moved to a new
+   * directory in `scratch`, and containers that already mounted it keep the in-memory copy. Rejects if the directory
+   * cannot be shared.
    */
   async directoryOf(volume: ShellVolume, confinesLinks: boolean, scratch: string): Promise<string> {
     const { name, lasts = false } = volume
@@ -115,7 +119,7 @@ export class ShellVolumes {
     const known = this.#onDisk.has(name) ? this.#mounts.get(name) : undefined
     if (known !== undefined) {
       disk.check()
-      known.tree.bytesMax = bytesMax // Its claim may have grown.
+      known.tree.bytesMax = bytesMax // The claim may have been expanded.
       return furnished(known, volume)
     }
     const { tree, was, missing } = await disk.open(bytesMax, this.#nowMs, () => {
@@ -152,7 +156,7 @@ export class ShellVolumes {
     return new VolumeDisk({ volumes: `${pod}/volumes`, marks: `${pod}/marks` }, name)
   }
 
-  /** What is done to the disk of one volume does not overlap. */
+  /** Runs the disk operations of one volume one at a time. */
   #queued<T>(name: string, work: () => Promise<T>): Promise<T> {
     const done = (this.#busy.get(name) ?? Promise.resolve()).then(work)
     const over = (): void => {
@@ -176,14 +180,17 @@ export class ShellVolumes {
     return mount
   }
 
-  /** Nobody has looked at the node's files until now. */
+  /** Sets up the node's root filesystem on first use, and mounts the volumes that already exist. */
   #boot(node: Mount): void {
     bootNode(node)
     for (const { mount, nodePath } of this.#onNode.values()) showOnNode(node, mount, nodePath)
     this.#node = node
   }
 
-  /** Why that is not what is to be there, in kubelet's words; `type`: as a hostPath has it. */
+  /**
+   * Checks a path against its hostPath `type`, and creates it if the type asks for that. Returns the kubelet's error
+   * message on failure.
+   */
   async provide({ volume, path, type, mountAt }: ProvidedPlace): Promise<string | undefined> {
     const mount = await this.set(volume)
     if (mountAt !== undefined) return mountDevice(mount, path, type, mountAt)
@@ -196,7 +203,7 @@ export class ShellVolumes {
     return undefined
   }
 
-  /** With all that is in it, unless its files are lent. */
+  /** Removes a volume. Its files are deleted unless they are managed externally. */
   async remove(name: string): Promise<void> {
     if (this.#emptyDirs.has(name))
       return this.#queued(name, async () => {
@@ -226,14 +233,14 @@ export class ShellVolumes {
   }
 }
 
-/** With its devices, and given to its group. */
+/** Creates the volume's block devices and applies its fsGroup. */
 function furnished(mount: Mount, { devices = {}, group, groupAt, isProjected = false }: ShellVolume): Mount {
   for (const [at, deviceBytes] of Object.entries(devices)) providedAt(mount, at, tree => deviceIn(tree, deviceBytes))
   if (group !== undefined) giveTo(mount, group, isProjected, groupAt)
   return mount
 }
 
-/** What a type of hostPath is here. */
+/** The file type that each hostPath type requires, and its name in error messages. */
 const kinds: Readonly<Record<string, readonly [kind: Inode['kind'] | Special, text: string]>> = {
   DirectoryOrCreate: ['directory', 'directory'],
   Directory: ['directory', 'directory'],
@@ -247,12 +254,12 @@ const kinds: Readonly<Record<string, readonly [kind: Inode['kind'] | Special, te
 const deviceIn = (tree: FileTree, deviceBytes: number): Inode =>
   Object.assign(tree.newFile(root, 0o660), { special: 'block device' as const, deviceBytes })
 
-/** Makes a filesystem of a device that has none, and mounts it, unless it is already. */
+/** Formats a device if it has no filesystem, and mounts it if it is not mounted yet. */
 function mountDevice(top: Mount, path: string, type: string, at: string): string | undefined {
   const device = viewOf(top).spotOf(path)
   if (device?.node.kind !== 'file' || device.node.special !== 'block device') return `${path} is not a block device`
   const made = formatOf(device.node) ?? format(device.node, type, top.tree.nowMs)
-  made.tree.bytesMax = device.node.deviceBytes ?? made.tree.bytesMax // It may have grown.
+  made.tree.bytesMax = device.node.deviceBytes ?? made.tree.bytesMax // The device may have been expanded.
   if (viewOf(top).spotOf(at)?.mount.tree !== made.tree) mountedAt(Mount.of({ ...made, source: path }, { isShared: true }), top, at)
   return undefined
 }
@@ -276,14 +283,14 @@ function refill(tree: FileTree, { files, modes = {}, owners = {}, isProjected = 
   }
   const old = [...tree.root.entries.keys()]
   if (isProjected) return project(tree, Object.keys(files), old, write)
-  if (old.length > 0 && Object.keys(files).length === 0) return // Nothing is put in place of what runs wrote.
+  if (old.length > 0 && Object.keys(files).length === 0) return // An update without files does not erase what containers wrote.
   for (const name of old) tree.remove(tree.root, name)
   write(tree.root)
 }
 
 /**
- * As kubelet's atomic writer: a directory for each content, named after its time, behind a link; the files are links through that one.
- * All happens in one turn: nobody sees some of it.
+ * Writes files like the kubelet's atomic writer. Each version is a timestamped directory behind the `..data` symlink,
+ * and the visible files are symlinks through it. This runs synchronously, so no reader sees a partial update.
  */
 function project(tree: FileTree, paths: readonly string[], old: readonly string[], write: (into: DirectoryNode) => void): void {
   const stamp = new Date(tree.nowMs()).toISOString().slice(0, 19).replace(/[-T:]/g, '_')
@@ -298,7 +305,10 @@ function project(tree: FileTree, paths: readonly string[], old: readonly string[
   for (const one of old) if (one !== linkToData && !shown.has(one)) tree.remove(tree.root, one)
 }
 
-/** Everything in it is the group's, which may write what is not read-only (upstream's SetVolumeOwnership). */
+/**
+ * Assigns all files to a group, which also gets write access unless the volume is read-only. This follows upstream's
+ * SetVolumeOwnership.
+ */
 function giveTo(mount: Mount, gid: number, isReadOnly: boolean, at = '/'): void {
   const access = isReadOnly ? 0o440 : 0o660
   const top = viewOf(mount).spotOf(at)

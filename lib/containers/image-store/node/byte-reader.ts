@@ -1,4 +1,4 @@
-// ByteReader: a stream that is read in pieces of the reader's choice.
+// Reads a byte stream in chunks whose sizes the caller chooses.
 
 export type Chunks = AsyncIterable<Uint8Array>
 
@@ -10,7 +10,7 @@ export class ByteReader {
     this.#chunks = chunks[Symbol.asyncIterator]()
   }
 
-  /** Fewer only at the end. They are still to be read. */
+  /** Returns the next `count` bytes without consuming them. It returns fewer only at the end of the stream. */
   async peek(count: number): Promise<Buffer> {
     while (this.#held.length < count) {
       const { done, value } = await this.#chunks.next()
@@ -21,7 +21,7 @@ export class ByteReader {
     return this.#held.subarray(0, count)
   }
 
-  /** As many as are at hand, up to `most`. None only at the end. */
+  /** Reads the bytes that are available, up to `most`. The result is empty only at the end of the stream. */
   async some(most = Infinity): Promise<Buffer> {
     if (this.#held.length === 0) await this.peek(1)
     const bytes = this.#held.subarray(0, most)
@@ -36,7 +36,7 @@ export class ByteReader {
     return bytes
   }
 
-  /** Returns how many of them were not there. */
+  /** Skips `count` bytes, and returns how many were missing because the stream ended. */
   async skip(count: number): Promise<number> {
     let left = count
     for (let length = 1; left > 0 && length > 0; left -= length) length = (await this.some(left)).length

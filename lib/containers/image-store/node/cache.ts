@@ -1,15 +1,17 @@
-// Cache: the folder of images, which any number of threads and processes share. Only its user may enter it: images hold setuid files.
+// The image cache is a folder that any number of threads and processes share. Only its owner may access it, because
+// images contain setuid files.
 //
-//   names/HASH            a name, and the id that it stands for
-//   images/ID/            image.json; layer-N, as they came; root-MAPPING/, unpacked under one mapping of ids
-//   blobs/DIGEST          another link to each layer that was pulled, so that no other image downloads it again
-//   holds/OWNER.ID        an image that is in use
-//   pins/                 see pins.ts
-//   work/OWNER/           whatever is not finished
-//   turns/KEY/            see turns.ts
+// - `names/HASH` maps an image name to an ID.
+// - `images/ID/` has image.json, the layers as downloaded (layer-N), and an unpacked root for each ID mapping
+//   (root-MAPPING/).
+// - `blobs/DIGEST` is a hard link to a pulled layer, so that other images do not download it again.
+// - `holds/OWNER.ID` marks an image as in use.
+// - `pins/` is described in `pins.ts`.
+// - `work/OWNER/` has unfinished work.
+// - `turns/KEY/` is a lock (see `turns.ts`).
 //
-// Guarantee: everything appears and goes by one rename, so a pull that is killed leaves only `work`. An image stays while it has a name
-// or a hold. Nothing is synced, as containerd has it by default.
+// Every entry is added and removed by a single rename, so a killed pull leaves files only in `work/`. An image stays
+// while it has a name or a hold. Nothing is synced, which is also containerd's default.
 
 import * as fs from 'node:fs'
 import { homedir } from 'node:os'
@@ -35,12 +37,12 @@ interface ImageFile {
   readonly diffIds: readonly string[]
 }
 
-/** How long the layers of a pull that broke wait for the next. */
+/** How long the layers of a failed pull are kept for the next attempt. */
 const strayBlobMsMax = 3_600_000
 
 export const fileNameOf = (digest: string): string => digest.replace(':', '-')
 
-/** A loaded image has no registry to be pulled from again. */
+/** Returns true for an image that was loaded from an archive, and so cannot be pulled again. */
 export const isLoaded = ({ id, imageRef }: Name): boolean => imageRef === id
 
 export class Cache {
@@ -79,17 +81,18 @@ export class Cache {
     return new Set(namesIn(folder).flatMap(name => (isAbandoned(folder, name) ? [] : name.replace(/.*\./, '').replace('-', ':'))))
   }
 
-  /** The image need not be there yet. Returns what releases it. */
+  /** Protects an image from removal, even if it does not exist yet. Returns a function that releases the hold. */
   hold(id: string): Promise<() => void> {
     const file = `${this.folder}/holds/${newOwnedName()}.${fileNameOf(id)}`
     return this.inTurn('names', {}, () => {
       fs.writeFileSync(file, '')
-      quietly(() => fs.utimesSync(this.#imageFolder(id), new Date(), new Date())) // The time of its last use.
+      // The folder's modification time records when the image was last used.
+      quietly(() => fs.utimesSync(this.#imageFolder(id), new Date(), new Date()))
       return () => fs.rmSync(file, { force: true })
     })
   }
 
-  /** While its image is held. */
+  /** The caller must have a hold on the image. */
   addName(name: Name): void {
     const file = `${this.folder}/work/${newOwnedName()}`
     fs.writeFileSync(file, JSON.stringify(name))
@@ -100,7 +103,7 @@ export class Cache {
     fs.rmSync(this.#nameFile(name), { force: true })
   }
 
-  /** While its id is held. The files of its layers are linked. */
+  /** Adds an image by hard-linking and unpacking its layer files. The caller must have a hold on its ID. */
   async addImage({ id, layers, ...rest }: NewImage, watch: Watch): Promise<void> {
     if (this.image(id) !== undefined) return
     await this.inScratch(async scratch => {
@@ -118,7 +121,10 @@ export class Cache {
     })
   }
 
-  /** While it is held. Under another mapping of ids than before, its layers are unpacked again. */
+  /**
+   * Returns the unpacked root of an image, on which the caller must have a hold. The layers are unpacked again if the
+   * UID or GID mapping has changed.
+   */
   async rootOf(id: string, { diffIds }: ImageFile): Promise<{ readonly root: string; readonly notes: readonly string[] }> {
     const folder = `${this.#imageFolder(id)}/${rootName()}`
     const again = async (scratch: string): Promise<void> => {
@@ -131,10 +137,10 @@ export class Cache {
     return { root: `${folder}/rootfs`, notes: readJson(`${folder}/notes.json`) ?? [] }
   }
 
-  /** Evicts pulled images that nobody uses, until the cache fits or none is left. */
+  /** Evicts unused pulled images until the cache fits the limit or no such image remains. */
   async trim(bytesMax: number): Promise<void> {
     const hasEvicted = await this.inTurn('names', {}, () => {
-      // Holds first: names and pins are written before a hold is released.
+      // Read the holds first, because names and pins are written before a hold is released.
       const used = [...this.heldIds(), ...this.pins.prune()]
       const names = this.names()
       const images = this.ids().flatMap(id => {
@@ -148,14 +154,14 @@ export class Cache {
     if (hasEvicted) await this.sweep(0)
   }
 
-  /** Removes images without name and hold, and what dead threads have left. Returns the paths that resist. */
+  /** Removes images that have no name and no hold, and files left by dead threads. Returns the paths that could not be removed. */
   async sweep(blobMsMax = strayBlobMsMax): Promise<readonly string[]> {
     const at = (part: string): string[] => namesIn(`${this.folder}/${part}`).map(name => `${this.folder}/${part}/${name}`)
     const abandoned = (part: string): string[] => at(part).filter(file => isAbandoned(path.dirname(file), path.basename(file)))
     await this.inTurn('names', {}, () => {
-      // Holds first: a name is written before its hold is released.
+      // Read the holds first, because a name is written before its hold is released.
       const kept = new Set([...this.heldIds(), ...this.names().map(({ id }) => id)])
-      // Under a name without an owner, which is abandoned at once.
+      // The new name has no valid owner, so the folder counts as abandoned and is deleted below.
       for (const id of this.ids()) if (!kept.has(id)) fs.renameSync(this.#imageFolder(id), `${this.folder}/work/removed-${newOwnedName()}`)
     })
     for (const turn of at('turns')) ownerOf(turn)
@@ -189,7 +195,7 @@ export class Cache {
     return bytes
   }
 
-  /** Each time, since users empty their caches. */
+  /** Creates the cache's folders. This runs before every operation, because users may delete the cache at any time. */
   #make(): void {
     fs.mkdirSync(this.folder, { recursive: true, mode: 0o700 })
     const { uid, mode } = fs.statSync(this.folder)
@@ -208,7 +214,10 @@ export class Cache {
   }
 }
 
-/** The disk keeps the host's ids, which mean the image's only under the mapping that wrote them. */
+/**
+ * Returns a folder name for the current UID and GID mapping. The disk stores host IDs, which match the image's IDs only
+ * under the mapping that wrote them.
+ */
 function rootName(): string {
   const maps = ['uid', 'gid'].map(kind => fs.readFileSync(`/proc/self/${kind}_map`, 'utf8'))
   return `root-${digestOf(`${maps}${process.getuid?.()}`).slice(-12)}`
@@ -220,7 +229,7 @@ const removeAll = (file: string): Promise<boolean> =>
     () => !fs.existsSync(file)
   )
 
-/** Undefined also if a loss of power has cut it short. */
+/** Returns undefined if the file is missing or was truncated by a power loss. */
 function readJson<T>(file: string): T | undefined {
   try {
     return JSON.parse(fs.readFileSync(file, 'utf8'))

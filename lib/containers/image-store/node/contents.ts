@@ -1,4 +1,4 @@
-// Contents: from an index or a manifest to the configuration and the layers of the image that this machine can run.
+// Resolves an image index or manifest to the configuration and layers for this machine's platform.
 
 import { checkPlatform, configOf, type Descriptor, manifestFor, manifestOf, platformOf } from '../../registry/index.js'
 
@@ -20,7 +20,7 @@ export async function contentsOf(source: Source, top: Pick<Descriptor, 'digest' 
     }
     const { layers, config: descriptor } = manifest
     const { config, platform, diffIds } = configOf((await source.config(descriptor)).toString(), layers.length)
-    // An index is believed, as by containerd: tools that cross-compile have left their own platform in many configurations.
+    // Like containerd, trust the platform in the index. Cross-compiling tools often write their own platform into the configuration.
     checkPlatform(chosen.platform ?? platform, hostPlatform)
     const sizeBytes = layers.reduce((sum, { size }) => sum + size, descriptor.size)
     return { id: descriptor.digest, config, sizeBytes, layers: layers.map((layer, index) => ({ ...layer, diffId: diffIds[index] ?? '' })) }

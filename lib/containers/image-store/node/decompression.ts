@@ -1,6 +1,7 @@
-// Decompression: gzip, zstd or none, told by the first bytes, as containerd does: media types are often wrong.
+// Decompresses gzip and zstd, and passes uncompressed data through. Like containerd, it detects the format from the
+// first bytes, because media types are often wrong.
 //
-// Guarantee: little is in memory at a time, however much the bytes expand.
+// Memory use stays small regardless of how much the data expands.
 
 import { pipeline } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
@@ -8,7 +9,7 @@ import { createGunzip } from 'node:zlib'
 import { ByteReader, type Chunks } from './byte-reader.js'
 
 export const chunkBytes = 256 << 10
-/** What fzstd can look back. Builders of images use 8 MiB. */
+/** The largest window that fzstd supports. Image builders use 8 MiB. */
 const windowBytesMax = 32 << 20
 const blockBytesMax = 128 << 10
 const zstdMagic = 0xfd2fb528
@@ -24,7 +25,7 @@ export async function* decompressed(chunks: Chunks): AsyncGenerator<Uint8Array> 
   else yield* reader.rest()
 }
 
-/** RFC 8878 §3.1. fzstd gets one block at a time: it would expand whatever it is given at once. */
+/** Decodes zstd frames (RFC 8878 §3.1). It passes fzstd one block at a time, because fzstd expands all of its input at once. */
 async function* zstdFrames(reader: ByteReader): AsyncGenerator<Uint8Array> {
   const { Decompress } = await import('fzstd')
   while ((await reader.peek(1)).length > 0) {
@@ -44,7 +45,8 @@ async function* zstdFrames(reader: ByteReader): AsyncGenerator<Uint8Array> {
       const [isRepeated, size] = [(fields & 6) === 2, fields >> 3]
       if (size > blockBytesMax) throw new Error('zstd: a block is too large')
       isLast = (fields & 1) === 1
-      // fzstd keeps a view of every input until it has to join two, so whole blocks would keep the whole layer in memory.
+      // Push each block in two pieces. fzstd retains every input until it has to join two, so whole blocks would keep
+      // the whole layer in memory.
       frame.push(await reader.exactly(1))
       frame.push(await reader.exactly(2 + (isRepeated ? 1 : size) + (isLast ? checksumBytes : 0)), isLast)
       yield* expanded.splice(0)

@@ -1,8 +1,10 @@
-// FlatRoot: a folder to which the layers of an image are applied, one after the other (OCI image specification, layer.md).
+// Applies the layers of an image to one folder, in order (OCI image specification, layer.md).
 //
-// Guarantee: nothing outside the folder is read or written. The kernel is never given a path with a link in it: paths are resolved in
-// a model of the tree, as if the folder were `/`, and everything is created anew, never opened. Devices are left out, as containerd
-// does in a user namespace. Extended attributes are lost: Node cannot write them.
+// Nothing outside the folder is read or written. Paths are resolved in an in-memory model of the tree, with the folder
+// as `/`, so the kernel never gets a path that contains a symlink. Files are always created, and never reopened.
+//
+// Devices are skipped, as containerd does in a user namespace. Extended attributes are lost, because Node cannot write
+// them.
 
 import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -13,29 +15,29 @@ import { quoted, type TarEntry } from './tar.js'
 type Attributes = Pick<TarEntry, 'mode' | 'uid' | 'gid' | 'mtimeSeconds'>
 
 interface Node {
-  /** The last that wrote it, or something below it. */
+  /** The last layer that wrote this node or one of its descendants. */
   layer: number
   readonly target?: string | undefined
   readonly children?: Map<string, Node>
 }
 
 interface Directory extends Node {
-  /** From the root, which has ''. */
+  /** The path from the root, or '' for the root itself. */
   readonly path: string
   readonly children: Map<string, Node>
   attributes: Attributes
 }
 
-/** How many ids there are, from 0. */
+/** The number of UIDs and GIDs that are available, starting at 0. */
 export interface Ids {
   readonly uids: number
   readonly gids: number
 }
 
 const linksMax = 40
-/** It leaves room for the folder's own path in PATH_MAX. */
+/** This limit leaves space within PATH_MAX for the folder's own path. */
 const pathBytesMax = 3072
-/** Each takes a process. */
+/** FIFOs are limited because creating each one spawns a process. */
 const fifosMax = 256
 const whiteout = '.wh.'
 const opaque = '.wh..wh..opq'
@@ -53,7 +55,7 @@ export class FlatRoot {
   #files = 0
   #fifos = 0
 
-  /** Makes the folder. */
+  /** Creates the folder, which must not exist yet. */
   constructor(folder: string, ids: Ids, limits: ImageLimits) {
     fs.mkdirSync(folder, 0o700)
     this.#folder = folder
@@ -71,12 +73,15 @@ export class FlatRoot {
       } catch (error) {
         const { code, syscall } = error as NodeJS.ErrnoException
         if (syscall === undefined || code === 'ENOSPC') throw error
-        throw new Error(`${syscall} ${quoted(entry.name)}: ${code}`) // Without the host's path.
+        throw new Error(`${syscall} ${quoted(entry.name)}: ${code}`) // Rethrow without revealing the host path.
       }
     }
   }
 
-  /** Directories get their rights and times last, so that read-only ones can be filled. Returns what could not be kept. */
+  /**
+   * Sets the permissions and times of directories. This comes last so that read-only directories can be filled. Returns
+   * warnings about attributes that were lost.
+   */
   finish(): readonly string[] {
     const directories = [this.#root]
     for (const { children } of directories) for (const child of children.values()) if (isDirectory(child)) directories.push(child)
@@ -113,7 +118,7 @@ export class FlatRoot {
     if (entry.hasCapabilities) this.#note('files have lost their capabilities (setcap)', path)
   }
 
-  /** The directory that these parts lead to. A link may be absolute; one that climbs above the root is refused. */
+  /** Resolves path components to a directory. Absolute symlinks are allowed, but a symlink that leads above the root is rejected. */
   #resolve(parts: readonly string[], entry: TarEntry, mayMake: boolean): Directory {
     const [way, left] = [[this.#root], parts.toReversed()]
     for (let links = 0, part = left.pop(); part !== undefined; part = left.pop()) {
@@ -148,7 +153,7 @@ export class FlatRoot {
     return { path: pathOf(parent, name), target: node.target }
   }
 
-  /** Only what lower layers wrote, wherever in its layer the whiteout stands. */
+  /** A whiteout removes only the files of lower layers, regardless of its position within its own layer. */
   async #hide(parent: Directory, names: readonly string[]): Promise<void> {
     for (const name of names) {
       const node = parent.children.get(name)
@@ -171,21 +176,25 @@ export class FlatRoot {
     return directory
   }
 
-  /** Beside the folder, and then moved: an argument of a program cannot be any bytes. */
+  /** Creates the FIFO next to the folder and then moves it, because a command-line argument cannot hold arbitrary bytes. */
   async #makeFifo(path: string): Promise<void> {
     if (++this.#fifos > fifosMax) throw new Error(`it has more than ${fifosMax} named pipes`)
     await promisify(execFile)('mkfifo', [`${this.#folder}.fifo`])
     fs.renameSync(`${this.#folder}.fifo`, this.#onDisk(path))
   }
 
-  /** An owner whom the namespace lacks becomes root, and such a file does not run as its owner. */
+  /**
+   * Sets a file's owner, mode and time. An owner that is not mapped in the namespace becomes root, and the file loses
+   * its setuid or setgid bit.
+   */
   #describe(path: string, { mode, uid, gid, mtimeSeconds }: Attributes, isSymlink = false): void {
     const place = this.#onDisk(path)
     const [hasUser, hasGroup] = [uid < this.#ids.uids, gid < this.#ids.gids]
     if (this.#ids.uids > 1) fs.lchownSync(place, hasUser ? uid : 0, hasGroup ? gid : 0)
     if (this.#ids.uids > 1 && !(hasUser && hasGroup))
       this.#note('files belong to root, since their ids are beyond /etc/subuid’s range', path)
-    if (!isSymlink) fs.chmodSync(place, mode & ~(hasUser ? 0 : 0o4000) & ~(hasGroup ? 0 : 0o2000)) // After chown, which clears these bits.
+    // This must follow chown, which clears the setuid and setgid bits.
+    if (!isSymlink) fs.chmodSync(place, mode & ~(hasUser ? 0 : 0o4000) & ~(hasGroup ? 0 : 0o2000))
     const time = mtimeSeconds > 0 && mtimeSeconds < 2 ** 33 ? mtimeSeconds : 0
     fs.lutimesSync(place, time, time)
   }
@@ -204,7 +213,7 @@ export class FlatRoot {
   }
 }
 
-/** A name may begin with a slash. */
+/** Splits a tar entry's name, which may start with a slash, into normalized components. */
 function partsOf(name: string, entry: TarEntry): string[] {
   const parts: string[] = []
   for (const part of name.split('/')) {
@@ -220,7 +229,7 @@ function pathOf(parent: Directory, name: string): string {
   return path
 }
 
-/** To a new file. */
+/** Writes the content of a tar entry to a new file. */
 export async function writeEntry(entry: TarEntry, file: fs.PathLike, seen?: (bytes: Buffer) => void): Promise<void> {
   const descriptor = fs.openSync(file, 'wx', 0o600)
   try {

@@ -1,3 +1,3 @@
-// The cache of images on the disk.
+// Implements the on-disk image cache.
 
 export { ImageStore, type ImageStoreOptions, type UsedImage } from './store.js'

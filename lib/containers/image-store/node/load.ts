@@ -1,6 +1,8 @@
-// Load: the images of an archive into the cache: what `docker save` writes, before version 25 and since, or an OCI layout.
+// Loads the images of an archive into the cache. It accepts an OCI layout and the output of `docker save`, both before
+// and since Docker 25.
 //
-// The archive is read once, as a stream. Its files get names of ours, so that its paths and links mean nothing to the host.
+// The archive is read once, as a stream. Its files are stored under generated names, so its paths and links cannot
+// affect the host.
 
 import * as fs from 'node:fs'
 import { posix } from 'node:path'
@@ -25,7 +27,7 @@ import { quoted, tarEntries } from './tar.js'
 import { counted, tooLarge, type Watch } from './unpacking.js'
 
 export interface LoadOptions extends Watch {
-  /** The name of the archive's only image, instead of those that it has there. */
+  /** A name for the archive's only image. It replaces the names in the archive. */
   readonly tag?: string | undefined
 }
 
@@ -43,7 +45,7 @@ const membersMax = 100_000
 const linksMax = 8
 const noArchive = 'it is not an image archive: create one with `docker save`, not `docker export`'
 
-/** Returns their names. All are checked before any gets its name. */
+/** Loads the images and returns their names. No name is added until every image has been verified. */
 export async function load(cache: Cache, chunks: Chunks, options: LoadOptions): Promise<readonly string[]> {
   const releases: (() => void)[] = []
   try {
@@ -55,7 +57,7 @@ export async function load(cache: Cache, chunks: Chunks, options: LoadOptions): 
         releases.push(await cache.hold(image.id))
         await cache.addImage(image, options)
       }
-      // Otherwise an eviction that has chosen a pulled image of the same name could remove the new name.
+      // Without the lock, an eviction that has chosen a pulled image with the same name could remove the new name.
       await cache.inTurn('names', {}, () => {
         for (const { id, names } of images) for (const name of names) cache.addName({ name, id, imageRef: id })
       })
@@ -78,7 +80,7 @@ function named(images: readonly Found[], tag: string | undefined): readonly Foun
   })
 }
 
-/** A digest in a name would be the archive's word alone. */
+/** Normalizes an image name and drops any digest, because a digest that the archive claims cannot be verified. */
 function normalised(name: unknown): string {
   const reference = typeof name === 'string' ? parseImage(name) : undefined
   if (!reference?.tag) throw new Error(`${JSON.stringify(name)} is not a valid image name: give one such as myapp:1 with --tag`)
@@ -86,7 +88,7 @@ function normalised(name: unknown): string {
 }
 
 class Archive {
-  /** A string is the path that a link leads to. */
+  /** The archive's files by path. A string value is the target of a link. */
   readonly #members = new Map<string, Member | string>()
 
   async read(chunks: Chunks, scratch: string, { limits }: Cache, { signal }: Watch): Promise<void> {
@@ -136,7 +138,7 @@ class Archive {
     })
   }
 
-  /** Entries of the index that have one name are the platforms of one image. */
+  /** Reads an OCI layout. Index entries with the same name are the platforms of one image. */
   async #ofLayout(): Promise<readonly Found[]> {
     const index = manifestOf(this.#bytes('index.json').toString())
     if (index.kind !== 'index') throw new Error(noArchive)
@@ -151,7 +153,7 @@ class Archive {
     for (const [name, entries] of byName) {
       const contents = await contentsOf({ manifest, config: ({ digest }) => manifest(digest) }, manifestFor(entries, hostPlatform))
       const layers = contents.layers.map(({ digest, diffId }) => ({ diffId, file: this.#member(pathOf(digest)).file }))
-      found.push({ ...contents, layers, names: /[:/]/.test(name) ? [name] : [] }) // Otherwise it is a tag alone.
+      found.push({ ...contents, layers, names: /[:/]/.test(name) ? [name] : [] }) // A name without `:` or `/` is only a tag.
     }
     return found
   }
@@ -172,7 +174,7 @@ class Archive {
   }
 }
 
-/** The digest that a path says its file has. */
+/** Returns the digest that a file's path claims for it, if any. */
 function claimOf(path: string): string | undefined {
   const [, algorithm = 'sha256', hex, ofConfig] = /^\/(?:(?:blobs\/)?(sha\d+)[/:](\w+)|([0-9a-f]{64})\.json)$/.exec(path) ?? []
   return (hex ?? ofConfig) && `${algorithm}:${hex ?? ofConfig}`

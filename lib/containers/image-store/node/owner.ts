@@ -1,16 +1,18 @@
-// Owner: the thread that has made a file of the cache, as the beginning of that file's name. Others see by it what was abandoned.
+// Encodes the thread that created a cache file in the prefix of the file's name, so that other threads can detect
+// abandoned files.
 //
-// It is a thread, since a node that is killed ends only that. Node has no flock.
+// The owner is a thread, because killing a node ends only its thread. File locks are not an option, because Node has no
+// flock.
 
 import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
 
-/** How long a file counts whose owner cannot be seen from here: in another pid namespace, as when containers share a cache. */
+/** How long a file is kept if its owner cannot be checked because it is in another PID namespace, as when containers share a cache. */
 const unseenMsMax = 7 * 86_400_000
 
 let own: readonly string[] | undefined
 
-/** The boot, the pid namespace, the thread, and when that began. */
+/** Returns this thread's boot ID, PID namespace, thread ID and start time. */
 function ownFields(): readonly string[] {
   if (own !== undefined) return own
   const thread = fs.readlinkSync('/proc/thread-self').replace(/.*\//, '')
@@ -31,7 +33,7 @@ function startOf(thread: string): string | undefined {
 
 export const newOwnedName = (): string => [...ownFields(), randomBytes(6).toString('hex')].join('-')
 
-/** An owner that lasts as long as this process does. */
+/** Returns an owner name that stays valid until this process exits. */
 export const processName = (): string => [...ownFields().slice(0, 2), process.pid, startOf(String(process.pid)), 'process'].join('-')
 
 export function isAbandoned(folder: string, name: string): boolean {
@@ -40,10 +42,10 @@ export function isAbandoned(folder: string, name: string): boolean {
   return space === ownSpace ? startOf(thread) !== start : ageMs(`${folder}/${name}`) > unseenMsMax
 }
 
-/** Since it was written or linked. 0: it is not there. */
+/** Returns the time since a file was last written or linked, or 0 if it does not exist. */
 export const ageMs = (file: string): number => Date.now() - (fs.lstatSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now())
 
-/** None if the folder is not there. */
+/** Returns an empty list if the folder does not exist. */
 export function namesIn(folder: string): string[] {
   try {
     return fs.readdirSync(folder)

@@ -7,9 +7,9 @@ import * as fs from 'node:fs'
 import { ageMs, isAbandoned, namesIn, processName } from './owner.js'
 import { quietly } from './turns.js'
 
-/** Takes the place of a pod from when the kubelet finds or pulls an image until it starts the container. */
+/** This name is used in place of a pod UID from when the kubelet finds or pulls an image until it starts the container. */
 const expected = 'expected'
-const expectedMsMax = 120_000 // As the kubelet's imageMinimumGCAge.
+const expectedMsMax = 120_000 // This matches the kubelet's imageMinimumGCAge.
 
 export class Pins {
   readonly #folder: string
@@ -20,7 +20,8 @@ export class Pins {
 
   add(id: string, podUid = expected): void {
     const fileOf = (pod: string): string => `${this.#folder}/${prefixOf(pod)}${id.replace(':', '-')}`
-    quietly(() => fs.writeFileSync(fileOf(podUid), '')) // An older cache gets the folder with its next hold.
+    // A cache from an older release lacks this folder until the next hold creates it.
+    quietly(() => fs.writeFileSync(fileOf(podUid), ''))
     if (podUid !== expected) fs.rmSync(fileOf(expected), { force: true })
   }
 
@@ -29,7 +30,7 @@ export class Pins {
     for (const name of namesIn(this.#folder)) if (name.startsWith(prefix)) fs.rmSync(`${this.#folder}/${name}`, { force: true })
   }
 
-  /** Removes the pins that no longer count, and returns the image IDs of the others. */
+  /** Removes expired and abandoned pins, and returns the image IDs of the rest. */
   prune(): readonly string[] {
     return namesIn(this.#folder).flatMap(name => {
       const [file, [, pod, id = '']] = [`${this.#folder}/${name}`, name.split('.')]

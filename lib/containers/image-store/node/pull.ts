@@ -1,6 +1,7 @@
-// Pull: an image from its registry into the cache. The registry is always asked, so a pull also proves the right to the image.
+// Pulls an image from its registry into the cache. The registry is always contacted, so a pull also proves that the
+// caller may access the image.
 //
-// Those who pull the same digest at once share one download, and a layer that the cache has is not downloaded again.
+// Concurrent pulls of the same digest share one download, and cached layers are not downloaded again.
 
 import * as fs from 'node:fs'
 import { type Credentials, type Descriptor, formatImage, type ImageReference, isDigest } from '../../registry/index.js'
@@ -15,7 +16,7 @@ export interface PullOptions extends Watch {
   readonly credentials?: readonly Credentials[] | undefined
 }
 
-/** Its bytes are right, so no other endpoint has a better one. */
+/** The image was downloaded correctly but cannot be used, so trying another endpoint would not help. */
 class Refused extends Error {}
 
 const downloadsMax = 3
@@ -44,7 +45,7 @@ export async function pull(cache: Cache, client: Client, reference: ImageReferen
   await fromRegistries(client, { repository, credentials, signal, work, isFinal: error => error instanceof Refused })
 }
 
-/** If the cache has that image, it gets its names. */
+/** If the image is already cached, this adds its names and returns true. */
 async function hasNamed(cache: Cache, imageRef: string, addNames: (id: string) => void): Promise<boolean> {
   const id = cache.named(imageRef)?.id
   if (id === undefined) return false
@@ -83,7 +84,7 @@ class Download {
       if (this.#cache.image(contents.id) === undefined) await this.#layers(contents.layers)
       const layers = contents.layers.map(({ digest, diffId }) => ({ diffId, file: this.#fileOf(digest) }))
       await this.#cache.addImage({ ...contents, layers }, this.#watch).catch(error => {
-        // One of them may have been damaged on the disk.
+        // Discard the cached layers, because one of them may be corrupt on disk.
         if (!this.#watch.signal?.aborted) for (const { digest } of contents.layers) fs.rmSync(this.#cache.blob(digest), { force: true })
         throw new Refused(error.message)
       })
@@ -110,7 +111,7 @@ class Download {
     await Promise.all(Array.from({ length: downloadsMax }, downloadAll)).finally(() => left.splice(0))
   }
 
-  /** A link of its own keeps the file from whoever sweeps the cache meanwhile. */
+  /** Fetches one layer. A hard link in the scratch folder protects it from a concurrent cleanup of the cache. */
   async #layer(layer: Descriptor, tell: (bytes: number) => void): Promise<void> {
     const [file, blob] = [this.#fileOf(layer.digest), this.#cache.blob(layer.digest)]
     quietly(() => fs.statSync(blob).size === layer.size && fs.linkSync(blob, file))

@@ -1,6 +1,8 @@
-// ImageStore: the images of a user, for all clusters: pulled or loaded, unpacked, and kept while containers run them.
+// Stores a user's images for all of their clusters. Images are pulled or loaded, unpacked, and retained while
+// containers use them.
 //
-// All but `status` and `list` belong in the user namespace, where files can have the owners that an image gives them.
+// All methods except `status` and `list` must run in the user namespace, where files can have the owners that the image
+// specifies.
 
 import { dialHost, hasOwnNetwork, runOnHost } from '../../../io/network/index.js'
 import { formatImage, isDigest, parseImage } from '../../registry/index.js'
@@ -25,9 +27,9 @@ export interface ImageStoreOptions extends Partial<Client> {
 
 export interface UsedImage {
   readonly image: StoredImage
-  /** The folder with all its layers applied. Nobody may write there, and its links are the image's. */
+  /** The folder with all layers applied. It must not be modified, and its symlinks come unchanged from the image. */
   readonly root: string
-  /** What of the image could not be kept. */
+  /** Warnings about file attributes that were lost during unpacking. */
   readonly notes: readonly string[]
   release(): void
 }
@@ -41,14 +43,14 @@ export class ImageStore {
     this.#client = { run: hasOwnNetwork() ? runOnHost : undefined, ...rest, env, dial }
   }
 
-  /** By name or id. */
+  /** Looks up an image by name or ID. */
   status(image: string): StoredImage | undefined {
     const name = isDigest(image) ? this.#nameOfId(image) : this.#cache.named(keyOf(image) ?? '')
     const file = name && this.#cache.image(name.id)
     return name && file && { ...name, sizeBytes: file.sizeBytes, config: file.config }
   }
 
-  /** The images that pods need, which the size limit spares. */
+  /** The pins that protect the images of pods from eviction. */
   get pins(): Cache['pins'] {
     return this.#cache.pins
   }
@@ -59,7 +61,7 @@ export class ImageStore {
     return similarNames(image, loaded)
   }
 
-  /** Fails in containerd's words, or with the signal's reason. */
+  /** Pulls an image. Rejects with the same messages as containerd, or with the abort signal's reason. */
   async pull(image: string, options: PullOptions = {}): Promise<StoredImage> {
     const reference = parseImage(image)
     if (reference === undefined) throw new Error(`failed to parse image reference "${image}": invalid reference format`)
@@ -75,7 +77,7 @@ export class ImageStore {
     return this.status(image) ?? notFound(image)
   }
 
-  /** Its files stay until `release`, or until this thread ends. */
+  /** Acquires an image. Its files are kept until `release` is called or this thread exits. */
   async use(nameOrId: string): Promise<UsedImage> {
     const image = this.status(nameOrId) ?? notFound(nameOrId)
     const release = await this.#cache.hold(image.id)
@@ -87,7 +89,7 @@ export class ImageStore {
     }
   }
 
-  /** An image that had one of the names goes, unless it has another or is in use. */
+  /** Loads an archive. An older image with one of the same names is removed, unless it has another name or is in use. */
   async load(archive: Chunks, options: LoadOptions = {}): Promise<readonly StoredImage[]> {
     const bytesMax = cacheBytesMaxOf(this.#client.env)
     const names = await load(this.#cache, archive, options)
@@ -95,7 +97,7 @@ export class ImageStore {
     return names.flatMap(name => this.status(name) ?? [])
   }
 
-  /** Also those that have lost their names and are still in use. */
+  /** Lists all images, including those that have no name left but are still in use. */
   list(): readonly ListedImage[] {
     const [all, held] = [this.#cache.names(), this.#cache.heldIds()]
     const images = this.#cache.ids().flatMap(id => {
@@ -116,8 +118,10 @@ export class ImageStore {
   }
 
   /**
-   * Each is a name, or an id or its beginning. If one is unknown, none is removed. The files of an image go with its last tag, unless
-   * it is in use: then with a later pull, load or removal. `resisting`: folders with files that this user may not remove.
+   * Removes images by name, ID or ID prefix. If any is unknown, nothing is removed.
+   *
+   * An image's files are deleted with its last tag. If it is in use, a later pull, load or removal deletes them.
+   * `resisting` lists the folders with files that this user may not delete.
    */
   async remove(images: readonly string[]): Promise<{ readonly removed: readonly RemovedImage[]; readonly resisting: readonly string[] }> {
     const listed = this.list()
@@ -155,7 +159,7 @@ export class ImageStore {
 
 const isTagged = (name: string): boolean => !name.includes('@')
 
-/** Beside a digest, a tag says nothing. */
+/** Returns the normalized name to look up. The tag is ignored if there is a digest. */
 function keyOf(image: string): string | undefined {
   const reference = parseImage(image)
   return reference && formatImage(reference.digest === '' ? reference : { ...reference, tag: '' })

@@ -1,6 +1,8 @@
-// Tar: the entries of an archive as they come: ustar, PAX and GNU's long names. It writes nothing and judges no path.
+// Reads the entries of a tar archive as a stream. It supports ustar, PAX and GNU long names. It writes no files and
+// does not validate paths.
 //
-// Names are binary strings, a character for each byte: those of files need not be UTF-8, which libraries take for granted.
+// Names are binary strings with one character per byte. File names need not be UTF-8, although tar libraries assume
+// that they are.
 
 import { ByteReader, type Chunks } from './byte-reader.js'
 
@@ -14,7 +16,7 @@ export interface TarEntry {
   readonly size: number
   readonly mtimeSeconds: number
   readonly hasCapabilities: boolean
-  /** The next bytes of a file; none at its end. */
+  /** Reads the next chunk of the file. The result is empty at the end of the file. */
   read(): Promise<Buffer>
 }
 
@@ -25,7 +27,7 @@ const invalid = (): Error => new Error('invalid tar header')
 
 export const quoted = (name: string): string => JSON.stringify(Buffer.from(name.slice(0, 200), 'latin1').toString())
 
-/** Reads the chunks to their end, also what follows the archive. */
+/** Yields each entry. It consumes the whole stream, including any data after the archive. */
 export async function* tarEntries(chunks: Chunks): AsyncGenerator<TarEntry> {
   const reader = new ByteReader(chunks)
   let extended = new Map<string, string>()
@@ -81,7 +83,7 @@ function entryOf(header: Buffer, flag: string, extended: ReadonlyMap<string, str
   }
 }
 
-/** Each is `LENGTH key=value\n`. */
+/** Each PAX record has the form `LENGTH key=value\n`. */
 function* recordsOf(body: Buffer): Generator<[string, string]> {
   const text = body.toString('latin1')
   for (let at = 0; at < text.length; ) {
@@ -108,7 +110,7 @@ function textAt(bytes: Buffer, at: number, length: number): string {
   return bytes.toString('latin1', at, end < 0 ? at + length : Math.min(end, at + length))
 }
 
-/** In octal, or after a first bit of 1 in two's complement. */
+/** Parses a numeric field. It is octal text, or a two's complement number if its first bit is set. */
 function numberAt(header: Buffer, at: number, length: number): number {
   if (header.readUInt8(at) >= 0x80) return Number(BigInt.asIntN(length * 8 - 1, BigInt(`0x${header.toString('hex', at, at + length)}`)))
   const text = textAt(header, at, length).trim()

@@ -1,8 +1,10 @@
-// Turns: one thread at a time does what a key names, in all processes that share the cache. Those who wait see its progress.
+// Provides named locks across all threads and processes that share the image cache. Waiters see the owner's progress.
 //
-// A turn is a folder with one file, named after its owner. rename(2) puts it in place only if no such folder is there, or an empty one;
-// and who removes the file of a dead owner cannot hit another's. An owner who has given no sign for long, as a process that was
-// stopped, loses the turn: so what is done in a turn must also be right if two do it.
+// A lock is a folder with one file, which is named after its owner. rename(2) installs the folder only if it is absent
+// or empty, and removing a dead owner's file cannot affect a new owner.
+//
+// An owner that stops sending heartbeats, such as a suspended process, loses the lock. Work under a lock must therefore
+// also be correct if two threads do it at once.
 
 import * as fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,11 +14,14 @@ import type { Watch } from './unpacking.js'
 
 const lookEveryMs = 20
 const signEveryMs = 500
-/** Each sign covers the one before: the file is never made anew, since the turn may be lost. */
+/**
+ * Heartbeats are padded to this size and overwrite the file in place. The file is never recreated, because the lock may
+ * have been lost.
+ */
 const signBytes = 100
 const silenceMsMax = 30_000
 
-/** `work` tells its progress to the watch that it is given. */
+/** Runs `work` while holding the lock for `key`. Progress that `work` reports through its argument also reaches the waiters. */
 export async function inTurn<T>(cache: string, key: string, watch: Watch, work: (watch: Watch) => Promise<T> | T): Promise<T> {
   const [turn, name] = [`${cache}/turns/${key}`, newOwnedName()]
   await take(turn, `${cache}/work/${name}`, name, watch)
@@ -56,7 +61,7 @@ async function take(turn: string, made: string, name: string, { signal, onProgre
   }
 }
 
-/** Ends the turn of one who is dead or silent. */
+/** Returns the owner of a lock. If the owner is dead or has stopped sending heartbeats, this releases the lock instead. */
 export function ownerOf(turn: string): string | undefined {
   const [name] = namesIn(turn)
   if (name === undefined || (!isAbandoned(turn, name) && ageMs(`${turn}/${name}`) < silenceMsMax)) return name
@@ -65,7 +70,7 @@ export function ownerOf(turn: string): string | undefined {
   return undefined
 }
 
-/** For what may fail because another was quicker. */
+/** Ignores any error. Use this for operations that may lose a race with another thread. */
 export function quietly(act: () => void): void {
   try {
     act()

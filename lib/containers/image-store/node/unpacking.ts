@@ -1,4 +1,4 @@
-// Unpacking: the layers of an image, from files to one root, each checked against its diff_id.
+// Unpacks an image's layer files into one root folder, and verifies each layer against its diff_id.
 
 import * as fs from 'node:fs'
 import { idMapping } from '../../../io/namespace/node/index.js'
@@ -27,7 +27,7 @@ export interface Unpacked {
 export const tooLarge = ({ bytesMax }: ImageLimits): Error =>
   new Error(`it is larger than ${bytesMax / 2 ** 30} GiB, the limit for an image`)
 
-/** `seen` may throw. */
+/** Passes chunks through and reports the size of each. `seen` may throw to abort the stream. */
 export async function* counted(chunks: Chunks, seen: (bytes: number) => void): Chunks {
   for await (const chunk of chunks) {
     seen(chunk.length)
@@ -35,7 +35,7 @@ export async function* counted(chunks: Chunks, seen: (bytes: number) => void): C
   }
 }
 
-/** `folder` is made. If it fails, that is the caller's to remove. */
+/** Creates `folder` and unpacks the layers into it. On failure, the caller must remove the folder. */
 export async function unpack(layers: readonly Layer[], folder: string, limits: ImageLimits, watch: Watch): Promise<Unpacked> {
   const root = new FlatRoot(folder, idMapping(), limits)
   const totalBytes = layers.reduce((sum, { file }) => sum + fs.statSync(file).size, 0)

@@ -1,5 +1,5 @@
-// agnhost: the image of upstream's end-to-end tests and of many examples: one program with many subcommands, each as upstream's README
-// (test/images/agnhost) has it. What is not built is refused with a list of what is.
+// A stand-in for agnhost, the image of upstream's end-to-end tests and many examples. Its subcommands follow upstream's
+// README (test/images/agnhost). An unsupported subcommand fails with a list of the supported ones.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ShellFiles } from '../../shell/index.js'
@@ -61,26 +61,26 @@ const image = (repositories: readonly string[], entrypoint: readonly string[], c
   cmd,
   stopSignal: 'SIGTERM',
   env: { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' },
-  files: () => ({ '/agnhost': '#!/bin/sh\nagnhost "$@"\n', ...more }), // For who names it by its path in a shell.
+  files: () => ({ '/agnhost': '#!/bin/sh\nagnhost "$@"\n', ...more }), // This script lets shell commands call the program by its path.
   commands: ['agnhost'],
   program: { begin }
 })
 
-/** A user with a group that a pod does not name, for tests of groups. */
+/** The image defines a user with an extra group, for tests of supplemental groups. */
 const users: ShellFiles = {
   '/etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nuser-defined-in-image:x:1000:1000::/home/user-defined-in-image:/bin/sh\n',
   '/etc/group': 'root:x:0:\nuser-defined-in-image:x:1000:\ngroup-defined-in-image:x:50000:user-defined-in-image\n'
 }
 
 export const agnhost = image(['registry.k8s.io/agnhost'], ['/agnhost'], ['pause'], { ...users, '/localhost.crt': certificateFile })
-/** Images of their own before agnhost had them as subcommands; old examples use them still. */
+/** These were separate images before they became agnhost subcommands, and old examples still use them. */
 export const hostnameServer = image(
   ['registry.k8s.io/serve_hostname', 'registry.k8s.io/serve-hostname'],
   ['/agnhost', 'serve-hostname'],
   []
 )
 export const testServer = image(['registry.k8s.io/test-webserver'], ['/agnhost', 'test-webserver'], [])
-/** Pictures that the examples of rolling updates show; what tells them apart is a file. */
+/** The images from the rolling update examples. They differ only in /data.json. */
 export const pictures = ['nautilus', 'kitten'].map(name =>
   image([`registry.k8s.io/${name}`], ['/agnhost', 'test-webserver'], [], {
     ...osRelease('alpine', ''),

@@ -1,4 +1,4 @@
-// Clients of the API in agnhost: they go by what a pod finds in /var/run/secrets/kubernetes.io/serviceaccount.
+// The agnhost subcommands that call the API, using the credentials in /var/run/secrets/kubernetes.io/serviceaccount.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { decodeBase64Url, encodeBase64, sha256 } from '../../../runtime/std/index.js'
@@ -19,7 +19,7 @@ function* tokenIn(process: Process, file: string): Flow<string | undefined> {
 
 const digest = (token: string): string => encodeBase64(sha256(`salt|Bearer ${token}`))
 
-/** Undefined: it was not answered with 200. */
+/** Returns the response body, or undefined unless the status is 200. */
 function* ask(process: Process, path: string, token: string | undefined): Flow<string | undefined> {
   const { KUBERNETES_SERVICE_HOST: host = '', KUBERNETES_SERVICE_PORT: port = '443' } = process.env
   const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
@@ -27,7 +27,7 @@ function* ask(process: Process, path: string, token: string | undefined): Flow<s
   return answer?.status === 200 ? decoder.decode(answer.body) : undefined
 }
 
-/** Asks for /healthz again and again, with whatever token is there by then. What it says of the token is no secret: tests look whether it changes. */
+/** Polls /healthz, and rereads the token each time. It logs only a hash of the token, which tests use to detect rotation. */
 export function inClusterClient(process: Process, args: readonly string[]): Running {
   const everyMs = new Arguments(args, 'poll-interval').number('poll-interval', 30) * 1000
   process.err('started')
@@ -59,7 +59,7 @@ interface Key {
   readonly y?: string
 }
 
-/** Checks its own token as a stranger would: by what the issuer publishes. */
+/** Validates the pod's token as a third party would, using the issuer's discovery document and public keys. */
 export function* issuerDiscovery(process: Process): Flow<Running> {
   const raw = yield* tokenIn(process, oidcTokenFile)
   const fault = raw === undefined ? `open ${oidcTokenFile}: no such file or directory` : yield* faultOf(process, raw.trim())
@@ -92,7 +92,7 @@ function* faultOf(process: Process, raw: string): Flow<string | undefined> {
 
 const parsed = <T>(part: string): T => JSON.parse(decoder.decode(decodeBase64Url(part))) as T
 
-/** What stands before the two coordinates of a point on P-256 (RFC 5480). */
+/** The DER bytes that precede the two coordinates in a P-256 public key (RFC 5480). */
 const before = [48, 89, 48, 19, 6, 7, 42, 134, 72, 206, 61, 2, 1, 6, 8, 42, 134, 72, 206, 61, 3, 1, 7, 3, 66, 0, 4]
 
 function pemOf({ x = '', y = '' }: Key): string {

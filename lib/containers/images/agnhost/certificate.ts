@@ -1,14 +1,14 @@
-// Certificate: what a server of agnhost shows: from files, or the one that the image brings with it. That one is made when it is first needed.
+// Loads the serving certificate of an agnhost server from files. The image's built-in certificate is generated on demand.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Certificate, Process } from '../program.js'
 
 const own = /^\/?localhost\.(crt|key)$/
 
-/** What the image has as /localhost.crt. Tests of StatefulSets probe that file, and move it away. */
+/** The content of /localhost.crt in the image. StatefulSet tests probe that file and move it away. */
 export const certificateFile = 'This stand-in makes its certificate when a server needs it.\n'
 
-/** A text says what is wrong. */
+/** Returns the certificate and its key, or an error message. */
 export function* certificateIn(process: Process, certFile: string, keyFile: string): Flow<Certificate | string> {
   const texts: string[] = []
   for (const path of [certFile, keyFile]) {

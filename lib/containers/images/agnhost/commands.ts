@@ -1,4 +1,4 @@
-// Commands of agnhost that say something and end.
+// The agnhost subcommands that print output and then exit.
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -13,7 +13,7 @@ export function entrypointTester(process: Process): Running {
   return none
 }
 
-/** Upstream's tests read the word before the colon. */
+/** Tests a connection. Upstream's tests match the prefix of the error message, such as `DNS` or `TIMEOUT`. */
 export function* connect(process: Process, args: readonly string[]): Flow<Running> {
   const flags = new Arguments(args, 'timeout protocol')
   const [, host, port] = /^\[?([^\]]+?)\]?:(\d+)$/.exec(flags.rest[0] ?? '') ?? []
@@ -26,7 +26,7 @@ export function* connect(process: Process, args: readonly string[]): Flow<Runnin
     if ((yield* process.resolve(host)).length === 0) return `DNS: lookup ${host}: no such host`
     const command = ['nc', isUdp ? '-u' : '-z', '-w', String(Math.ceil(timeoutMs / 1000)), host, port]
     const result = yield* process.exec(command, timeoutMs + 1000, isUdp ? 'hostname\n' : undefined)
-    // Over UDP only an answer tells that somebody is there.
+    // With UDP, only a response proves that a server is listening.
     if (result.ok && result.value.code === 0) return isUdp && result.value.stdout.length === 0 ? 'TIMEOUT' : undefined
     const said = result.ok ? new TextDecoder().decode(result.value.stderr).trim() : result.error.detail
     return /refused/.test(said) ? 'REFUSED' : /timed out|No route/.test(said) ? 'TIMEOUT' : `OTHER: ${said}`
@@ -41,7 +41,7 @@ function* readLines(process: Process, file: string): Flow<readonly string[]> {
   return entry?.kind === 'file' ? new TextDecoder().decode(entry.bytes).split('\n') : []
 }
 
-/** What stands behind that word in resolv.conf, with commas between. */
+/** Creates a subcommand that prints the values of a resolv.conf keyword, separated by commas. */
 const resolverList = (word: string) =>
   function* (process: Process): Flow<Running> {
     const lines = yield* readLines(process, '/etc/resolv.conf')
@@ -63,7 +63,7 @@ export function* etcHosts(process: Process): Flow<Running> {
 const methods = ['GET', 'POST', 'PUT']
 const namespaces = ['kube-system', 'default', 'ns']
 
-/** So many lines, evenly over a time, like those of an apiserver. */
+/** Prints the requested number of API-server-style log lines, spread evenly over the given duration. */
 export function logsGenerator(process: Process, args: readonly string[]): Running {
   const flags = new Arguments(args, 'log-lines-total run-duration', '', { t: 'log-lines-total', d: 'run-duration' })
   const total = flags.number('log-lines-total', 0)

@@ -1,4 +1,4 @@
-// Servers of agnhost below HTTP: one that resets whoever speaks to it, and the one that `kubectl port-forward` is tested with.
+// The plain TCP servers of agnhost. One resets every client that sends data, and the other is used to test `kubectl port-forward`.
 
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { Arguments } from '../arguments.js'
@@ -22,7 +22,7 @@ export function tcpReset(process: Process, args: readonly string[]): Running {
   }
 }
 
-/** Takes one connection, perhaps waits for what it expects to be told, says so many `x`, a chunk after the other, and ends. */
+/** Accepts one connection and waits for any expected client data. It then sends the configured number of chunks of `x`, and exits. */
 export function portForwardTester(process: Process): Running {
   const { BIND_PORT = '', EXPECTED_CLIENT_DATA: expected = '', CHUNKS = '', CHUNK_SIZE = '', CHUNK_INTERVAL = '' } = process.env
   const sizes = [BIND_PORT, CHUNKS, CHUNK_SIZE, CHUNK_INTERVAL].map(Number)
@@ -67,7 +67,7 @@ export function portForwardTester(process: Process): Running {
   }
 }
 
-const lingerMs = 500 // As upstream: whoever reads still gets the end.
+const lingerMs = 500 // Like upstream, wait before exiting so that the client receives the last bytes.
 
 function* endSoon(process: Process, code: number) {
   yield { step: 'sleep', clock: 'real', delayMs: lingerMs } as const

@@ -1,4 +1,5 @@
-// crd-conversion-webhook: converts the objects of upstream's tests: v1 of `stable.example.com` has a `hostPort`, v2 a `host` and a `port`.
+// Implements agnhost's `crd-conversion-webhook` for upstream's tests. In `stable.example.com`, v1 has `hostPort`, and
+// v2 has `host` and `port`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Process, Running } from '../program.js'
@@ -20,7 +21,7 @@ export const conversionWebhook = (process: Process, args: readonly string[]): Fl
     return { convertedObjects, result: { status: 'Success' } }
   })
 
-/** A text says why it cannot be. */
+/** Returns the converted object, or an error message. */
 function convert({ hostPort, host, port, ...object }: Json, wanted: string): Json | string {
   const { apiVersion } = object
   if (apiVersion === wanted) return `conversion from a version to itself should not call the webhook: ${wanted}`

@@ -1,4 +1,4 @@
-// grpc-health-checking: a server that only says how it is, by grpc.health.v1, and is told over HTTP how to be.
+// Implements agnhost's `grpc-health-checking`. It serves grpc.health.v1, and HTTP requests switch its status.
 
 import { Arguments } from '../arguments.js'
 import type { Process, Running } from '../program.js'

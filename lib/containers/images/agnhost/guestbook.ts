@@ -1,4 +1,5 @@
-// guestbook: a frontend, a primary and its replicas, told apart by their flags; upstream's tests and the guestbook tutorial deploy all three.
+// Implements agnhost's `guestbook`, which acts as a frontend, a primary or a replica depending on its flags. Upstream's
+// tests and the guestbook tutorial deploy all three.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'

@@ -1,5 +1,6 @@
-// mounttest: what upstream's tests of volumes run: it writes files with given permissions and says what is there: the kind of
-// filesystem, mode, owner and content. What it says, and in which order, is upstream's (test/images/agnhost/mounttest).
+// Implements agnhost's `mounttest`, which upstream's volume tests run. It writes files with given permissions, and
+// prints filesystem types, modes, owners and content. The output and its order match upstream
+// (test/images/agnhost/mounttest).
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { utf8Text } from '../../../runtime/std/index.js'
@@ -10,7 +11,7 @@ import type { Process, Running } from '../program.js'
 const fileFlags = 'fs_type file_mode file_perm file_owner new_file_0644 new_file_0666 new_file_0660 new_file_0777 file_content'
 const initialContent = 'mount-tester new file\n'
 const loopMs = 2_000
-const ext4 = 61267 // How it prints a type that it has no name for.
+const ext4 = 61267 // Upstream prints the magic number of a filesystem type that it has no name for.
 
 export function* mounttest(process: Process, args: readonly string[]): Flow<Running> {
   const flags = new Arguments(args, `${fileFlags} file_content_in_loop retry_time break_on_expected_content`)
@@ -38,7 +39,7 @@ export function* mounttest(process: Process, args: readonly string[]): Flow<Runn
   return {}
 }
 
-/** Reads the file again and again, until it is as expected or the time is over. */
+/** Rereads the file until it has the expected content or the retry time has passed. */
 function* follow(process: Process, path: string, flags: Arguments, ok: boolean): Flow<void> {
   const untilMs = process.nowMs + flags.number('retry_time', 180) * 1000
   const stops = flags.text('break_on_expected_content', 'true') !== 'false'
@@ -77,7 +78,7 @@ function* writeNew(process: Process, path: string, mode: number): Flow<boolean> 
   return false
 }
 
-/** The innermost mount that the path is in. */
+/** Prints the filesystem type of the innermost mount that contains the path. */
 function* tellType(process: Process, path: string): Flow<boolean> {
   const table = yield* read(process, '/proc/mounts')
   const mounts = ('text' in table ? table.text : '').split('\n').map(line => line.split(' '))
@@ -96,7 +97,7 @@ function* tell(process: Process, path: string, call: string, lines: (entry: Shel
 
 const bits = (mode: number): string => [...'rwxrwxrwx'].map((letter, at) => ((mode >> (8 - at)) & 1 ? letter : '-')).join('')
 
-/** As Go prints a mode: what is special about it stands before the permissions. */
+/** Formats a mode as Go does, with the type and special bits before the permissions. */
 function modeText({ kind, mode }: ShellEntry): string {
   const special = [kind === 'directory' ? 'd' : '', mode & 0o4000 ? 'u' : '', mode & 0o2000 ? 'g' : '', mode & 0o1000 ? 't' : ''].join('')
   return (special === '' ? '-' : special) + bits(mode)

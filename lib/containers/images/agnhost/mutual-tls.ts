@@ -1,4 +1,4 @@
-// Mutual TLS: agnhost's `mtlsserver` and `mtlsclient`, which know each other by pod certificates and a trust bundle.
+// Implements agnhost's `mtlsserver` and `mtlsclient`, which authenticate each other with pod certificates and a trust bundle.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { Arguments } from '../arguments.js'
@@ -21,7 +21,10 @@ function required(args: readonly string[], names: string): readonly string[] {
   return values.includes('') ? [] : values
 }
 
-/** A credential bundle holds both key and chain. A text says which file is missing. */
+/**
+ * Reads the trust bundle and the credential bundle, which holds both the key and the chain. Returns an error message if
+ * a file is missing.
+ */
 function* readBundles(process: Process, own: string, trusted: string): Flow<Record<'certPem' | 'keyPem' | 'podCaPem', string> | string> {
   const [pem, podCaPem] = [yield* read(process, own), yield* read(process, trusted)]
   if (pem === undefined || podCaPem === undefined) return `open ${pem === undefined ? own : trusted}: no such file or directory`

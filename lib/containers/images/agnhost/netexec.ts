@@ -1,4 +1,4 @@
-// netexec: the server with which tests ask a pod to do something: to say who it is, to dial others, to run a command, to end.
+// Implements agnhost's `netexec`. Tests use this server to make a pod report its identity, dial other pods, run a command or exit.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { fieldValues, type SocketAddress } from '../../../io/sockets/index.js'
@@ -53,10 +53,10 @@ export function* netexec(process: Process, args: readonly string[]): Flow<Runnin
 interface Server {
   readonly process: Process
   readonly httpPort: number
-  ends: boolean // It was told to.
+  ends: boolean // True once the server has received a signal.
 }
 
-/** A datagram that is no command is not answered. */
+/** Handles a UDP command. An unknown command gets no response. */
 function answerTo(process: Process, said: string, { address, port }: SocketAddress, ownPort: number): Heard {
   const answers: Readonly<Record<string, string>> = {
     hostname: process.pod.hostname,
@@ -147,14 +147,15 @@ function* sendDatagram(process: Process, host: string, port: string, request: st
   return answer && utf8Text(answer)
 }
 
-/** As Go writes their names, each with a list. */
+/** Returns the headers in Go's format, with canonical names and a list of values for each. */
 const headersOf = (request: HttpRequest): Record<string, readonly string[]> =>
   Object.fromEntries(Object.keys(request.headers).map(name => [titleCase(name), fieldValues(request, name)]))
 
-/** The field `file` of a form; it is written where a program can be run from. */
+/** Saves the `file` field of a multipart form as an executable file. */
 function* upload(process: Process, { headers, body }: HttpRequest): Flow<Answer> {
   const boundary = /boundary="?([^";]+)/.exec(headers['content-type'] ?? '')?.[1]
-  const whole = boundary === undefined ? '' : [...body].map(byte => String.fromCharCode(byte)).join('') // A character a byte.
+  // Each character represents one byte.
+  const whole = boundary === undefined ? '' : [...body].map(byte => String.fromCharCode(byte)).join('')
   const part = whole.split(`--${boundary}`).find(each => /name="file"/.test(each.split('\r\n\r\n', 1)[0] ?? ''))
   if (part === undefined) return json({ error: 'Unable to upload file.' })
   const content = part.slice(part.indexOf('\r\n\r\n') + 4, -2)

@@ -1,4 +1,4 @@
-// Servers of agnhost that visit each other: whether the pods of a service reach one another, and by which address.
+// The agnhost servers that contact each other, to test whether pods can reach one another and which source address they see.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { getOwn, joinHostPort, setOwn, splitHostPort } from '../../../runtime/std/index.js'
@@ -22,7 +22,7 @@ interface Meeting {
   StillContactingPeers: boolean
 }
 
-/** Every pod of a service writes to every other one; `/status` says whether all have met. */
+/** Every pod of a Service sends requests to every other. `/status` reports whether this pod has exchanged requests with all of them. */
 export function nettest(process: Process, args: readonly string[]): Running {
   const flags = new Arguments(args, 'port peers service namespace delay-shutdown')
   const [service, port, peers] = [flags.text('service', 'nettest'), flags.number('port', 8080), flags.number('peers', 8)]
@@ -67,7 +67,7 @@ function statusOf({ Sent, Received, StillContactingPeers }: Meeting, peers: numb
   return StillContactingPeers ? 'running' : 'fail'
 }
 
-/** Upstream's reads the Endpoints; the addresses behind the name of a headless service are the same. */
+/** Contacts all peers. Upstream reads the Endpoints, but resolving the headless Service gives the same addresses. */
 function* visit(process: Process, meeting: Meeting, name: string, port: number): Flow<void> {
   const log = (line: string): void => {
     meeting.Log.push(line)
@@ -95,7 +95,7 @@ function* get(process: Process, to: string, path: string): Flow<{ readonly statu
   return answer && { status: answer.status, said: decoder.decode(answer.body) }
 }
 
-/** Whether others see this pod by its own address. */
+/** Checks that other pods see this pod's own IP as the source address. */
 export function noSnatTest(process: Process, args: readonly string[]): Running {
   const { POD_IP = '', NODE_IP = '' } = process.env
   const missing = POD_IP === '' ? 'POD_IP' : NODE_IP === '' ? 'NODE_IP' : undefined

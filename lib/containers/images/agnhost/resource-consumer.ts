@@ -1,6 +1,7 @@
-// resource-consumer: takes of CPU and memory what it is told to, and shows metrics of its own; and the controller that tells many of them.
+// Implements resource-consumer, which consumes CPU and memory on request and exposes custom metrics, and the controller
+// that drives many consumers.
 //
-// It takes nothing of the host: its pod's usage is what it says.
+// It uses no host resources, and only changes the usage that its pod reports.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { Arguments } from '../arguments.js'
@@ -17,7 +18,7 @@ const given = (parameters: Readonly<Record<string, string>>, names: readonly str
 
 const ownBytes = 4 << 20
 
-/** What it is asked for: how much, in which unit, and where that is counted. */
+/** For each route, the parameter that holds the amount, the usage field that it adds to, and its unit. */
 const demands = {
   '/ConsumeCPU': { amount: 'millicores', counts: 'milliCpu', unit: 1 },
   '/ConsumeMem': { amount: 'megabytes', counts: 'memoryBytes', unit: 1 << 20 },
@@ -60,7 +61,7 @@ export function resourceConsumer(process: Process, args: readonly string[]): Run
   })
 }
 
-/** Splits a demand among the pods behind a service. */
+/** Splits a request for load across the pods behind a Service. */
 export function resourceConsumerController(process: Process, args: readonly string[]): Running {
   const flags = new Arguments(args, 'port consumer-port consumer-service-name consumer-service-namespace')
   const host = `${flags.text('consumer-service-name', 'resource-consumer')}.${flags.text('consumer-service-namespace', 'default')}.svc.cluster.local`

@@ -1,4 +1,4 @@
-// Servers of agnhost that answer every request in one way.
+// The simple servers of agnhost, most of which return fixed responses.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { Arguments } from '../arguments.js'
@@ -12,7 +12,7 @@ import { certificateIn } from './certificate.js'
 const encoder = new TextEncoder()
 const aliveMs = 10_000
 
-/** Alive for ten seconds, then unhealthy. */
+/** Reports healthy for ten seconds, and unhealthy after that. */
 export function liveness(process: Process, _args: readonly string[]): Running {
   const startedMs = process.nowMs
   return answering(process, 8080, ({ path }) => {
@@ -41,8 +41,10 @@ export function serveHostname(process: Process, args: readonly string[]): Runnin
   return answering(process, port, () => text(200, hostname))
 }
 
-/** For each variable SERVE_PORT_NNNN of the environment, its value on that port. */
-/** As far as Go's http.DetectContentType tells pages from other text. */
+/**
+ * Distinguishes HTML from plain text like Go's http.DetectContentType. `porter` uses this when it serves the value of
+ * each SERVE_PORT_NNNN variable on that port.
+ */
 const sniffed = (body: string): string =>
   `text/${/^\s*<(!doctype html|html|head|script|iframe|h1|div|font|table|a|style|title|b|body|br|p|!--)[\s>]/i.test(body) ? 'html' : 'plain'}; charset=utf-8`
 
@@ -70,7 +72,7 @@ export function* porter(process: Process, args: readonly string[]): Flow<Running
   return { http, signal: ending(process) }
 }
 
-/** Takes audit events as an API server's webhook sends them, and writes one a line. */
+/** Receives audit events from an API server's webhook backend, and prints one per line. */
 export function auditProxy(process: Process, _args: readonly string[]): Running {
   return answering(process, 8080, ({ body }) => {
     try {
@@ -88,7 +90,7 @@ export function fakeGitServer(process: Process, _args: readonly string[]): Runni
   return answering(process, 8000, () => text(200, 'I am a fake git server'))
 }
 
-/** Any file of the container, by its path. */
+/** Serves any file in the container by its path. */
 export function testWebserver(process: Process, args: readonly string[]): Running {
   return answering(process, new Arguments(args, 'port').number('port', 80), function* ({ path: target }): Flow<Answer> {
     const path = requestPath(target)

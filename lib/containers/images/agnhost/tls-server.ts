@@ -1,4 +1,4 @@
-// TlsServer: what the webhooks of agnhost have in common: a certificate from a file, and reviews that are asked and answered in JSON.
+// The HTTPS server that agnhost's webhooks share. It loads a certificate from files, and handles review requests in JSON.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { Arguments } from '../arguments.js'
@@ -25,7 +25,7 @@ export interface ReviewRequest {
   readonly objects?: readonly Readonly<Record<string, unknown>>[]
 }
 
-/** Whatever webhooks look at of an object. */
+/** The fields of an object that the webhooks inspect. */
 export interface Reviewed {
   readonly metadata?: { readonly name?: string; readonly labels?: Readonly<Record<string, string>> }
   readonly data?: Readonly<Record<string, string>>
@@ -38,7 +38,7 @@ export interface Named {
   readonly name: string
 }
 
-/** The response without its uid; undefined: there is no such path. */
+/** Returns the review response without its `uid`, or undefined for an unknown path. */
 export type Judge = (path: string, request: ReviewRequest, flags: Arguments) => object | undefined | Flow<object>
 
 export function* serveReviews(process: Process, args: readonly string[], judge: Judge): Flow<Running> {

@@ -1,4 +1,5 @@
-// webhook: admission webhooks that upstream's tests register: each path refuses or changes what is marked for it.
+// Implements the admission webhooks that upstream's tests register. Each path rejects or mutates the objects that a
+// test has marked for it.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Process, Running } from '../program.js'
@@ -16,7 +17,7 @@ const patched = (path: string, value: unknown, op = 'add'): object => ({
   patch: btoa(JSON.stringify([{ op, path, value }]))
 })
 
-/** Marked data may not be written, or not be deleted. */
+/** Rejects writing data that is marked as disallowed, and deleting data that is marked as non-deletable. */
 const keeping = (what: string, request: ReviewRequest): object => {
   const isDeletion = request.operation === 'DELETE'
   const given = (isDeletion ? request.oldObject : request.object)?.data?.[mark]
@@ -28,7 +29,7 @@ const keeping = (what: string, request: ReviewRequest): object => {
   return given === (isDeletion ? 'webhook-nondeletable' : 'webhook-disallow') ? { allowed: false, status: { reason } } : allowed
 }
 
-/** In two stages, each of which needs the one before. */
+/** Mutates an object in two stages. The second stage applies only after the first. */
 function staged({ object }: ReviewRequest): object {
   if (object?.data?.['mutation-stage-1'] === 'yes') return patched('/data/mutation-stage-2', 'yes')
   return object?.data?.['mutation-start'] === 'yes' ? patched('/data/mutation-stage-1', 'yes') : allowed

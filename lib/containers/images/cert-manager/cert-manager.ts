@@ -1,5 +1,5 @@
-// CertManager: cert-manager's programs. Issuers of the kinds SelfSigned and CA issue real certificates; any other says that it is not simulated.
-// Its webhook agrees to everything.
+// Stand-ins for the cert-manager images. SelfSigned and CA issuers issue real certificates, and other issuers report
+// that they are not simulated. The webhook allows every request.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { Arguments, durationMs } from '../arguments.js'
@@ -12,10 +12,10 @@ import { Injector } from './injection.js'
 
 const yearMs = 365 * 86_400_000
 
-/** Flags are those of their install files: what they say beyond what is needed here is left alone. */
+/** Parses the flags from cert-manager's install manifests. Flags that the stand-in does not need are ignored. */
 const flagsOf = (process: Process): Arguments => new Arguments(process.argv.slice(1), '')
 
-/** `before`: what it was called in earlier versions. */
+/** `before` lists the image's names in earlier cert-manager versions. */
 const image = (name: string, program: Program, before: readonly string[] = []): Image => ({
   repositories: [name, ...before].map(name => `quay.io/jetstack/cert-manager-${name}`),
   entrypoint: [`/app/cmd/${name}/${name}`],
@@ -25,7 +25,7 @@ const image = (name: string, program: Program, before: readonly string[] = []): 
   program
 })
 
-/** Health and metrics, wherever the pod says that they are. */
+/** Responds to health and metrics requests on every port that the pod declares. */
 function serving(process: Process): Running {
   for (const { port } of process.declaredPorts) process.listenHttp(port)
   return { http: () => ({ status: 200, body: 'ok' }), signal: signal => (signal === 'SIGHUP' ? undefined : process.exit(0)) }
@@ -89,7 +89,10 @@ function* servingCertificate(process: Process): Flow<Certificate | string> {
 
 const retryMs = 5_000
 
-/** The chart's last step: a CertificateRequest, or before 1.18 a Certificate, could be made, so the webhook answers and is trusted. */
+/**
+ * The chart's last step. It dry-runs the creation of a CertificateRequest (a Certificate before 1.18), which proves
+ * that the webhook is reachable and trusted.
+ */
 const startupapicheck: Program = {
   begin(process) {
     const waitMs = durationMs(flagsOf(process).text('wait', '0s')) ?? 0

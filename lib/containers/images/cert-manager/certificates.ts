@@ -1,6 +1,7 @@
-// Certificates: what cert-manager makes of a Certificate: whether one has to be issued, as what, and the Secret and status that come of it. Pure.
+// Decides whether a Certificate must be issued and with which parameters, and computes the resulting Secret and status.
+// It does no I/O.
 //
-// As cert-manager's controllers for certificates: internal/controller/certificates/policies and pkg/controller/certificates.
+// This follows cert-manager's internal/controller/certificates/policies and pkg/controller/certificates.
 
 import type { CertificateFacts, CertificateName, CertificateSubject, IssuedCertificate, IssueOrder } from '../../../io/crypto/index.js'
 import { type Condition, formatTime } from '../../../kubernetes/object/index.js'
@@ -60,7 +61,7 @@ export interface TlsSecret {
   readonly data?: Texts
 }
 
-/** Why something is as it is, in cert-manager's words. */
+/** The reason and message of a condition, worded as in cert-manager. */
 export interface Finding {
   readonly reason: string
   readonly message: string
@@ -70,7 +71,7 @@ const dayMs = 86_400_000
 const durationDefaultMs = 90 * dayMs
 const usagesDefault = ['digital signature', 'key encipherment']
 const subjectParts = ['organizations', 'countries', 'organizationalUnits', 'localities', 'provinces', 'streetAddresses', 'postalCodes']
-/** Fields that would change the certificate or its Secret, and are not played here. */
+/** Fields that would change the certificate or its Secret, but that the stand-in does not support. */
 const notPlayed = ['literalSubject', 'otherNames', 'nameConstraints', 'signatureAlgorithm', 'keystores', 'renewal']
 
 const durationOf = ({ duration }: CertificateSpec): number => durationMs(duration ?? '') ?? durationDefaultMs
@@ -110,9 +111,9 @@ function subjectOf({ commonName = '', subject = {} }: CertificateSpec): Certific
   }
 }
 
-/** A third of its time before the end, if nothing else is said. */
+/** Returns the renewal time. By default this is when a third of the certificate's lifetime remains. */
 export function renewalMs(spec: CertificateSpec, { fromMs, untilMs }: CertificateFacts): number {
-  // One that was issued while the cluster's clock was ahead lasts longer than it was to.
+  // A certificate that was issued while the cluster's clock was ahead has a longer lifetime than requested.
   const lastsMs = Math.min(untilMs - fromMs, durationOf(spec))
   const beforeMs = durationMs(spec.renewBefore ?? '') ?? 0
   const percentage = spec.renewBeforePercentage ?? 0
@@ -128,7 +129,7 @@ export interface Kept {
   readonly facts: CertificateFacts | string | undefined
 }
 
-/** Undefined: what is there will do. */
+/** Returns why a certificate must be issued, or undefined if the stored one is up to date. */
 export function reasonToIssue({ metadata, spec, status }: Certificate, { secret, facts }: Kept, nowMs: number): Finding | undefined {
   const found = (reason: string, message: string): Finding => ({ reason, message })
   if (secret === undefined) return found('DoesNotExist', 'Issuing certificate as Secret does not exist')
@@ -157,11 +158,11 @@ const foreign = (owner: string): string =>
 /** The Certificate that a Secret was issued for. */
 export const ownerOf = ({ metadata }: TlsSecret): string | undefined => metadata.annotations?.[`${prefix}certificate-name`]
 
-// What comes of it -------------------------------------------------------------------------------------------
+// The resulting Secret and status
 
 const prefix = 'cert-manager.io/'
 
-/** As it is applied: `type` is the one that it has, since that cannot change. */
+/** Builds the Secret to apply. Pass the existing Secret's `type`, because that field is immutable. */
 export function secretOf({ metadata, spec }: Certificate, issued: IssuedCertificate, type = 'kubernetes.io/tls') {
   const { name, kind = 'Issuer', group = 'cert-manager.io' } = spec.issuerRef
   const details: Readonly<Record<string, readonly string[] | undefined>> = {
@@ -204,7 +205,7 @@ export function secretOf({ metadata, spec }: Certificate, issued: IssuedCertific
   }
 }
 
-/** None is no list. */
+/** Returns the values as a list, or undefined if they are all empty. */
 function listed(values: readonly string[] | string | undefined): readonly string[] | undefined {
   const all = typeof values === 'string' ? [values] : (values ?? [])
   return all.filter(value => value !== '').length === 0 ? undefined : all
@@ -213,7 +214,7 @@ function listed(values: readonly string[] | string | undefined): readonly string
 const csv = (values: readonly string[]): string =>
   values.map(value => (/[",\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value)).join(',')
 
-/** Whether a Secret has all that is to be applied. */
+/** Returns true if the Secret already has all the desired data, annotations and labels. */
 export function has(secret: TlsSecret, wanted: ReturnType<typeof secretOf>): boolean {
   const holds = (found: Texts = {}, asked: Texts): boolean => Object.entries(asked).every(([key, text]) => getOwn(found, key) === text)
   const { metadata, data } = secret
@@ -222,7 +223,7 @@ export function has(secret: TlsSecret, wanted: ReturnType<typeof secretOf>): boo
   )
 }
 
-/** `finding`: why it is not ready. `isIssued`: just now. */
+/** Computes a Certificate's status. `finding` is the reason why it is not ready, if any. `isIssued` is true if it was just issued. */
 export function statusOf(
   { metadata, spec, status = {} }: Certificate,
   facts: CertificateFacts | undefined,

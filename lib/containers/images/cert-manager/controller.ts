@@ -1,7 +1,8 @@
-// Controller: cert-manager's: issuers learn whether they can sign, and Certificates get their Secrets. What to do is decided in certificates.ts
-// and issuers.ts.
+// The stand-in for cert-manager's controller. It sets the readiness of issuers and writes the Secrets of Certificates.
+// The decisions are made in `certificates.ts` and `issuers.ts`.
 //
-// Several replicas do no harm: each applies the Secret whole, and a status only to the object it has seen.
+// Several replicas can run safely, because each applies a whole Secret at once and updates a status only for the
+// version that it has read.
 
 import type { CertificateFacts, IssuedCertificate } from '../../../io/crypto/index.js'
 import { deepEqual } from '../../../kubernetes/object/index.js'
@@ -39,7 +40,7 @@ export class CertificateController {
   readonly #objects: OwnObjects
   readonly #resourceNamespace: string
 
-  /** `resourceNamespace`: where ClusterIssuers have their Secrets. */
+  /** `resourceNamespace` is the namespace that holds the Secrets of ClusterIssuers. */
   constructor(process: Process, resourceNamespace: string) {
     this.#process = process
     this.#objects = new OwnObjects(process)
@@ -62,7 +63,7 @@ export class CertificateController {
     return isWell
   }
 
-  /** It has the Certificates that it asks for, and no others. Those of somebody else are left alone. */
+  /** Ensures that an Ingress owns exactly the Certificates that it requests. Certificates that it does not own are left alone. */
   *#settleIngress(meta: OwnMeta): Flow<boolean> {
     const ingress = yield* this.#objects.read<Ingress>(ingresses, meta)
     const wanted = ingress && certificatesFor(ingress)
@@ -89,7 +90,7 @@ export class CertificateController {
     return true
   }
 
-  /** Certificates are issued without them: somebody else has made it. */
+  /** Marks a CertificateRequest as not simulated. The stand-in never creates one itself, so it must come from another client. */
   *#settleRequest(meta: OwnMeta): Flow<boolean> {
     const request = yield* this.#objects.read<Pick<Issuer, 'metadata' | 'status'>>(requests, meta)
     if (request === undefined || request.status?.conditions !== undefined) return true
@@ -133,7 +134,7 @@ export class CertificateController {
     return yield* this.#tellStatus(certificate, { ...kept, facts }, undefined, reason !== undefined)
   }
 
-  /** Or why there is none yet. */
+  /** Issues a certificate, or returns the reason why that is not possible yet. */
   *#issue(certificate: Certificate, { secret }: Kept, reason: Finding): Flow<IssuedCertificate | Finding> {
     const { metadata, spec } = certificate
     const owner = secret && ownerOf(secret)
@@ -151,7 +152,7 @@ export class CertificateController {
     return typeof issued === 'string' ? waits(issued) : issued
   }
 
-  /** A Secret, and what the certificate in it says. */
+  /** Reads a Secret and parses the certificate in it. */
   *#kept(of: { readonly namespace: string; readonly name: string }, certificate?: Certificate): Flow<Kept> {
     const secret = yield* this.#objects.read<TlsSecret>(secrets, of)
     const { certPem, keyPem } = secret === undefined ? { certPem: '', keyPem: '' } : pemsOf(secret)
@@ -170,7 +171,7 @@ export class CertificateController {
     if (deepEqual(object.status, status)) return true
     const written = yield* askApi(this.#process, 'PUT', `${pathOf(list, object.metadata)}/status`, { ...object, status })
     if (written?.status === 200) this.#objects.note(list, written.body as { readonly metadata: OwnMeta })
-    // Whoever was faster is seen by the next round, and so is who deleted it.
+    // A conflict or a deletion is not a failure, because the next reconcile sees the new state.
     if (written !== undefined && [200, 404, 409].includes(written.status)) return true
     return this.#failed(`status of ${object.metadata.name}`, faultOf(written))
   }

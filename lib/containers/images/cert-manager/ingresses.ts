@@ -1,5 +1,5 @@
-// Ingresses: the Certificates that an Ingress asks for by its annotations, one for each Secret that its `tls` names. Pure. As cert-manager's
-// pkg/controller/certificate-shim.
+// Computes the Certificates that an Ingress requests through its annotations, one for each Secret in its `tls` section.
+// This follows cert-manager's pkg/controller/certificate-shim.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { OwnMeta } from '../own-objects.js'
@@ -20,11 +20,11 @@ const ofKeys = {
 } as const
 const isAddress = (host: string): boolean => /^\d+(\.\d+){3}$/.test(host) || host.includes(':')
 
-/** Undefined: it asks for none. */
+/** Returns undefined if the Ingress does not request certificates. */
 export function certificatesFor({ metadata, spec }: Ingress): readonly Certificate[] | undefined {
   const said = (name: string): string | undefined => getOwn(metadata.annotations, prefix + name)
   const [own, shared] = [said('issuer'), said('cluster-issuer')]
-  // cert-manager takes both for a mistake.
+  // cert-manager treats it as an error if both annotations are set.
   if ((own === undefined) === (shared === undefined)) return undefined
   const kind = said('issuer-kind') ?? (own === undefined ? 'ClusterIssuer' : 'Issuer')
   const issuerRef = { name: own ?? shared ?? '', kind, group: said('issuer-group') ?? 'cert-manager.io' }

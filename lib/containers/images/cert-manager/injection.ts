@@ -1,5 +1,5 @@
-// Injection: cert-manager's cainjector: webhooks, APIServices and conversions of kinds that ask for it by an annotation are told whom to trust.
-// As cert-manager's pkg/controller/cainjector.
+// Injects CA bundles into annotated webhook configurations, APIServices and CRD conversion webhooks. This follows
+// cert-manager's pkg/controller/cainjector.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -13,7 +13,7 @@ interface ClientConfig {
   readonly caBundle?: string
 }
 
-/** What may be told: as much of it as that takes. */
+/** The relevant fields of an object that can receive a CA bundle. */
 export interface Target {
   readonly apiVersion: string
   readonly kind: string
@@ -35,7 +35,7 @@ const allowing = 'cert-manager.io/allow-direct-injection'
 const clusterAuthority = '/var/run/secrets/kubernetes.io/serviceaccount/ca.crt'
 const manager = 'cert-manager-cainjector'
 
-/** What has to be applied so that it trusts `caBundle` (in base64). Undefined: it does already, or asks nobody over TLS. */
+/** Returns the patch that sets `caBundle`, which is in base64. Returns undefined if the object already has it or needs none. */
 export function injected({ apiVersion, kind, metadata, webhooks, spec }: Target, caBundle: string): object | undefined {
   const told = { apiVersion, kind, metadata: { name: metadata.name } }
   if (webhooks !== undefined) {
@@ -83,7 +83,7 @@ export class Injector {
     return applied?.status === 200
   }
 
-  /** Undefined: there is none yet, or it may not be used. */
+  /** Returns the CA bundle that the annotations request, or undefined if it does not exist yet or may not be used. */
   *#authorityFor(annotations: Readonly<Record<string, string>>): Flow<string | undefined> {
     const [fromCertificate, fromSecret, fromCluster] = wishes.map(wish => getOwn(annotations, wish))
     if (fromCertificate !== undefined) {

@@ -1,4 +1,5 @@
-// Issuers: who signs for a Certificate, and whether they can. Pure. As cert-manager's pkg/issuer/selfsigned and pkg/issuer/ca.
+// Finds the issuer of a Certificate and decides whether it is ready. This follows cert-manager's pkg/issuer/selfsigned
+// and pkg/issuer/ca.
 
 import type { CertificateFacts } from '../../../io/crypto/index.js'
 import type { Condition } from '../../../kubernetes/object/index.js'
@@ -16,7 +17,7 @@ export interface Issuer {
 
 export const issuerLists = { Issuer: '/apis/cert-manager.io/v1/issuers', ClusterIssuer: '/apis/cert-manager.io/v1/clusterissuers' } as const
 
-/** Undefined: of another group, whose programs sign for themselves. */
+/** Returns undefined for an external issuer from another API group, which has its own controller. */
 export function issuerOf({ name, kind = 'Issuer', group = '' }: IssuerRef, namespace: string | undefined) {
   if ((group !== '' && group !== 'cert-manager.io') || !Object.hasOwn(issuerLists, kind)) return undefined
   const list = issuerLists[kind as keyof typeof issuerLists]
@@ -27,7 +28,7 @@ export interface Readiness extends Finding {
   readonly isReady: boolean
 }
 
-/** `secret`: the authority's, with what it says; a text says what is wrong with it. */
+/** `secret` is the CA's Secret. `facts` is its parsed certificate, or an error message. */
 export function readinessOf(
   { spec }: Pick<Issuer, 'spec'>,
   secret: TlsSecret | undefined,

@@ -1,10 +1,11 @@
-// Access: `allow` and `deny`: the first rule that an address fits decides; who fits none may come in. Pure.
+// Implements the `allow` and `deny` directives. The first rule that matches an address decides, and an address that
+// matches none is allowed.
 
 import { type Directive, emergency } from './syntax.js'
 
 export interface AccessRule {
   readonly allows: boolean
-  /** Undefined: everybody. */
+  /** The CIDR block, or undefined for `all`. */
   readonly block: { readonly address: number; readonly bits: number } | undefined
 }
 

@@ -1,4 +1,4 @@
-// Changes: what `rewrite` and `set` make of a request before it is looked at further, in the order of their lines. Pure.
+// Implements the `rewrite` and `set` directives, which are applied in order before a request is handled.
 
 import { requestPath } from '../web/request-path.js'
 import { type Directive, emergency } from './syntax.js'
@@ -8,7 +8,7 @@ export type Change =
   | { readonly kind: 'set'; readonly name: string; readonly value: string }
   | { readonly kind: 'rewrite'; readonly pattern: RegExp; readonly to: string; readonly flag: string }
 
-/** Undefined: nothing is changed. `again`: another location may be the one now. */
+/** The result is undefined if the URI is unchanged. 'again' means that the location must be matched again. */
 export type Changed =
   | { readonly kind: 'again' | 'stay' }
   | { readonly kind: 'redirect'; readonly code: number; readonly to: string }
@@ -33,7 +33,7 @@ export function changeOf({ name, args, at }: Directive): Change | undefined {
   }
 }
 
-/** Changes the visit. */
+/** Applies the rules, and modifies `visit` in place. */
 export function change(changes: readonly Change[], visit: Visit): Changed {
   let isChanged = false
   for (const one of changes) {

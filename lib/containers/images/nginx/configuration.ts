@@ -1,7 +1,7 @@
-// Configuration: what an nginx configuration says, as far as a static server and a plain proxy go. Pure.
+// Interprets the parts of an nginx configuration that a static server and a simple proxy need.
 //
-// A directive that would change an answer and is not built is refused at the start, as nginx refuses what it does not know. Those of
-// `tuning` change no answer that this server gives.
+// An unsupported directive that would affect responses is rejected at startup, just as nginx rejects unknown
+// directives. The directives in `tuning` do not affect this server's responses, so they are ignored.
 
 import { typesByEnding } from '../web/mime.js'
 import { type AccessRule, accessRuleOf } from './access.js'
@@ -13,7 +13,7 @@ import { checkVariables } from './variables.js'
 
 export interface Configuration {
   readonly servers: readonly Server[]
-  readonly upstreams: ReadonlyMap<string, readonly string[]> // Name -> `host:port`.
+  readonly upstreams: ReadonlyMap<string, readonly string[]> // Maps each upstream's name to its `host:port` addresses.
   readonly maps: ReadonlyMap<string, VariableMap>
   readonly isDaemon: boolean
 }
@@ -34,17 +34,18 @@ export interface Location {
   readonly alias: string | undefined
   readonly isInternal: boolean
   readonly changes: readonly Change[]
-  readonly isStatus: boolean // `stub_status`
+  readonly isStatus: boolean // True if the location has a `stub_status` directive.
   readonly proxy: string | undefined
 }
 
-/** What a block has of its own or from those around it. */
+/** The settings of a block, including those that it inherits from enclosing blocks. */
 export interface Scope {
   readonly root: string
   readonly index: readonly string[]
   readonly headers: readonly { readonly name: string; readonly value: string; readonly always: boolean }[]
   readonly proxyHeaders: readonly { readonly name: string; readonly value: string }[]
-  readonly errorPages: ReadonlyMap<number, { readonly uri: string; readonly code: number | undefined }> // Code undefined: as it was; 0: as the page's.
+  /** If `code` is undefined, the original status is kept. If it is 0, the error page's own status is used. */
+  readonly errorPages: ReadonlyMap<number, { readonly uri: string; readonly code: number | undefined }>
   readonly types: ReadonlyMap<string, string>
   readonly defaultType: string
   readonly showsVersion: boolean
@@ -52,10 +53,10 @@ export interface Scope {
   readonly charset: string
   readonly expiry: Expiry
   readonly access: readonly AccessRule[]
-  readonly certificate: { readonly cert: string; readonly key: string } // Files.
+  readonly certificate: { readonly cert: string; readonly key: string } // The paths of the certificate and key files.
   readonly redirects: { readonly absolute: boolean; readonly withPort: boolean }
-  readonly answer: { readonly code: number; readonly text: string } | undefined // `return`
-  readonly tries: readonly string[] | undefined // `try_files`
+  readonly answer: { readonly code: number; readonly text: string } | undefined // The block's `return` directive.
+  readonly tries: readonly string[] | undefined // The arguments of the block's `try_files` directive.
 }
 
 const outermost: Scope = {
@@ -123,7 +124,7 @@ export function configurationOf(directives: readonly Directive[]): Configuration
   return { servers, upstreams: new Map(upstreams), maps, isDaemon }
 }
 
-/** The names of variables that `set` makes. */
+/** Returns the names of the variables that `set` directives define. */
 const settingsOf = (directives: readonly Directive[]): readonly string[] =>
   directives.flatMap(({ name, args, block = [] }) => (name === 'set' ? [(args[0] ?? '').slice(1)] : settingsOf(block)))
 
@@ -135,7 +136,7 @@ function checkNames(directives: readonly Directive[], own: ReadonlySet<string>):
   }
 }
 
-/** Refuses what is neither of these, nor tuning. */
+/** Throws unless the directive is in `names` or can be ignored. */
 function known(directive: Directive, names: string): void {
   const { name, at } = directive
   if (tuning.has(name) || names.split(' ').includes(name)) return
@@ -273,7 +274,7 @@ function scopeOf(block: readonly Directive[], around: Scope, more: string): Scop
   return { ...around, ...own }
 }
 
-/** Who may come in, over what, and what they may keep. */
+/** Parses the directives for access control, TLS certificates and cache expiry. */
 function admit(directive: Directive, own: { -readonly [K in keyof Scope]?: Scope[K] }, around: Scope): void {
   switch (directive.name) {
     case 'expires':
@@ -308,7 +309,7 @@ function returnOf({ args, at }: Directive): { code: number; text: string } {
   return { code: Number(first), text: rest[0] ?? '' }
 }
 
-// `error_page 404 /404.html`, `error_page 404 =200 /empty.gif`, `error_page 404 = @fallback`.
+// Parses forms such as `error_page 404 /404.html`, `error_page 404 =200 /empty.gif` and `error_page 404 = @fallback`.
 function errorPagesOf({ args, at }: Directive): [number, { uri: string; code: number | undefined }][] {
   const uri = args.at(-1) ?? ''
   const before = args.slice(0, -1)

@@ -1,8 +1,8 @@
-// Expiry: `expires`: how long an answer may be kept, as headers say it. Pure.
+// Implements the `expires` directive, which sets the Expires and Cache-Control response headers.
 
 import { type Directive, emergency } from './syntax.js'
 
-export type Expiry = 'off' | 'epoch' | 'max' | number // Seconds.
+export type Expiry = 'off' | 'epoch' | 'max' | number // A number is a duration in seconds.
 
 const unitSeconds: Readonly<Record<string, number>> = { '': 1, s: 1, m: 60, h: 3600, d: 86_400, w: 604_800, M: 2_592_000, y: 31_536_000 }
 const tenYears = 315_360_000
@@ -17,7 +17,7 @@ export function expiryOf({ args, at }: Directive): Expiry {
   return Number(number) * (unitSeconds[unit] ?? 1) * (sign === '-' ? -1 : 1)
 }
 
-/** `timeOf`: a time as `2027-01-15T08:00:00Z`. */
+/** `timeOf` must format a time like `2027-01-15T08:00:00Z`. */
 export function expiryHeaders(expiry: Expiry, nowMs: number, timeOf: (ms: number) => string): Readonly<Record<string, string>> {
   if (expiry === 'off') return {}
   if (expiry === 'epoch') return { expires: 'Thu, 01 Jan 1970 00:00:01 GMT', 'cache-control': 'no-cache' }

@@ -1,4 +1,4 @@
-// Files: what the image of nginx has: its configuration, as small as one can be that says the same, and its pages.
+// The files in the nginx image, which are its default pages and a minimal equivalent of its default configuration.
 
 import type { ShellFiles } from '../../shell/index.js'
 import { osRelease } from '../os-release.js'

@@ -1,11 +1,11 @@
-// Maps: `map SOURCE $NAME { VALUE RESULT; … }`: variables whose values follow from others. Pure.
+// Implements `map SOURCE $NAME { VALUE RESULT; … }`, which derives a variable from other variables.
 
 import { type Directive, emergency } from './syntax.js'
 
 export interface VariableMap {
   readonly source: string
   readonly rows: readonly { readonly pattern: string | RegExp; readonly result: string }[]
-  readonly otherwise: string // `default`
+  readonly otherwise: string // The result of the `default` row.
 }
 
 const switches = ['hostnames', 'volatile']
@@ -18,7 +18,7 @@ export function mapOf({ args, block = [], at }: Directive): readonly [name: stri
   return [name.slice(1), { source, rows, otherwise: given.find(row => row.name === 'default')?.args[0] ?? '' }]
 }
 
-/** A text before any pattern, as nginx does. */
+/** As in nginx, an exact match takes precedence over any regular expression. */
 export function resultOf({ rows, otherwise }: VariableMap, value: string): string {
   const exact = rows.find(({ pattern }) => typeof pattern === 'string' && pattern.toLowerCase() === value.toLowerCase())
   return (exact ?? rows.find(({ pattern }) => typeof pattern !== 'string' && pattern.test(value)))?.result ?? otherwise

@@ -1,5 +1,6 @@
-// nginx: a server of files and a plain proxy, as its configuration says. The configuration is read at the start and at SIGHUP, files
-// for each request. nginx/configuration.ts says what is known of its language; anything else is refused at the start.
+// A stand-in for nginx that serves files and proxies requests. It reads its configuration at startup and on SIGHUP, and
+// reads served files on every request. `configuration.ts` defines the supported directives, and any other is rejected
+// at startup.
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -12,7 +13,7 @@ import { destinationOf } from './proxy.js'
 import { serve } from './server.js'
 import { type Directive, Emergency, emergency, parseConfiguration } from './syntax.js'
 
-/** A script of that image: nginx, told of changes of its configuration. */
+/** In the real nginxhttps image, this script runs nginx and reloads it when the configuration changes. */
 const reloader = '/home/auto-reload-nginx.sh'
 
 export const nginx: Image = {
@@ -26,7 +27,7 @@ export const nginx: Image = {
   program: { begin }
 }
 
-/** The same with certificates of a Secret: the image of the tutorial on services. */
+/** The image from the Kubernetes tutorial on Services, which serves HTTPS with a certificate from a Secret. */
 export const nginxHttps: Image = {
   ...nginx,
   repositories: ['docker.io/bprashanth/nginxhttps', 'docker.io/ymqytw/nginxhttps'],
@@ -34,7 +35,7 @@ export const nginxHttps: Image = {
   cmd: [reloader]
 }
 
-const includesMax = 10 // One inside another.
+const includesMax = 10
 const signals: Readonly<Record<string, string>> = { reload: 'SIGHUP', quit: 'SIGQUIT', stop: 'SIGTERM' }
 
 function begin(process: Process): Running | Flow<Running> {
@@ -110,13 +111,13 @@ function* start(process: Process, { file, globals, isTest, isEntry }: Start): Fl
       }
     }
   }
-  // A wrong one changes nothing. What listens stays.
+  // An invalid configuration is ignored. A reload does not change the listening ports.
   function* reconfigure(): Flow<void> {
     configuration = (yield* read()) ?? configuration
   }
 }
 
-/** By port; each has the certificate of its first server. Undefined: one is missing, and it was said. */
+/** Loads the certificate of the first server on each TLS port. If one is missing, this logs an error and returns undefined. */
 function* certificatesOf(process: Process, { servers }: Configuration): Flow<ReadonlyMap<number, Certificate> | undefined> {
   const found = new Map<number, Certificate>()
   for (const { listens, scope } of servers) {
@@ -153,7 +154,7 @@ function* configure(process: Process, file: string, globals: string): Flow<Confi
   return configuration
 }
 
-/** The directives of a file, those it includes in their place. */
+/** Parses a configuration file, and replaces each `include` with the included directives. */
 function* included(process: Process, file: string, depth: number): Flow<readonly Directive[]> {
   const entry = yield* process.look(file)
   if (entry?.kind !== 'file') throw emergency(`open() "${file}" failed (2: No such file or directory)`)
@@ -197,7 +198,10 @@ function* hostsOf(directives: readonly Directive[]): Generator<{ host: string; a
   }
 }
 
-/** As the image's entrypoint: `/etc/nginx/templates/NAME.template` becomes `conf.d/NAME`, with the variables of the environment filled in. */
+/**
+ * Like the image's entrypoint, this substitutes environment variables in `/etc/nginx/templates/NAME.template` and
+ * writes the result to `conf.d/NAME`.
+ */
 function* fillTemplates(process: Process): Flow<void> {
   const entry = yield* process.look('/etc/nginx/templates')
   if (entry?.kind !== 'directory') return
@@ -215,5 +219,5 @@ function* fillTemplates(process: Process): Flow<void> {
 const writeTimeoutMs = 5_000
 const timeOf = ({ nowMs }: Process): string => formatTime(nowMs).replace(/-/g, '/').replace('T', ' ').replace('Z', '')
 
-/** What the tag says, if it says a version. */
+/** Returns the version in the image tag, or a default if it has none. */
 const versionOf = (image: string): string => /:(\d+(?:\.\d+)*)/.exec(image)?.[1] ?? '1.29'

@@ -1,4 +1,5 @@
-// Proxy: `proxy_pass http://HOST[:PORT][URI]`, HOST a name, an address or an upstream, whose servers are asked round-robin.
+// Implements `proxy_pass http://HOST[:PORT][URI]`. HOST is a name, an address, or an `upstream` block whose servers are
+// used round-robin.
 
 import { endToEnd } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -7,23 +8,23 @@ import type { Answer } from '../program.js'
 import type { Configuration, Location } from './configuration.js'
 import { expand, type Visit } from './variables.js'
 
-const timeoutMs = 60_000 // As proxy_read_timeout.
-/** nginx says these by itself. */
+const timeoutMs = 60_000 // This is the default of nginx's proxy_read_timeout.
+/** nginx sets these headers itself, so they are not forwarded. */
 const isOwn = (name: string): boolean => ['content-length', 'host', 'date', 'server'].includes(name)
 
 export interface Destination {
   readonly host: string // An IPv6 address is in brackets.
   readonly port: number
-  readonly uri: string // '': as it came.
+  readonly uri: string // If this is '', the request's path is forwarded unchanged.
 }
 
-/** Undefined: no such URL. */
+/** Returns undefined if the text is not a valid http:// URL. */
 export function destinationOf(url: string): Destination | undefined {
   const [, host, port = '80', uri = ''] = /^http:\/\/(\[[^\]/]*\]|[^/:]+)(?::(\d+))?(\/.*)?$/.exec(url) ?? []
   return host === undefined ? undefined : { host, port: Number(port), uri }
 }
 
-/** Undefined: nobody answered. */
+/** Forwards a request. Returns undefined if no server responds. */
 export function* pass(
   { upstreams }: Configuration,
   location: Location,

@@ -1,4 +1,4 @@
-// Server: how nginx answers one request: which server, which location, which file. Files are looked at for each request.
+// Handles one request as nginx does, by choosing a server, a location and then a file. Files are read on every request.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { formatTime } from '../../../kubernetes/object/index.js'
@@ -15,7 +15,7 @@ import { expiryHeaders } from './expiry.js'
 import { pass } from './proxy.js'
 import { expand, hostOf, type Visit } from './variables.js'
 
-const redirectsMax = 10 // As nginx: more are a cycle.
+const redirectsMax = 10 // Like nginx, treat more internal redirects than this as a cycle.
 const texts: Readonly<Record<number, string>> = {
   301: 'Moved Permanently',
   302: 'Found',
@@ -35,9 +35,10 @@ const texts: Readonly<Record<number, string>> = {
   503: 'Service Temporarily Unavailable',
   504: 'Gateway Time-out'
 }
-const headersGoWith = new Set([200, 201, 204, 206, 301, 302, 303, 304, 307, 308]) // add_header without `always`.
+/** Without `always`, `add_header` applies only to these status codes. */
+const headersGoWith = new Set([200, 201, 204, 206, 301, 302, 303, 304, 307, 308])
 
-/** What handling a location comes to: an answer, perhaps another server's, or the next place to look. */
+/** A location produces either a response, which may be proxied, or an internal redirect. */
 type Given = Answer & { readonly isPassed?: true }
 type Step = Given | { readonly goTo: string; readonly code?: number }
 
@@ -68,7 +69,7 @@ export function* serve(
     requestCount
   }
   let scope = server.scope
-  let code: number | undefined // That an error page is to be sent with.
+  let code: number | undefined // The status code to send with an error page.
   let failed = false
   const finish = (answer: Answer): Served => ({ answer: dressed(answer, scope, version, visit), logs: scope.logs })
   if (visit.uri === '') return finish(errorOf(400, scope, version))
@@ -146,7 +147,7 @@ function* fileOf({ version, visit, scope, location }: Handling): Flow<Step> {
   return errorOf(403, scope, version)
 }
 
-/** `try_files FILE… URI`. Undefined: go on with the file that was found, whose URI the visit has. */
+/** Implements `try_files FILE… URI`. If a file exists, this sets the request's URI to it and returns undefined. */
 function* tried({ visit, scope, version, location, groups }: Handling, candidates: readonly string[]): Flow<Step | undefined> {
   const last = candidates.at(-1) as string
   for (const candidate of candidates.slice(0, -1)) {
@@ -161,14 +162,14 @@ function* tried({ visit, scope, version, location, groups }: Handling, candidate
   return { goTo: last.startsWith('@') ? last : (expand(last, visit, groups).split('?', 1)[0] as string) }
 }
 
-/** `alias` stands for the location's path, `root` before the whole URI. */
+/** Maps a URI to a file. `alias` replaces the location's prefix, whereas `root` is prepended to the whole URI. */
 function pathOf({ root }: Visit, location: Location | undefined, uri: string): string {
   const path =
     location?.alias === undefined ? `${root}/${uri}` : location.pattern === undefined ? `${root}${uri.slice(location.path.length)}` : root
   return path.replace(/\/{2,}/g, '/')
 }
 
-/** By port, then by name; the first of a port, or its default server, takes what no name fits. */
+/** Chooses a server by port and then by name. If no name matches, it uses the port's default server, or else its first. */
 function serverFor({ servers }: Configuration, request: HttpRequest): Server {
   const port = request.localPort ?? 80
   const there = servers.filter(({ listens }) => listens.some(listen => listen.port === port))
@@ -188,7 +189,10 @@ function serverFor({ servers }: Configuration, request: HttpRequest): Server {
   return among.find(({ listens }) => listens.some(listen => listen.port === port && listen.isDefault)) ?? (among[0] as Server)
 }
 
-/** As nginx: an exact one, else the longest prefix if it is `^~`, else the first pattern, else the longest prefix. */
+/**
+ * Chooses a location in nginx's order: an exact match, the longest prefix if it has `^~`, the first matching regular
+ * expression, and finally the longest prefix.
+ */
 function locationFor(locations: readonly Location[], uri: string): [Location | undefined, readonly (string | undefined)[]] {
   if (uri.startsWith('@')) return [locations.find(({ modifier, path }) => modifier === '@' && `@${path.replace(/^@/, '')}` === uri), []]
   const open = locations.filter(({ modifier }) => modifier !== '@')
@@ -216,7 +220,7 @@ function returned({ code, text }: NonNullable<Scope['answer']>, visit: Visit, ve
 const sentElsewhere = ({ code, to }: Changed & { kind: 'redirect' }, visit: Visit, version: string, scope: Scope): Answer =>
   redirect(code, to.startsWith('/') ? originOf(visit, scope) + to : to, version, scope)
 
-/** As the module's page has it. Requests come one at a time here: each has a connection. */
+/** Renders the `stub_status` page. It reports one connection per request, and only one active at a time. */
 const statusOf = ({ requestCount }: Visit): Answer => {
   const count = requestCount + 1
   const body = `Active connections: 1 \nserver accepts handled requests\n ${count} ${count} ${count} \nReading: 0 Writing: 1 Waiting: 0 \n`
@@ -246,7 +250,8 @@ function dressed(answer: Answer, scope: Scope, version: string, visit: Visit): A
     const text = expand(value, visit)
     if (text === '' || !(always || isKept)) continue
     const key = name.toLowerCase()
-    setOwn(headers, key, Object.hasOwn(headers, key) ? [getOwn(headers, key) ?? [], text].flat() : text) // It adds a field, and replaces none.
+    // `add_header` appends a value, and never replaces one.
+    setOwn(headers, key, Object.hasOwn(headers, key) ? [getOwn(headers, key) ?? [], text].flat() : text)
   }
   return { ...answer, headers }
 }

@@ -1,15 +1,16 @@
-// Syntax: the text of an nginx configuration as directives. Pure.
+// Parses the text of an nginx configuration into directives.
 //
-// As nginx reads it: words, quoted or not, up to `;` or `{`; `#` begins a comment where a word could begin.
+// As in nginx, a directive is a sequence of quoted or unquoted words that ends with `;` or `{`. A `#` starts a comment
+// wherever a word could start.
 
 export interface Directive {
   readonly name: string
   readonly args: readonly string[]
   readonly block: readonly Directive[] | undefined
-  readonly at: string // `/etc/nginx/nginx.conf:3`
+  readonly at: string // The file and line, such as `/etc/nginx/nginx.conf:3`.
 }
 
-/** What ends nginx at its start: `[emerg] …`. */
+/** A fatal configuration error, which nginx logs as `[emerg] …` at startup. */
 export class Emergency extends Error {}
 
 export const emergency = (text: string, at?: string): Emergency => new Emergency(at === undefined ? text : `${text} in ${at}`)

@@ -1,4 +1,4 @@
-// Variables: the `$name`s of an nginx configuration that a request gives a value. Pure.
+// Evaluates the `$name` variables of an nginx configuration for a request.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { formatTime } from '../../../kubernetes/object/index.js'
@@ -8,19 +8,19 @@ import { queryOf } from '../web/request-path.js'
 import { resultOf, type VariableMap } from './maps.js'
 import { emergency } from './syntax.js'
 
-/** One request on its way through the server. */
+/** The state of one request while the server handles it. */
 export interface Visit {
   readonly process: Process
-  request: HttpRequest // Changed by `rewrite`.
-  readonly asked: string // The path as it came.
-  readonly isSecure: boolean // It came over TLS.
-  readonly own: Map<string, string> // What `set` has said.
+  request: HttpRequest // A `rewrite` directive replaces this.
+  readonly asked: string // The path as the client sent it.
+  readonly isSecure: boolean // True if the request arrived over TLS.
+  readonly own: Map<string, string> // The variables that `set` directives have assigned.
   readonly maps: ReadonlyMap<string, VariableMap>
   isRewritten: boolean
   readonly serverName: string
-  uri: string // Changed by internal redirects.
+  uri: string // Internal redirects change this.
   root: string
-  readonly requestCount: number // Counts requests: it picks one of several servers behind.
+  readonly requestCount: number // The number of earlier requests, which is used to choose an upstream server round-robin.
 }
 
 const values: Readonly<Record<string, (visit: Visit) => string>> = {
@@ -54,7 +54,7 @@ const variable = /\$(?:\{(\w+)\}|(\w+))/g
 
 export const hostOf = ({ headers }: HttpRequest): string => (headers.host ?? '').replace(/:\d+$/, '').toLowerCase()
 
-/** As nginx, at its start. `own`: those that the configuration makes. */
+/** Rejects unknown variables, as nginx does at startup. `own` lists the variables that the configuration defines. */
 export function checkVariables(text: string, at: string, own: ReadonlySet<string>): void {
   for (const [, braced, bare] of text.matchAll(variable)) {
     const name = braced ?? bare ?? ''
@@ -62,7 +62,7 @@ export function checkVariables(text: string, at: string, own: ReadonlySet<string
   }
 }
 
-/** `groups`: what a location's pattern has captured, `$1` first. */
+/** Substitutes the variables in a text. `groups` holds the regular expression's captures, starting with `$1`. */
 export function expand(text: string, visit: Visit, groups: readonly (string | undefined)[] = []): string {
   return text.replace(variable, (_, braced: string | undefined, bare: string | undefined) => {
     const name = braced ?? bare ?? ''

@@ -1,4 +1,5 @@
-// Bitnami: what its image of Redis has beside the server: a start by variables, and the functions that its charts' scripts call.
+// The additions of Bitnami's Redis image, which are configuration through environment variables and the shell functions
+// that its charts call.
 
 import type { ShellFiles } from '../../shell/index.js'
 
@@ -14,7 +15,7 @@ const log = levels
   })
   .join('')
 
-/** `retry_while COMMAND [TIMES] [SECONDS]`: until it succeeds. */
+/** `retry_while COMMAND [TIMES] [SECONDS]` retries a command until it succeeds. */
 const retry = `retry_while() {
   local left="\${2:-12}"
   while [ "$left" -gt 0 ]; do
@@ -28,7 +29,7 @@ const retry = `retry_while() {
 
 export const bitnamiFiles = (): ShellFiles => ({ [`${scripts}/liblog.sh`]: log, [`${scripts}/libos.sh`]: retry })
 
-/** The options of the server that its variables ask for; undefined: it does not start without a password. */
+/** Converts environment variables to server options. Returns undefined if a password is required but not set. */
 export function optionsOf(env: Readonly<Record<string, string>>, passwordOfFile: string): readonly string[] | undefined {
   const password = passwordOfFile || (env.REDIS_PASSWORD ?? '')
   if (password === '' && !/^(yes|true|1)$/i.test(env.ALLOW_EMPTY_PASSWORD ?? '')) return undefined

@@ -1,5 +1,5 @@
-// Commands of Redis, as far as tutorials go: strings, lists, hashes, sets, expiry, and what clients ask at their start. Pure but for
-// the database that is handed in.
+// Implements the Redis commands that tutorials use, which cover strings, lists, hashes, sets, expiry and client
+// handshakes. Commands change only the state that is passed in.
 
 import { Fault, type Reply, Simple } from './protocol.js'
 import { sentinel } from './sentinel.js'
@@ -29,7 +29,7 @@ const typeNames = [
 
 type Command = (database: Database, args: readonly string[], nowMs: number) => Reply
 
-/** The value of a key, if it is of that kind; a new one if there is none. */
+/** Returns a key's value, a new empty value if the key is missing, or an error if it has another type. */
 function at<T extends Value>({ values }: Database, key: string, make: () => T): T | Fault {
   const value = values.get(key)
   if (value === undefined) return make()
@@ -187,7 +187,7 @@ const keys: Readonly<Record<string, Command>> = {
   }
 }
 
-/** Where the master of a replica is; undefined: it is a master itself. */
+/** Returns the address of a replica's master, or undefined if this server is a master. */
 export function masterOf(settings: ReadonlyMap<string, string>): { readonly host: string; readonly port: number } | undefined {
   const [host = 'no', port = ''] = (settings.get('replicaof') ?? settings.get('slaveof') ?? 'no one').split(' ')
   return host.toLowerCase() === 'no' ? undefined : { host, port: Number(port) }
@@ -229,7 +229,7 @@ const reads = new Set(
   'get mget strlen llen lrange hget hgetall hkeys hlen smembers sismember scard exists keys scan type ttl dbsize'.split(' ')
 )
 
-/** `server`: about the server itself, not about data. */
+/** Classifies a command. 'server' means that it does not access data. */
 export function kindOf(command: string): 'read' | 'write' | 'server' {
   const name = command.toLowerCase()
   if (reads.has(name)) return 'read'
@@ -239,7 +239,7 @@ export function kindOf(command: string): 'read' | 'write' | 'server' {
 export const readOnly = new Fault("READONLY You can't write against a read only replica.")
 export const masterDown = new Fault("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")
 
-/** Who has given the password, if there is one. */
+/** Returns true if the client has sent the right password, or if none is required. */
 export const isTrusted = ({ settings }: Database, session: Session): boolean =>
   session.isTrusted || (settings.get('requirepass') ?? '') === ''
 

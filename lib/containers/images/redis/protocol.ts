@@ -1,8 +1,8 @@
-// RESP: how clients and servers of Redis talk (version 2), and plain words, which `nc` can type. Pure.
+// Encodes and decodes version 2 of the Redis protocol (RESP). It also accepts inline commands, which can be typed into `nc`.
 
 export type Reply = string | number | null | Fault | Simple | readonly Reply[]
 
-/** `+OK`: a word of the protocol's own, in place of a value. */
+/** A status reply such as `+OK`. */
 export class Simple {
   readonly text: string
 
@@ -12,7 +12,7 @@ export class Simple {
 }
 
 export class Fault {
-  readonly text: string // `ERR unknown command …`
+  readonly text: string // For example, `ERR unknown command …`.
 
   constructor(text: string) {
     this.text = text
@@ -21,7 +21,7 @@ export class Fault {
 
 export const commandBytesMax = 1 << 20
 
-/** Characters stand for bytes, so that lengths are right whatever is in a value. */
+/** Encodes a reply. Each character represents one byte, so lengths are correct for any value. */
 export function encodeReply(reply: Reply): string {
   if (reply === null) return '$-1\r\n'
   if (typeof reply === 'number') return `:${reply}\r\n`
@@ -33,7 +33,7 @@ export function encodeReply(reply: Reply): string {
 
 export const encodeCommand = (words: readonly string[]): string => encodeReply(words)
 
-/** The first command in a text, and what comes after it; undefined: it is not whole yet. */
+/** Returns the first command and the remaining input, or undefined if the command is incomplete. */
 export function decodeCommand(text: string): { readonly words: readonly string[]; readonly rest: string } | undefined {
   const end = text.indexOf('\r\n') < 0 ? text.indexOf('\n') : text.indexOf('\r\n')
   if (end < 0) return undefined
@@ -52,7 +52,7 @@ export function decodeCommand(text: string): { readonly words: readonly string[]
   return { words, rest }
 }
 
-/** A reply as `redis-cli` shows it; undefined: it is not whole. */
+/** Formats a reply as `redis-cli` does. Returns undefined if the reply is incomplete. */
 export function showReply(text: string, isForPeople: boolean): string | undefined {
   const read = (at: number, indent: string): { shown: string; end: number } | undefined => {
     const line = text.indexOf('\r\n', at)

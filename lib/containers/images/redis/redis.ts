@@ -1,6 +1,6 @@
-// redis: a server that keeps strings, lists, hashes and sets in memory, its Sentinel, and its client `redis-cli` for commands that are given
-// to it.
-// It writes nothing to disk and knows no subscriptions. A replica keeps no copy: it passes on what it is asked, and refuses to write.
+// A stand-in for Redis, Redis Sentinel and a non-interactive `redis-cli`. The server stores strings, lists, hashes and
+// sets in memory, and has no persistence or pub/sub. A replica stores no data. It forwards reads to its master and
+// rejects writes.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
@@ -39,14 +39,14 @@ const replica = (repositories: readonly string[], leader: string): Image => ({
   cmd: ['redis-server', '--replicaof', leader, String(port)]
 })
 
-/** Those of the guestbook tutorial, which follow the Redis that its Service names. */
+/** The replica images of the guestbook tutorial, which find their master by its Service name. */
 export const redisFollower = replica(
   ['gcr.io/google-samples/gb-redis-follower', 'us-docker.pkg.dev/google-samples/containers/gke/gb-redis-follower'],
   'redis-leader'
 )
 export const redisSlave = replica(['gcr.io/google-samples/gb-redisslave', 'gcr.io/google_samples/gb-redisslave'], 'redis-master')
 
-/** A character a byte: the decoder of that name would take some for others. */
+/** Decodes one character per byte. The 'latin1' `TextDecoder` would map some bytes to other code points. */
 const textOf = (bytes: Uint8Array): string => Array.from(bytes, byte => String.fromCharCode(byte)).join('')
 
 const entrypoints = ['docker-entrypoint.sh', entrypoint]
@@ -64,7 +64,7 @@ function begin(process: Process): Running | Flow<Running> {
 
 const standard = { port: String(port), maxmemory: '0', 'maxmemory-policy': 'noeviction', appendonly: 'no', save: '', requirepass: '' }
 
-/** As Bitnami's image starts it. */
+/** Starts the server from environment variables, as Bitnami's image does. */
 function* serveByVariables(process: Process): Flow<Running> {
   const { REDIS_PASSWORD_FILE: file = '' } = process.env
   const entry = file === '' ? undefined : yield* process.open(file)
@@ -115,7 +115,7 @@ const answered = ({ text }: { readonly text: string }, said: string): Heard => (
   ...(text.length > commandBytesMax && { hangsUp: 'reset' as const })
 })
 
-/** What a replica answers. */
+/** Handles commands on a replica. */
 function* follow(process: Process, database: Database, session: Session & { text: string }, asked: readonly string[][]): Flow<Heard> {
   let said = ''
   for (const words of asked) {
@@ -128,7 +128,7 @@ function* follow(process: Process, database: Database, session: Session & { text
   return answered(session, said)
 }
 
-/** Sends one command, after the password if there is one; gives the answer as it came. Undefined: nobody answered. */
+/** Sends one command, after AUTH if there is a password. Returns the raw reply, or undefined if there is none. */
 function* asking(
   process: Process,
   to: { readonly host: string; readonly port: number },
@@ -143,7 +143,7 @@ function* asking(
 
 const includesDeepMax = 10
 
-/** Reads lines of redis.conf, and the files that they include. The first file that is not there; undefined: all are. */
+/** Applies lines of redis.conf and the files that they include. Returns the first missing file, or undefined on success. */
 function* configure(process: Process, settings: Map<string, string>, lines: readonly string[], deep: number): Flow<string | undefined> {
   for (const line of lines) {
     const included = /^\s*include\s+"?([^"\s]+)"?\s*$/i.exec(line)?.[1]
@@ -161,7 +161,7 @@ function* configure(process: Process, settings: Map<string, string>, lines: read
 
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, char => char.charCodeAt(0))
 
-/** A line of redis.conf; memory is told in bytes, however it is written. */
+/** Applies one line of redis.conf. Memory sizes such as `2mb` are converted to bytes. */
 function setting(settings: Map<string, string>, line: string): void {
   const [, verb, master, said] = sentinelSetting.exec(line) ?? []
   if (verb !== undefined && master !== undefined) return void settings.set(keyOf(verb, master), said ?? '')
@@ -175,7 +175,7 @@ function setting(settings: Map<string, string>, line: string): void {
 }
 
 function* call(process: Process, args: readonly string[]): Flow<Running> {
-  // Options end with the first word that is none: what comes after it is the command's.
+  // The options end at the first argument that is not an option. The rest is the Redis command.
   let from = 0
   while (args[from]?.startsWith('-') === true) from += /^(-[hpanu]|--(user|pass))$/.test(args[from] as string) ? 2 : 1
   const flags = new Arguments(args.slice(0, from), 'h p a n u user pass', 'raw no-auth-warning')

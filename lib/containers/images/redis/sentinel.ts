@@ -1,10 +1,13 @@
-// Sentinel: what a Redis Sentinel says of the masters that its configuration names. It watches nobody, so it never chooses another. Pure.
+// Responds to SENTINEL commands about the configured masters. It does not monitor them, so it never fails over.
 
 import { Fault, type Reply, Simple } from './protocol.js'
 
 export const sentinelPort = 26_379
 
-/** `sentinel monitor main 10.0.0.1 6379 2`: there is one line for each master, so its name belongs to the setting's. */
+/**
+ * Matches a line such as `sentinel monitor main 10.0.0.1 6379 2`. Each master has its own line, so its name is part of
+ * the setting's key.
+ */
 export const sentinelSetting = /^\s*sentinel\s+([\w-]+)\s+(\S+)\s+(.*?)\s*$/i
 export const keyOf = (verb: string, master: string): string => `sentinel ${verb.toLowerCase()} ${master}`
 

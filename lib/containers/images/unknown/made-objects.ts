@@ -1,5 +1,6 @@
-// MadeObjects: Secrets and ConfigMaps that programs of known projects make when they are installed, and that other pods wait for. Where such a program
-// is only simulated, it still makes them, as its pod's account may. A new one is a row.
+// Some well-known projects create Secrets or ConfigMaps at install time, and other pods wait for them. A simulated
+// container of such an image creates them too, using its pod's service account. To support another, add a row to the
+// table.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { askApi, faultOf } from '../own-account.js'
@@ -7,18 +8,21 @@ import { OwnObjects } from '../own-objects.js'
 import type { Process } from '../program.js'
 
 interface MadeObject {
-  /** Its last two parts, or one. */
+  /** The last one or two path segments of the image name. */
   readonly image: string
-  /** A word of the command that makes it. Default: any command does. */
+  /** If set, the object is created only if the command line contains this argument. */
   readonly command?: string
-  /** Default: a Secret. */
+  /** Defaults to 'Secret'. */
   readonly kind?: 'Secret' | 'ConfigMap'
   readonly name: string
-  /** The key of a password in it. Default: it is empty. Nobody misses a certificate: simulated programs show that of their kubelet. */
+  /**
+   * The data key for a generated password. By default the object is empty, which is enough for TLS Secrets because
+   * simulated containers serve their kubelet's certificate.
+   */
   readonly password?: string
-  /** The key of an authority's certificate in it. */
+  /** The data key for a generated CA certificate. */
   readonly authority?: string
-  /** In every namespace, but for those of Kubernetes. Default: where its pod is. */
+  /** If set, the object is created in every namespace except `kube-*`. By default it is created in the pod's namespace. */
   readonly isEverywhere?: true
 }
 
@@ -34,13 +38,13 @@ const madeObjects: readonly MadeObject[] = [
 const namespaces = '/api/v1/namespaces'
 const yearMs = 365 * 86_400_000
 
-/** `image` as a status shows it. */
+/** `image` is the normalized name, as in a pod's status. */
 export function objectsMadeBy(image: string, argv: readonly string[]): readonly MadeObject[] {
   const name = `/${image.replace(/[:@][^/]*$/, '')}`
   return madeObjects.filter(made => name.endsWith(`/${made.image}`) && (made.command === undefined || argv.includes(made.command)))
 }
 
-/** Leaves those alone that are there. False: one could not be made, at which the real program ends. */
+/** Creates the objects that do not exist yet. Returns false on failure, where the real program would exit. */
 export function* makeObjects(process: Process): Flow<boolean> {
   for (const made of objectsMadeBy(process.image, process.argv)) {
     const data = yield* contentOf(process, made)
@@ -81,7 +85,7 @@ function makeEverywhere(process: Process, made: MadeObject, data: Readonly<Recor
   })
 }
 
-/** False: it is not there. */
+/** Returns false if the object is missing and could not be created. */
 function* make(
   process: Process,
   { kind = 'Secret', name }: MadeObject,

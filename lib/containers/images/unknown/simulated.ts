@@ -1,6 +1,8 @@
-// Simulated: an unknown image, with `--unknown-images simulate`. It stands where its pod says that it serves, so that whoever waits for it goes on: it
-// takes every connection, and answers HTTP with a line that says what it is. Over TLS, with the certificate it was given or its kubelet's, it agrees to
-// whatever the API server has it review. Its kubelet takes its probes for answered.
+// Simulates an unknown image under `--unknown-images simulate`, so that anything that waits for the pod can proceed.
+//
+// It accepts connections on the pod's declared ports, and responds to HTTP with a line that identifies it. On TLS ports
+// it approves every webhook review, using a mounted certificate or its kubelet's. The kubelet treats its probes as
+// successful.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Answer, Certificate, Heard, Image, Process, Running } from '../program.js'
@@ -10,9 +12,9 @@ import { usualPorts } from './usual-ports.js'
 const nothing = new Uint8Array(0)
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('latin1')
-const handshake = 22 // The first byte of TLS.
+const handshake = 22 // The first byte of a TLS handshake.
 const accountFiles = '/var/run/secrets/kubernetes.io/'
-const startBytesMax = 2_048 // Size limit for the request line.
+const startBytesMax = 2_048
 
 export const simulated: Image = {
   repositories: [],
@@ -35,7 +37,8 @@ function* begin(process: Process): Flow<Running> {
   const certificate = own ?? process.kubeletCertificate
   let shown = certificate?.certPem
   const ports = new Set([...process.declaredPorts.map(({ port }) => port), ...usualPorts(process.image)])
-  // Until the API server is told whom to trust, which a real program would do, it trusts the kubelet's.
+  // The real program would register its CA with the API server. Until a CA is registered, the API server trusts the
+  // kubelet's certificate.
   const tls = certificate && { ...certificate, other: process.kubeletCertificate }
   if (tls !== undefined) for (const { port } of secure) if (ports.delete(port)) process.listenHttp(port, tls)
   for (const port of ports) process.hear('TCP', port)
@@ -52,11 +55,17 @@ function* begin(process: Process): Flow<Running> {
   }
 }
 
-/** Where programs speak TLS: 443, 8443, 9443 and the like, or what the port is called; `visibility` is Kueue's API server. */
+/**
+ * Guesses whether a port uses TLS from its number (443, 8443, 9443 and so on) or its name. `visibility` is the port of
+ * Kueue's API server.
+ */
 const isSecure = ({ port, name }: Process['declaredPorts'][number]): boolean =>
   port % 1000 === 443 || /https|tls|webhook|visibility/.test(name)
 
-/** An API server that is simulated serves its group, which is empty. The metrics of nodes and pods it leaves to the real one, which has them. */
+/**
+ * Serves an empty discovery document for a simulated aggregated API. It returns 503 for metrics.k8s.io, so that
+ * kabuki's API server serves the real metrics.
+ */
 function discoveryAt(path: string): Answer | undefined {
   const [, group, version] = /^\/apis\/([^/?]+)\/([^/?]+)(?:\?.*)?$/.exec(path) ?? []
   if (group === undefined) return undefined
@@ -66,8 +75,9 @@ function discoveryAt(path: string): Answer | undefined {
 }
 
 /**
- * The one that its flags name: `--tls-cert-file=/certs/cert`, `--validating-webhook-key=/certs/key`. Or a Secret that is mounted, as programs of
- * controller-runtime look for it: where it is for its metrics, it is the last choice.
+ * Finds the container's serving certificate. It first checks flags such as `--tls-cert-file=/certs/cert` and
+ * `--validating-webhook-key=/certs/key`. It then checks mounted TLS Secrets, as controller-runtime does, and tries
+ * those for metrics last.
  */
 function* certificateOf(process: Process): Flow<Certificate | undefined> {
   const files = process.argv.flatMap(arg => {
@@ -101,7 +111,10 @@ interface Review {
   readonly request?: { readonly uid?: string; readonly desiredAPIVersion?: string; readonly objects?: readonly object[] }
 }
 
-/** Whatever is asked may be, and every object is the same in all versions. Undefined: that is no review. */
+/**
+ * Allows any admission review, and converts objects by changing only their `apiVersion`. Returns undefined if the body
+ * is not a review.
+ */
 export function agreementTo(body: Uint8Array): Answer | undefined {
   try {
     const { apiVersion, kind, request } = JSON.parse(new TextDecoder().decode(body)) as Review
@@ -122,7 +135,7 @@ const greetingOf = ({ image, pod, container }: Process): string =>
 
 function answerTo(process: Process, bytes: Uint8Array, isOver: boolean): Heard {
   const [, method] = /^([A-Z]+) \S+ HTTP\/1\.[01]\r?\n/.exec(decoder.decode(bytes.subarray(0, startBytesMax))) ?? []
-  // Who wants TLS is not left waiting for it.
+  // Reset a TLS client, so that it does not wait for a handshake.
   if (method === undefined) return { bytes: nothing, hangsUp: bytes[0] === handshake ? 'reset' : isOver }
   const body = greetingOf(process)
   const head = `HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\ncontent-length: ${encoder.encode(body).length}\r\nconnection: close\r\n\r\n`

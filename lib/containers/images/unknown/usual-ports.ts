@@ -1,4 +1,5 @@
-// UsualPorts: where images that people deploy serve, whatever their pods declare: what their Dockerfiles expose. By the last part of their name.
+// The ports that popular images expose in their Dockerfiles, whether or not a pod declares them. The key is the last
+// segment of the image name.
 
 const ports: Readonly<Record<string, readonly number[]>> = {
   adminer: [8080],
@@ -29,7 +30,7 @@ const ports: Readonly<Record<string, readonly number[]>> = {
   zookeeper: [2181]
 }
 
-/** `image` as a status shows it. */
+/** `image` is the normalized name, as in a pod's status. */
 export function usualPorts(image: string): readonly number[] {
   const name = image.slice(image.lastIndexOf('/') + 1).replace(/[:@].*$/, '')
   return Object.hasOwn(ports, name) ? (ports[name] as readonly number[]) : []

@@ -1,4 +1,4 @@
-// Answers: what small HTTP servers have in common: text, a query, an end when they are told to.
+// Shared code for the HTTP stand-ins, which builds responses, parses queries and handles termination signals.
 
 import { percentDecoded, setOwn } from '../../../runtime/std/index.js'
 import type { Answer, Process, Running } from '../program.js'
@@ -7,7 +7,7 @@ import { escapeHtml } from './welcome.js'
 export const text = (status: number, body: string, contentType = 'text/plain; charset=utf-8'): Answer => ({ status, contentType, body })
 export const json = (value: unknown, status = 200): Answer => text(status, JSON.stringify(value), 'application/json')
 
-/** As Go's http.Redirect. */
+/** Builds the same response as Go's http.Redirect. */
 export const redirect = (status: number, location: string): Answer => ({
   ...text(status, `<a href="${escapeHtml(location)}">${statusNames[status] ?? ''}</a>.\n\n`, 'text/html; charset=utf-8'),
   headers: { location }
@@ -20,7 +20,7 @@ const statusNames: Readonly<Record<number, string>> = {
   308: 'Permanent Redirect'
 }
 
-/** Serves on that port, and ends at once with 0 when told to. */
+/** Serves HTTP on a port, and exits with code 0 on SIGTERM or SIGINT. */
 export function answering(process: Process, port: number, http: NonNullable<Running['http']>): Running {
   process.listenHttp(port)
   return { http, signal: ending(process) }
@@ -32,7 +32,7 @@ export const ending =
     if (signal === 'SIGTERM' || signal === 'SIGINT') process.exit(0)
   }
 
-/** The parameters of a request's path; the first of a name counts, as for Go's programs. */
+/** Parses the query string of a request path. As in Go, the first value of a repeated parameter wins. */
 export function parametersOf(path: string): Readonly<Record<string, string>> {
   const found: Record<string, string> = {}
   const query = path.includes('?') ? path.slice(path.indexOf('?') + 1) : ''
@@ -44,5 +44,5 @@ export function parametersOf(path: string): Readonly<Record<string, string>> {
   return found
 }
 
-/** What is no valid encoding is taken as it is. */
+/** Text with invalid percent-encoding is returned unchanged. */
 const plain = (encoded: string): string => percentDecoded(encoded.replaceAll('+', ' ')) ?? encoded

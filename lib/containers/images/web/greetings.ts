@@ -1,4 +1,4 @@
-// Greetings: images of tutorials that say one thing to whoever asks: where to look is in the table.
+// Stand-ins for tutorial images that respond to every request with a greeting or an echo. Each is one row in `greetings`.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { utf8Text } from '../../../runtime/std/index.js'
@@ -8,7 +8,7 @@ import { titleCase } from './whoami.js'
 
 interface Greeting {
   readonly repositories: readonly string[]
-  readonly port: number // Unless PORT says another.
+  readonly port: number // The PORT environment variable overrides this.
   readonly requestCpuMs?: number
   say(process: Process, request: HttpRequest): string
 }

@@ -1,4 +1,4 @@
-// guestbook: the page of the guestbook tutorial. It keeps nothing itself: messages are in a Redis, written to its leader and read from a follower.
+// A stand-in for the frontend of the guestbook tutorial. It writes messages to the Redis leader and reads them from a follower.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort, utf8Text } from '../../../runtime/std/index.js'
@@ -19,7 +19,7 @@ export const guestbookPage: Image = {
 }
 
 const redisPort = 6379
-/** What the Services of the tutorial are called; before version 5 they had other names. */
+/** Returns the names of the tutorial's Redis Services, which changed in version 5 of the image. */
 const hostsOf = (image: string): readonly [leader: string, follower: string] =>
   /:v?[1-4]$/.test(image) ? ['redis-master', 'redis-slave'] : ['redis-leader', 'redis-follower']
 
@@ -52,7 +52,7 @@ function* ask(process: Process, { cmd = '', key = 'messages', value = '' }: Read
   return json(isSet ? { message: 'Updated' } : { data: utf8Text(Uint8Array.from(said, char => char.charCodeAt(0))) })
 }
 
-/** A character for each byte. */
+/** Encodes text as UTF-8, with one character per byte. */
 const bytesIn = (value: string): string => Array.from(new TextEncoder().encode(value), byte => String.fromCharCode(byte)).join('')
 
 const page = `<!DOCTYPE html>

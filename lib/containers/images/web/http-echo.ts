@@ -1,4 +1,4 @@
-// http-echo: answers everything with the text it was given.
+// A stand-in for http-echo, which responds to every request with a configured text.
 
 import { Arguments } from '../arguments.js'
 import type { Image, Process, Running } from '../program.js'

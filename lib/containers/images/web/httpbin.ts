@@ -1,4 +1,5 @@
-// httpbin: tells what it was asked, and answers as it is told: the usual backend of examples of meshes, gateways and policies.
+// A stand-in for httpbin, which echoes requests and returns any requested status. Examples of service meshes, gateways
+// and policies often use it as a backend.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'

@@ -1,5 +1,5 @@
-// httpd: the Apache web server as a server of files: what is in its document root when it is asked for. It reads no configuration, and
-// refuses one that is not its image's.
+// A stand-in for the Apache web server that serves the current files in its document root. It does not interpret
+// httpd.conf, and fails to start if that file was changed.
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -77,7 +77,7 @@ function* serve(process: Process, method: string, target: string): Flow<Answer> 
   return { status: 200, contentType: typesByEnding.get(isIndex ? 'html' : endingOf(path)) ?? 'text/plain', body: entry.bytes }
 }
 
-// As mod_autoindex, which the image has on.
+// Lists a directory like mod_autoindex, which the real image enables.
 function indexOf(path: string, names: readonly string[]): Answer {
   const items = names.map(name => `<li><a href="${encodeURIComponent(name)}"> ${escapeHtml(name)}</a></li>\n`).join('')
   const title = `Index of ${escapeHtml(path.replace(/(.)\/$/, '$1'))}`

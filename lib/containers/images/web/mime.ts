@@ -1,4 +1,4 @@
-// Mime: what a web server says a file is, by how its name ends.
+// Maps file extensions to media types.
 
 export const mediaTypes: Readonly<Record<string, string>> = {
   'text/html': 'html htm shtml',

@@ -1,5 +1,5 @@
-// podinfo: a small web service that says which pod it is and how it is: what examples of progressive delivery and autoscaling deploy. Of its own API
-// it has what is in `paths`.
+// A stand-in for podinfo, a small web service that reports its pod's name and health. Examples of progressive delivery
+// and autoscaling use it. Only the endpoints in `paths` are implemented.
 
 import { fieldValues } from '../../../io/sockets/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'

@@ -1,5 +1,5 @@
-// python: what examples use Python for that need no program of one's own: `python -m http.server`, which shows the files of a directory. Any other
-// program is refused, with what runs one.
+// A stand-in for the Python image that supports `python -m http.server`, which many examples use. Any other program
+// fails with a hint about how to run custom code.
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -35,7 +35,7 @@ function begin(process: Process): Running {
   return {}
 }
 
-/** `[PORT] [--directory DIRECTORY] [--bind ADDRESS]` */
+/** Serves files. The arguments are `[PORT] [--directory DIRECTORY] [--bind ADDRESS]`. */
 function serve(process: Process, args: readonly string[]): Running {
   const valueAfter = (...names: readonly string[]): string | undefined => args[args.findIndex(arg => names.includes(arg)) + 1]
   const hasDirectory = args.includes('-d') || args.includes('--directory')

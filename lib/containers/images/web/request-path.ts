@@ -1,6 +1,6 @@
-// RequestPath: the path of a request as a web server looks for it: decoded, without `.`, `..` and doubled slashes. Pure.
+// Normalizes a request path as a web server does. It decodes the path, and removes `.`, `..` and repeated slashes.
 
-/** Undefined: it is no path, or leads out of the root. */
+/** Returns undefined if the path is invalid or leads outside the root. */
 export function requestPath(target: string): string | undefined {
   let path: string
   try {

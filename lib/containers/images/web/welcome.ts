@@ -1,4 +1,5 @@
-// Welcome: the page a stand-in web server shows, and its 404. It says who answered, so that load balancing can be seen.
+// The welcome and error pages of the stand-in web servers. The welcome page names the pod that served it, which makes
+// load balancing visible.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Answer, Process } from '../program.js'

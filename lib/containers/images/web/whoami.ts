@@ -1,4 +1,5 @@
-// whoami: says who answered and what it was asked: the usual backend of examples of ingresses and load balancers.
+// A stand-in for whoami, which responds with the pod's identity and the request. Examples of ingresses and load
+// balancers often use it as a backend.
 
 import { fieldValues } from '../../../io/sockets/index.js'
 import { Arguments } from '../arguments.js'
@@ -69,6 +70,6 @@ function begin(process: Process): Running {
   })
 }
 
-/** As Go writes the names of headers. */
+/** Converts a header name to Go's canonical form, such as `Content-Type`. */
 export const titleCase = (header: string): string =>
   header.replace(/(^|-)([a-z])/g, (_, before: string, letter: string) => before + letter.toUpperCase())

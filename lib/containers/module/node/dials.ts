@@ -1,6 +1,8 @@
-// ModuleDials: how a user's module reaches the cluster. It dials as any program does, by `fetch`, `node:http` or `node:net`; in its
-// thread, which is its alone, every connection to an address of the cluster goes through the table and from the pod's own address. A name is
-// looked up here: once Node has done it, nobody can say any more that the port is elsewhere.
+// Routes the outgoing connections of a user's module, which uses `fetch`, `node:http` or `node:net` as usual. In the
+// module's thread, every connection to a cluster address is translated by the address table and comes from the pod's
+// IP.
+//
+// Host names are resolved here, because the port could not be translated after Node's own lookup.
 
 import * as net from 'node:net'
 import { isIP } from 'node:net'
@@ -13,18 +15,18 @@ interface Destination {
   readonly port?: number | string
   readonly localAddress?: string
   readonly lookup?: unknown
-  /** What the cluster's own ports dial has been looked up. */
+  /** Set if the destination was already translated, as it is for connections that kabuki's own ports open. */
   readonly located?: true
 }
 
 type Connect = (this: net.Socket, ...args: unknown[]) => net.Socket
 
-/** `node:net`, `node:http` and `fetch` all end in this one method. */
+/** Patches `net.Socket.prototype.connect`, which `node:net`, `node:http` and `fetch` all use. */
 export function routeDials(network: Network, podIp: string, find: Find): void {
   const prototype = net.Socket.prototype as unknown as { connect: Connect }
   const original = prototype.connect
   prototype.connect = function connect(...args) {
-    // From inside Node it is called with the pair of options and callback, else as documented.
+    // Node's internals pass a single `[options, callback]` array. Other callers use the documented signatures.
     const [first, second, third] = args
     const pair = Array.isArray(first) ? first : undefined
     const options = (pair?.[0] ?? (typeof first === 'object' ? first : { port: first, host: second })) as Destination | null
@@ -35,7 +37,7 @@ export function routeDials(network: Network, podIp: string, find: Find): void {
     }
     const name = nameOf(options)
     if (name !== undefined) {
-      Object.assign(this, { connecting: true }) // What is written until then waits.
+      Object.assign(this, { connecting: true }) // This makes the socket buffer writes until it is connected.
       const to = { address: name, port: Number(options?.port) }
       const dialName = (): net.Socket => dialOutside(network, this, to, podIp, () => again({ located: true }))
       void find(name).then(
@@ -48,7 +50,7 @@ export function routeDials(network: Network, podIp: string, find: Find): void {
     if (to === undefined) return original.apply(this, args)
     Object.assign(this, { connecting: true })
     if (!network.isOurs('TCP', to)) return dialOutside(network, this, to, podIp, () => original.apply(this, args))
-    // A module is trusted code: nothing could keep it in.
+    // A module may reach the host, because it is trusted code that cannot be confined anyway.
     const cancel = network.approach({ ...to, allowsHost: true }, podIp, undefined, (way, carry) => {
       if (typeof way === 'string') return void setTimeout(() => this.destroy(faultOf(way, to)), way === 'dropped' ? connectTimeoutMs : 0)
       carry(this)
@@ -71,11 +73,11 @@ function dialOutside(network: Network, socket: net.Socket, to: SocketAddress, po
   return socket.once('close', cancel)
 }
 
-/** Undefined: it is none, or somebody else is to look it up. */
+/** Returns the host name, or undefined if the host is an IP address, was already translated, or has a custom `lookup`. */
 const nameOf = (options: Destination | null): string | undefined =>
   options === null || options.located === true || options.lookup !== undefined || isIP(options.host ?? '') !== 0 ? undefined : options.host
 
-/** Undefined: it is no address, or was located before. */
+/** Returns undefined if the host is not an IP address or was already translated. */
 function destinationOf(options: Destination | null): SocketAddress | undefined {
   if (options === null || options.located === true || typeof options.host !== 'string' || isIP(options.host) === 0) return undefined
   return { address: options.host, port: Number(options.port) }

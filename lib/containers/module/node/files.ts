@@ -1,7 +1,8 @@
-// ModuleFiles: how a user's module finds what is mounted into its container. It reads files as any program does, by `node:fs`; in its thread,
-// which is its alone, paths below a mount lead to a directory of its own.
+// Lets a user's module read its container's mounts through `node:fs`. In the module's thread, paths below a mount are
+// redirected to a private directory.
 //
-// Only what shows objects of the API is there: ConfigMaps, Secrets, tokens. New content comes all at once, behind a link, as a kubelet writes it.
+// Only ConfigMap, Secret and token volumes are available. As with the kubelet, updates are applied atomically through a
+// symlink.
 
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
@@ -10,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 import type { Mount, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 import { writeProjected } from '../../program/node/index.js'
 
-/** Functions of `node:fs` whose first argument is the path of something to be read. */
+/** The functions of `node:fs` whose first argument is a path to read. */
 const readers = [
   ...[
     'access',
@@ -33,12 +34,13 @@ type Read = (at: unknown, ...rest: unknown[]) => unknown
 
 export class ModuleFiles {
   readonly #mounts: readonly Mount[]
-  readonly #directories = new Map<string, string>() // By volume.
+  readonly #directories = new Map<string, string>() // The host directory of each volume, by volume name.
   readonly #root: string | undefined
 
-  /** `folder`: where it makes its directory. Throws if it cannot be written. */
+  /** Creates the private directory inside `folder`, and throws if that is not writable. */
   constructor(mounts: readonly Mount[], volumes: readonly VolumeFiles[], folder: string) {
-    this.#mounts = [...mounts].sort((a, b) => b.path.length - a.path.length) // The innermost counts.
+    // Sort the longest path first, so that the innermost mount wins.
+    this.#mounts = [...mounts].sort((a, b) => b.path.length - a.path.length)
     if (mounts.length === 0) return
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
     this.#root = fs.mkdtempSync(path.resolve(folder, 'mounts-'))

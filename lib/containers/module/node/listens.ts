@@ -1,7 +1,7 @@
-// ModuleListens: the servers that a user's module opens by itself, by `node:net`, `node:http` or `node:dgram`. In its thread, which is its
-// alone, a TCP port on all addresses is that port of its pod, as in a container.
+// Tracks the servers that a user's module opens directly with `node:net`, `node:http` or `node:dgram`. As in a
+// container, listening on a TCP port on all addresses binds that port of the pod.
 //
-// Guarantee: after `close`, no server of the thread listens or has a connection, and none begins to.
+// After `close`, no server in the thread listens or has a connection, and no new one can start.
 
 import * as dgram from 'node:dgram'
 import * as net from 'node:net'
@@ -15,7 +15,7 @@ type Moved = Parameters<ModuleOwner['modulePortMoved']>[0]
 const everywhere: readonly unknown[] = [undefined, '', '0.0.0.0', '::']
 
 export class ModuleListens {
-  /** The module has asked for a port of its pod. */
+  /** True once the module has tried to listen on a port of its pod. */
   hasAsked = false
   readonly #addresses: AddressTable
   readonly #podIp: string
@@ -40,7 +40,7 @@ export class ModuleListens {
       if (listens.#isClosed) return this
       listens.#keep(this, () => {
         this.close()
-        this.close = () => this // Its owner may close it too, and a second time throws.
+        this.close = () => this // The module may also close the socket, and a second close would throw.
       })
       return bindDatagrams.apply(this, args)
     }
@@ -71,7 +71,7 @@ export class ModuleListens {
       this.hasAsked = true
       return
     }
-    // An IPv6 or routable address of its pod is a name, and the system has the address behind it.
+    // A pod's IPv6 or routable address is only an alias, so bind the host address that it maps to.
     const own = typeof host === 'string' && (net.isIPv6(host) || this.#addresses.hasGuests) ? this.#addresses.standIn(host) : host
     if (own === host) listen(...args)
     else if (options === undefined) listen(first, own, ...rest)

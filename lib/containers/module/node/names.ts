@@ -1,4 +1,4 @@
-// ModuleNames: how a user's module looks names up: as a container does, by its pod's resolv.conf. What the cluster does not know, the host may.
+// Resolves host names for a user's module with its pod's resolv.conf. Names that the cluster does not know are looked up on the host.
 
 import dns from 'node:dns'
 import { syncBuiltinESMExports } from 'node:module'
@@ -11,7 +11,10 @@ type Given = dns.LookupOptions | number | undefined
 type Found = dns.LookupAddress | dns.LookupAddress[]
 type Done = (error: NodeJS.ErrnoException | null, address?: string | dns.LookupAddress[], family?: number) => void
 
-/** The cluster's addresses of a name, of that family or of the first that it has. None: the cluster does not know it. Rejects after a timeout. */
+/**
+ * Resolves a name with the cluster's DNS, for the given IP family or else the first that has records. The result is
+ * empty for an unknown name. Rejects on timeout.
+ */
 export type Find = (name: string, family?: 4 | 6) => Promise<readonly string[]>
 
 const timeoutMs = 2_000
@@ -20,7 +23,7 @@ const families: Readonly<Record<string, 4 | 6>> = { 4: 4, 6: 6, IPv4: 4, IPv6: 6
 export function findIn(network: Network, resolving: Resolving, podIp: string): Find {
   return async (name, family) => {
     if (isIP(name) !== 0 || name === 'localhost') return []
-    // Each lookup has its own, because the servers of a resolver cannot be set while it waits.
+    // Each lookup has its own resolver, because a resolver's servers cannot be changed while a query is pending.
     const resolver = new dns.promises.Resolver({ timeout: timeoutMs, tries: 2 })
     const own = network.localAddress(podIp)
     if (own !== undefined) resolver.setLocalAddress(own)
@@ -29,7 +32,7 @@ export function findIn(network: Network, resolving: Resolving, podIp: string): F
         if (code !== 'ETIMEOUT') return code === 'ENODATA' ? [] : 'none'
         throw Object.assign(new Error(`getaddrinfo EAI_AGAIN ${name}`), { code: 'EAI_AGAIN', syscall: 'getaddrinfo', hostname: name })
       })
-    // Each time: the server may be elsewhere since it started again.
+    // Locate the DNS server on every lookup, because it may have moved after a restart.
     const servers = resolving.servers.map(address => network.locate('UDP', { address, port: nameServerPort }))
     resolver.setServers(servers.map(({ address, port }) => `${address}:${port}`))
     for (const candidate of namesToTry(name, resolving)) {
@@ -41,7 +44,7 @@ export function findIn(network: Network, resolving: Resolving, podIp: string): F
   }
 }
 
-/** For programs that ask `lookup` of `node:dns` or of `node:dns/promises`. */
+/** Patches `lookup` in `node:dns` and `node:dns/promises` to try the cluster first. */
 export function routeLookups(find: Find): void {
   const ofHost = dns.lookup as unknown as (name: string, options: dns.LookupOptions, done: Done) => void
   const promisedOfHost = dns.promises.lookup
@@ -62,7 +65,7 @@ export function routeLookups(find: Find): void {
     (await ofCluster(name, optionsOf(given))) ?? promisedOfHost(name, optionsOf(given))
   Object.assign(dns, { lookup: Object.assign(lookup, { [promisify.custom]: promised }) })
   Object.assign(dns.promises, { lookup: promised })
-  syncBuiltinESMExports() // For who imports it by its name.
+  syncBuiltinESMExports() // This applies the patch to named imports too.
 }
 
 const optionsOf = (given: Given): dns.LookupOptions => (typeof given === 'number' ? { family: given } : (given ?? {}))

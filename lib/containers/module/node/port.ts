@@ -1,4 +1,4 @@
-// module: the real implementation: a user's JS module, called in this thread. See lib/containers/module/protocol.ts for what it is given.
+// Implements the module port by calling a user's JS module in this thread. See lib/containers/module/protocol.ts for the module's API.
 
 import { Console } from 'node:console'
 import { once } from 'node:events'
@@ -93,7 +93,7 @@ class RunningModule {
     if (typeof main === 'string') return this.#tell('loaded', { error: main })
     try {
       const ending = (async () => main(this.#containerOf(run)))()
-      ending.catch(() => undefined) // Awaited below.
+      ending.catch(() => undefined) // The promise is awaited below. This only prevents an unhandled rejection until then.
       await Promise.all([this.#servers.opened(), listens.opened()])
       this.#tell('loaded', {})
       const code = await ending
@@ -132,7 +132,10 @@ class RunningModule {
     return this.#listens
   }
 
-  /** Its function, or why there is none. It may read files while it loads. One that only opens a server serves until it is stopped. */
+  /**
+   * Imports the module and returns its main function, or an error message. Mounts are set up first, because it may read
+   * files while it loads. A module that only opens a server runs until it is stopped.
+   */
   async #load({ url, mounts, volumes }: ModuleRun, listens: ModuleListens): Promise<Main | string> {
     const { signal } = this.#abort
     try {

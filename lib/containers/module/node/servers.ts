@@ -1,4 +1,4 @@
-// ModuleServers: what a user's module serves on the address of its pod, and where that stands on the host.
+// Implements the `http` function of a user's module. It serves on the pod's address, and reports where the host can reach each port.
 
 import * as http from 'node:http'
 import type * as net from 'node:net'
@@ -10,7 +10,7 @@ export type Serve = (request: Request) => Response | Promise<Response>
 interface Server {
   readonly http: http.Server
   readonly address: string
-  readonly port: number // As asked for.
+  readonly port: number // The port that the module requested.
 }
 
 const bodyBytesMax = 16 << 20
@@ -32,7 +32,7 @@ export class ModuleServers {
     return opening
   }
 
-  /** As with a stand-in image, what is served from the start is up before the container counts as started. */
+  /** Waits for the pending listeners. As with stand-in images, the initial ports are open before the container counts as started. */
   async opened(): Promise<void> {
     await Promise.allSettled(this.#opening)
   }
@@ -86,7 +86,7 @@ async function answer(request: http.IncomingMessage, response: http.ServerRespon
     )
     const body = method === 'GET' || method === 'HEAD' ? null : Buffer.concat(chunks)
     const result = await serve(new Request(`http://${headers.host ?? 'localhost'}${url}`, { method, headers: pairs, body }))
-    response.writeHead(result.status, [...result.headers].flat()) // Each cookie is a field of its own.
+    response.writeHead(result.status, [...result.headers].flat()) // A flat list keeps each Set-Cookie header separate.
     response.end(Buffer.from(await result.arrayBuffer()))
   } catch (error) {
     response.writeHead(500, { 'content-type': 'text/plain' })

@@ -1,4 +1,4 @@
-// ClusterNetwork: sets up the network namespace in which this process runs, and loads rules into it.
+// Sets up the network namespace in which this process runs, and loads rules into it.
 
 import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -8,7 +8,7 @@ const commandTimeoutMs = 30_000
 const outputBytesMax = 16 << 20
 const modules = 'veth nf_tables nft_ct nft_chain_nat nft_nat nft_masq nft_numgen nft_hash nft_reject_ipv4'
 
-/** To be called once, and only in a namespace that is the cluster's own. Throws an Error that says what to do. */
+/** Call this once, and only inside the cluster's own network namespace. Throws an error with advice for the user. */
 export async function setUpNetwork(ranges: NetworkRanges): Promise<void> {
   try {
     for (const [name, value] of Object.entries(clusterSysctls)) {
@@ -26,7 +26,7 @@ export function throwUnsupported({ message }: Error): never {
   throw new Error(`cannot set up the pod network: ${message}\n${needs}. Try \`sudo modprobe -a ${modules}\``)
 }
 
-/** The kernel takes all of them at one moment, or none. Node's pipes are sockets, which nft 1.0.9 refuses to read. */
+/** Loads rules atomically. They go through `cat` because Node's pipes are sockets, which nft 1.0.9 cannot read. */
 export const loadRules = (rules: string): Promise<unknown> => feed('cat | nft -f -', rules)
 
 /** Runs a shell command with that input, and returns its output. */

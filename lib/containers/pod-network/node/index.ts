@@ -1,4 +1,4 @@
-// pod-network/node: what runs `ip` and `nft`: for the cluster's network namespace, and for the pods of one node.
+// Runs `ip` and `nft` to configure the cluster's network namespace and the pods of each node.
 
 export { loadRules, setUpNetwork, throwUnsupported } from './cluster-network.js'
 export { type HostNetworkNode, KernelRules } from './kernel-rules.js'

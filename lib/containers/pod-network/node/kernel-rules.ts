@@ -1,6 +1,7 @@
-// KernelRules: keeps the kernel's table of faults and policies as the cluster wants it.
+// Keeps the kernel's table of faults and policies in sync with the desired state.
 //
-// Guarantee: when `set` resolves, the kernel has a table with that change. Changes that come while one is loaded are loaded together.
+// When `set` resolves, the change is active in the kernel. Changes that arrive during a load are batched into the next
+// one.
 
 import { contains, noFirewall } from '../../../io/sockets/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -48,7 +49,7 @@ export class KernelRules {
     await Promise.all([this.#load(), change.moved && this.services.setMoved(change.moved)])
   }
 
-  /** Makes link faults reach the connections that the node's `hostNetwork` pods open from now on, if this system can. */
+  /** Makes link faults apply to new connections from the node's `hostNetwork` pods, if the system supports that. */
   async addHostNetwork({ machine, cgroup }: HostNetworkNode): Promise<void> {
     const range = getOwn(this.#wanted.machines, machine)
     const loaded = cgroup && range && (await loadRules(hostNetworkRules(range, cgroup)).catch(() => undefined))

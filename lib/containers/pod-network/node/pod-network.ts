@@ -1,6 +1,6 @@
-// PodNetwork: connects the network namespaces of one node's pods with the cluster's.
+// Connects the network namespaces of one node's pods to the cluster's namespace.
 //
-// Guarantee: once a pod is detached, or its node has ended, its address leads to whoever binds it next, even if its namespace lingers.
+// Once a pod is detached or its node has stopped, its address can be reused, even if its namespace still exists.
 
 import { randomBytes, randomInt } from 'node:crypto'
 import { AddressTable } from '../../../io/network/index.js'
@@ -8,10 +8,10 @@ import { nodeAddressOf } from '../../../kubernetes/network/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
 import { type PodLink, podLink, podRoutes, podUnlink } from '../index.js'
 
-/** Runs lines of sh in the cluster's network namespace. */
+/** Runs shell commands in the cluster's network namespace. */
 export interface NodeShell {
   script(lines: string, input?: string): Promise<unknown>
-  /** They run when the node has ended, however it did. */
+  /** Registers commands to run when the node stops for any reason. */
   atEnd(lines: string): void
 }
 
@@ -23,7 +23,7 @@ export class PodNetwork {
   readonly #markSockets: (() => Promise<void>) | undefined
   #marked: Promise<void> | undefined
 
-  /** One for each life of a node. */
+  /** Each incarnation of a node creates its own instance. */
   constructor({ portMemory }: Pick<PortServices, 'portMemory'>, node: NodeShell, markSockets?: () => Promise<void>) {
     this.#markSockets = markSockets
     this.#node = node
@@ -31,7 +31,7 @@ export class PodNetwork {
     node.atEnd(`ip link del group ${this.#group} 2>/dev/null`)
   }
 
-  /** Gives the namespace of that process of the node `lo`, `eth0` and its routes. Rejects with what `ip` said. */
+  /** Sets up `lo`, `eth0` and the routes in the network namespace of the process `pid`. Rejects with the error output of `ip`. */
   async attach(uid: string, address: string, pid: number): Promise<void> {
     const link = { address, nodeAddress: nodeAddressOf(address), id: randomBytes(6).toString('hex') }
     const inPod = 'echo 1 >/proc/sys/net/ipv4/conf/eth0/route_localnet && exec ip -batch -'
@@ -48,11 +48,11 @@ export class PodNetwork {
     await this.#marked
   }
 
-  /** It may be called twice, and for a pod that was never attached. */
+  /** Disconnects a pod. It is safe to call this twice, or for a pod that was never attached. */
   async detach(uid: string): Promise<void> {
     const link = this.#links.get(uid)
     this.#links.delete(uid)
-    // It fails if the route has gone with the namespace.
+    // The command fails if the route was already removed along with the namespace.
     if (link !== undefined) await this.#node.script('exec ip -batch -', podUnlink(link)).catch(() => undefined)
   }
 }

@@ -65,7 +65,7 @@ class Client {
 
   constructor(network: PodNetwork, address: string) {
     const child = spawn('unshare', ['--net', process.execPath, '-e', script], {
-      env: { PATH: process.env.PATH }, // Without NODE_OPTIONS.
+      env: { PATH: process.env.PATH }, // The child must not inherit NODE_OPTIONS.
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       serialization: 'advanced'
     })

@@ -12,7 +12,7 @@ export type TunnelCommand =
   | { readonly type: 'remove'; readonly tag: number }
   | { readonly type: 'send'; readonly frame: Uint8Array }
 
-/** Further packets are dropped, as by a router whose queue is full. */
+/** Beyond this limit packets are dropped, as in a router whose queue is full. */
 const queuedBytesMax = 64 << 20
 /** An estimate of the memory that a queued packet needs besides its content. */
 const packetOverheadBytes = 512

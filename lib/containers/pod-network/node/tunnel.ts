@@ -49,7 +49,7 @@ export class Tunnel {
     return this.#lastTag
   }
 
-  /** Forgets all other tags. Their packets arrive within a second. */
+  /** Removes every tag except the given ones. Packets that are queued under a removed tag are delivered within a second. */
   retain(tags: ReadonlySet<number>): void {
     for (const tag of this.#conditions.keys()) if (!tags.has(tag) && this.#conditions.delete(tag)) this.#post({ type: 'remove', tag })
   }

@@ -1,10 +1,10 @@
-// Commands: what runs on the host beside a program whose image trusts pods: exec probes, hooks and `kubectl exec`.
+// Runs exec probes, lifecycle hooks and `kubectl exec` on the host, for a program whose image trusts pods.
 
 import type { Heard } from '../../../io/http/index.js'
 import type { ContainerTalk, ExecCommand, ExecResult, TalkEnd } from '../../../kubernetes/kubelet/index.js'
 import type { Replica, Write } from './replica.js'
 
-/** Asks the port that has the client. */
+/** Sends a request to the port that holds the client's connection. */
 type AskClient = (type: 'hear' | 'say', body: object) => Promise<unknown>
 
 const outputBytesMax = 1 << 20
@@ -30,7 +30,10 @@ export async function execute(replica: Replica, { argv, stdin, timeoutMs }: Exec
   return { code, stdout: new Uint8Array(output.stdout), stderr: new Uint8Array(output.stderr), timedOut }
 }
 
-/** Rejects if the command cannot start. It is killed when the client is gone, or `hangUp` aborts. */
+/**
+ * Runs an interactive command, and rejects if it cannot start. The command is killed when the client disconnects or
+ * `hangUp` aborts.
+ */
 export async function converse(replica: Replica, talk: ContainerTalk, ask: AskClient, hangUp: AbortSignal): Promise<TalkEnd> {
   const { id } = talk.with
   if (talk.tty) throw new Error('exec does not support a terminal for a host program: leave out -t')

@@ -1,7 +1,8 @@
-// ProgramFiles: the folder of one run: its mounts below `root`, and beside them its home, its temporary files and its kubeconfig.
+// Manages the folder of one run of a host program. Its mounts are below `root`, and its home, temporary files and
+// kubeconfig are next to that.
 //
-// Guarantee: whatever paths a pod names, nothing is written outside `root`. So a pod cannot put a start-up file into the program's home.
-// Volumes that containers write to are links to their directories, and nothing is mounted below them.
+// No path that a pod specifies can cause a write outside `root`, so a pod cannot place a startup file in the program's
+// home. Writable volumes are symlinks to their directories, and nothing may be mounted below them.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -18,7 +19,7 @@ export class ProgramFiles {
   readonly #config: ContainerConfig
   readonly #projected: { readonly volume: string; readonly at: string }[] = []
 
-  /** Makes its folder in `scratch`. Whoever has it removes it. */
+  /** Creates the folder inside `scratch`. The caller must remove it. */
   constructor(scratch: string, config: ContainerConfig) {
     fs.mkdirSync(scratch, { recursive: true, mode: 0o700 })
     this.folder = fs.mkdtempSync(path.resolve(scratch, 'program-'))
@@ -31,7 +32,7 @@ export class ProgramFiles {
     return { KABUKI_ROOT: this.#root, HOME: path.join(this.folder, 'home'), TMPDIR: path.join(this.folder, 'tmp') }
   }
 
-  /** Throws an Error that says what cannot be mounted. */
+  /** Sets up the container's mounts, and throws if one is not possible. */
   mount(folders: ProgramRun['folders']): void {
     const { mounts, volumes, terminationMessagePath } = this.#config
     const outerFirst = mounts.map(mount => ({ ...mount, at: this.#located(mount.path) })).sort((a, b) => a.at.length - b.at.length)
@@ -44,7 +45,7 @@ export class ProgramFiles {
       if (at === this.#root || this.#crossesLink(path.dirname(at)))
         throw new Error(`a host program cannot have a mount at ${asked}, inside another volume`)
       fs.mkdirSync(path.dirname(at), { recursive: true })
-      fs.rmSync(at, { recursive: true, force: true }) // A mount hides what was there.
+      fs.rmSync(at, { recursive: true, force: true }) // A mount hides any existing content.
       const folder = Object.hasOwn(folders, name) ? folders[name] : undefined
       if (folder !== undefined) fs.symlinkSync(path.join(folder, path.resolve('/', subPath)), at)
       else if (subPath !== '') this.#takePart(volume, subPath, at)
@@ -59,7 +60,10 @@ export class ProgramFiles {
     for (const volume of volumes) for (const { volume: name, at } of this.#projected) if (name === volume.name) writeProjected(at, volume)
   }
 
-  /** Its path. Undefined: the pod has no token. The token is read from its file, where it is renewed. */
+  /**
+   * Writes a kubeconfig and returns its path, or undefined if the pod has no token. It refers to the token's file, so
+   * renewals take effect.
+   */
   writeKubeconfig(server: string): string | undefined {
     const account = this.#located(accountPath)
     if (!this.#projected.some(({ at }) => at === account)) return undefined
@@ -71,14 +75,17 @@ export class ProgramFiles {
       'current-context': name,
       clusters: [{ name, cluster: { server, 'certificate-authority': `${account}/ca.crt` } }],
       contexts: [{ name, context: { cluster: name, user: name, namespace: this.#config.pod.namespace } }],
-      // The client for JavaScript calls it `token-file`.
+      // The JavaScript client expects the key `token-file`.
       users: [{ name, user: { tokenFile: `${account}/token`, 'token-file': `${account}/token` } }]
     }
     fs.writeFileSync(file, JSON.stringify(config, null, 2))
     return file
   }
 
-  /** What it has written to its `terminationMessagePath`. Not through a link: anybody who sees the pod reads this. */
+  /**
+   * Reads the file at `terminationMessagePath`. It does not follow symlinks, because any user who can read the pod sees
+   * the content.
+   */
   lastWords(): Uint8Array | undefined {
     const file = this.#located(this.#config.terminationMessagePath)
     try {
@@ -89,11 +96,11 @@ export class ProgramFiles {
       fs.closeSync(descriptor)
       return bytes.slice(0, count)
     } catch {
-      return undefined // It has written none.
+      return undefined // The program did not write a message.
     }
   }
 
-  /** A subPath keeps the files of this moment. */
+  /** A `subPath` mount is a snapshot, and does not receive updates. */
   #takePart(volume: VolumeFiles, subPath: string, at: string): void {
     const whole = fs.mkdtempSync(path.join(this.folder, 'volume-'))
     writeFiles(whole, volume)
@@ -106,7 +113,7 @@ export class ProgramFiles {
     return path.resolve(this.#root, `.${path.resolve('/', inContainer)}`)
   }
 
-  /** Asks the file system, which may take `/Data` for `/data`. */
+  /** Returns true if any path component is a symlink. It checks the disk, because the filesystem may be case-insensitive. */
   #crossesLink(at: string): boolean {
     if (at.length <= this.#root.length) return false
     return this.#crossesLink(path.dirname(at)) || fs.lstatSync(at, { throwIfNoEntry: false })?.isSymbolicLink() === true

@@ -1,3 +1,3 @@
-// program/node: what the port of JS modules shares with that of programs.
+// Exports the code that the module port shares with the program port.
 
 export { writeProjected } from './projected-folder.js'

@@ -1,9 +1,10 @@
-// ProgramNetwork: how the cluster reaches a program of the host, and how that reaches Services.
+// Connects a host program to the cluster's network.
 //
-// The program listens on a port of 127.0.0.1, and the table of addresses leads there whoever dials its pod. So callers keep to cuts and
-// policies, a port that is not open yet refuses, and no byte passes through kabuki. Its own calls go through listeners of 127.0.0.1,
-// which dial from the pod's address.
-// Guarantee: after `close` nothing of it listens, and the table names nothing of it.
+// The program listens on 127.0.0.1, and the address table maps its pod's ports there. Clients therefore obey link
+// faults and policies, a port that is not open yet refuses connections, and no data passes through kabuki. Outgoing
+// calls go through listeners on 127.0.0.1, which connect from the pod's address.
+//
+// `close` removes all of these listeners and table entries.
 
 import * as net from 'node:net'
 import {
@@ -24,7 +25,7 @@ type Env = Readonly<Record<string, string>>
 
 const portsMax = 64
 const forwardsMax = 256
-const connectionsMax = 1024 // Per listener.
+const connectionsMax = 1024 // This limit applies to each listener.
 
 export class ProgramNetwork {
   readonly moved: MovedPort[] = []
@@ -40,7 +41,7 @@ export class ProgramNetwork {
     this.#resolve = resolve
   }
 
-  /** Gives it a port of the host for each of its own. Answers the variables that name them. */
+  /** Allocates a host port for each container port, and returns the environment variables that name them. */
   async expose(): Promise<Env> {
     const { name, pod } = this.#config
     const ports = programPorts(this.#config)
@@ -49,11 +50,12 @@ export class ProgramNetwork {
     const claims = new Map<number, ClaimedPort>()
     for (const { port, transport } of ports) {
       const known = transport === 'TCP' && !claims.has(port) ? this.#network.addresses.placeOf(transport, pod.ip, port) : undefined
-      // A thread that died leaves its notes behind.
+      // Check the port itself, because a thread that died may have left a stale entry in the table.
       if (known !== undefined && !(await isPortFree(known.address, known.port))) throw new Error(`port ${port} of the pod is in use`)
       const claim = claims.get(port) ?? (await this.#claim())
       claims.set(port, claim)
-      if (transport === 'UDP') await claim.release() // A claim holds the UDP port.
+      // A claim binds the UDP port, so it must be released before the program can use it.
+      if (transport === 'UDP') await claim.release()
       await this.#lead({ transport, port, at: { address: loopback, port: claim.port } })
     }
     const onHost = new Map([...claims].map(([port, claim]) => [port, claim.port]))
@@ -61,7 +63,7 @@ export class ProgramNetwork {
     return { ...portVariables(ports, onHost), PORT: String(first) }
   }
 
-  /** Opens a way to each Service that its variables or these arguments name. Answers both with the ways in their place. */
+  /** Opens a local forwarder for each Service in the environment or arguments, and returns both with the addresses rewritten. */
   async forward(args: readonly string[]): Promise<ReturnType<typeof forwarded>> {
     const { env, name } = this.#config
     const wanted = new Map<string, { readonly host: string; readonly port: number }>()
@@ -93,11 +95,11 @@ export class ProgramNetwork {
     const { transport, port, at } = moved
     const { addresses } = this.#network
     const { ip } = this.#config.pod
-    if (addresses.boundAt(transport, ip, port) === at.port) return // It is declared twice.
+    if (addresses.boundAt(transport, ip, port) === at.port) return // The container declares this port twice.
     if (!addresses.note(transport, ip, port, at.port, loopback)) throw new Error('the cluster has reached its limit of listening ports')
     this.#closers.add(() => addresses.boundAt(transport, ip, port) === at.port && addresses.note(transport, ip, port, null))
     if (!hasOwnNetwork()) this.moved.push(moved)
-    // Real containers know of no table, and dial the pod's address itself.
+    // Real containers do not use the address table, so they need a listener on the pod's address.
     else if (transport === 'TCP') await this.#listen(addresses.standIn(ip), port, socket => this.#relay(socket, at.port))
   }
 

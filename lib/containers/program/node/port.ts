@@ -1,4 +1,4 @@
-// program: the real implementation. Its handlers start the work; what comes of it returns as a message to itself.
+// Implements the program port. Its handlers start asynchronous work, and each result comes back as a message to the port itself.
 
 import type { TalkEnd } from '../../../kubernetes/kubelet/index.js'
 import {
@@ -25,8 +25,9 @@ interface Notices {
   exited(exit: Parameters<ProgramOwner['programExit']>[0]): void
 }
 
-const answerTimeoutMs = 24 * 3_600_000 // A client may be silent, and a machine paused, for long.
-const mailboxMax = 1 << 18 // Commands and connections are bounded, and none of their messages may be lost.
+const answerTimeoutMs = 24 * 3_600_000 // The timeout is long because a client may be idle, or a machine paused, for a long time.
+/** The mailbox is large so that no message is lost. The number of commands and connections is limited elsewhere. */
+const mailboxMax = 1 << 18
 
 const failed = (error: Error): Refusal => refuse('failed', error.message)
 const notRunning = (): Refusal => refuse('not running', 'the program is not running')
@@ -35,7 +36,7 @@ export const program =
   (services: PortServices): PortFactory =>
   (owner, post) => {
     let replica: Replica | undefined
-    const hangUps = new Map<unknown, AbortController>() // By sink.
+    const hangUps = new Map<unknown, AbortController>() // The abort controller of each interactive session, keyed by its sink.
     const asker = (to: string) => (type: string, body: object) => askFor(post, to, type, body)
     const answer = <V>(later: Later<V>, work: Promise<V>): Later<V> => {
       void work.catch(failed).then(outcome => post('worked', { later, outcome }))
@@ -82,7 +83,7 @@ export const program =
     })
   }
 
-/** Has the port ask another actor. Rejects with the detail of a failure. */
+/** Sends a request to another actor through the port. Rejects with the failure's detail. */
 const askFor = (post: (type: keyof Notices, body: unknown) => void, to: string, type: string, body: object): Promise<unknown> =>
   new Promise((resolve, reject) => {
     const answered = (outcome: Outcome<unknown>): void => (outcome.ok ? resolve(outcome.value) : reject(new Error(outcome.error.detail)))

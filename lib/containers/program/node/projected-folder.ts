@@ -12,7 +12,7 @@ export function writeProjected(directory: string, { files, modes = {} }: Pick<Vo
   switchDataLink(directory, path.basename(data))
 }
 
-/** Paths cannot lead out of the directory. Their owner can read all files. */
+/** Writes files into a directory. No path can escape it, and every file is readable by its owner. */
 export function writeFiles(directory: string, { files, modes = {} }: Pick<VolumeFiles, 'files' | 'modes'>): void {
   for (const [at, content] of Object.entries(files)) {
     const file = path.join(directory, path.resolve('/', at))

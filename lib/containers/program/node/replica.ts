@@ -1,6 +1,6 @@
-// Replica: one run of a program of the host: its files, its ports, its process group, and the commands that run beside it.
+// Manages one run of a host program, including its files, ports, process group and exec commands.
 //
-// Guarantee: once it is closed, or its first process has ended, it starts nothing, and all its groups are killed.
+// Once it is closed or its main process has exited, all its process groups are killed and no new ones start.
 
 import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
@@ -22,11 +22,11 @@ export interface ReplicaOwner {
 
 export interface Command {
   readonly group: ProcessGroup
-  /** Resolves when all its output is written. */
+  /** Resolves after the command has exited and all its output is written. */
   readonly ended: Promise<{ readonly code: number; readonly signal?: number }>
 }
 
-/** Python would keep its output to itself, since that goes to no terminal. */
+/** Python would otherwise buffer its output, because it is not writing to a terminal. */
 const defaults = { HOST: '127.0.0.1', PYTHONUNBUFFERED: '1' }
 const groupsMax = 64
 const signalsAtPause = { paused: 'SIGSTOP', resumed: 'SIGCONT', killed: 'SIGKILL' } as const
@@ -41,7 +41,7 @@ export class Replica {
   readonly #unsubscribe: () => void
   #env: Readonly<Record<string, string>> = {}
   #first: ProcessGroup | undefined
-  #early: SignalName | undefined // It came before the program had started.
+  #early: SignalName | undefined // A signal that arrived before the program had started.
   #isClosed = false
   #isPaused = false
 
@@ -58,7 +58,7 @@ export class Replica {
     })
   }
 
-  /** Rejects with why it cannot start, and is closed then. */
+  /** Starts the program. On failure, this releases all resources and rejects. */
   async start(): Promise<ProgramStarted> {
     try {
       const { group, ended } = await this.command(await this.#prepare(), this.#owner.write, false)
@@ -76,7 +76,7 @@ export class Replica {
     }
   }
 
-  /** Starts a process group with the program's environment. Rejects with why it cannot. */
+  /** Starts a command in a new process group with the program's environment. Rejects if it cannot start. */
   async command([name = '', ...words]: readonly string[], write: Write, hasInput: boolean): Promise<Command> {
     const { cwd } = this.#run.program
     if (this.#isClosed) throw new Error('the container has ended')
@@ -118,12 +118,12 @@ export class Replica {
     void this.#guard.close()
   }
 
-  /** Makes its surroundings, and answers its command. */
+  /** Sets up the program's files, ports and environment, and returns its command line. */
   async #prepare(): Promise<readonly string[]> {
     const { program, config, folders } = this.#run
     if (hasOwnNetwork() && !program.trustPods && config.volumes.some(({ lasts }) => lasts === true))
       throw new Error('real containers can put symlinks to host files into a claim: add the image again with --trust-pods to mount one')
-    this.#files.mount(folders) // In the turn of the request, so that no update comes before it.
+    this.#files.mount(folders) // Mount before the first await, so that no volume update can arrive earlier.
     const ports = await this.#network.expose()
     const argv = argvOfProgram(program, config)
     const own = argv.slice(0, program.command.length)
@@ -131,20 +131,21 @@ export class Replica {
     const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env
     const kubeconfig = this.#isClosed ? undefined : this.#files.writeKubeconfig(`https://${host}:${port}`)
     const given = { ...defaults, ...this.#files.variables, ...(kubeconfig !== undefined && { KUBECONFIG: kubeconfig }) }
-    const namesPod = ['0.0.0.0', '::', config.pod.ip].includes(env.HOST ?? '') // In a container, that is no address of the host.
+    // In a container these values mean the pod's address, so the program must not bind them on the host.
+    const namesPod = ['0.0.0.0', '::', config.pod.ip].includes(env.HOST ?? '')
     this.#env = { ...given, ...program.env, ...env, ...ports, ...(namesPod && { HOST: defaults.HOST }) }
     return [...own, ...args]
   }
 }
 
-/** A group that writes faster than `write` takes it waits. Answers a function that resolves when all that came is written. */
+/** Forwards a process group's output with backpressure. Returns a function that waits until all output so far is written. */
 function passOutput(group: ProcessGroup, write: Write): () => Promise<unknown> {
   let written: Promise<unknown> = Promise.resolve()
   for (const name of ['stdout', 'stderr'] as const) {
     const stream = group.output[name]
     const resume = (): unknown => stream.resume()
     stream.on('data', (chunk: Buffer) => {
-      if (!group.hasEnded) stream.pause() // After its end the pipes stay open only for a moment.
+      if (!group.hasEnded) stream.pause() // Do not pause after the exit, because the pipes stay open only briefly.
       written = written.then(() => write(name, new Uint8Array(chunk))).then(resume, resume)
     })
   }

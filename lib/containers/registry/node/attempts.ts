@@ -1,4 +1,4 @@
-// Attempts: the order in which a pull tries mirrors, the registry, and the credentials for each.
+// Defines the order in which a pull tries mirrors, the registry, and the credentials for each.
 
 import { type Credentials, splitRepository } from '../index.js'
 import { type Endpoint, type Env, endpointsOf } from './endpoints.js'
@@ -8,22 +8,22 @@ import { type Dial, Transport } from './transport.js'
 import { type Run, type UserLogin, userLogin } from './user-login.js'
 
 export interface Client {
-  /** It says where Docker's configuration is, and names mirrors, insecure registries and proxies. */
+  /** The environment variables that locate Docker's configuration, and that list mirrors, insecure registries and proxies. */
   readonly env: Env
-  /** A connection from the host's network. */
+  /** Opens a connection from the host's network. */
   readonly dial: Dial
-  /** Runs a credential helper. Default: as a child of this process. */
+  /** Runs a credential helper. By default it runs as a child of this process. */
   readonly run?: Run | undefined
-  /** How long a server may say nothing. */
+  /** How long to wait for a server that sends no data. */
   readonly stallMs?: number | undefined
 }
 
 interface Attempt<T> {
   readonly repository: string
-  /** For the registry itself: a mirror never gets them. */
+  /** The credentials for the registry itself. They are never sent to a mirror. */
   readonly credentials: readonly Credentials[]
   readonly signal: AbortSignal | undefined
-  /** After such an error no other endpoint is tried. */
+  /** Returns true if no other endpoint should be tried after this error. */
   isFinal(error: unknown): boolean
   work(repository: Repository): Promise<T>
 }
@@ -47,7 +47,7 @@ export async function fromRegistries<T>(client: Client, attempt: Attempt<T>): Pr
   throw new Error('no resolve hosts')
 }
 
-/** With the pod's credentials, then the user's, then none: a stale login does not keep anybody from a public image. */
+/** Tries the pod's credentials, then the user's, and then anonymous access, so that a stale login does not block a public image. */
 async function fromEndpoint<T>({ env, dial, run, stallMs }: Client, attempt: Attempt<T>, endpoint: Endpoint): Promise<T> {
   const [registry, path] = splitRepository(attempt.repository)
   const scope = `repository:${endpoint.url.pathname.slice('/v2/'.length)}${path}:pull`

@@ -1,4 +1,4 @@
-// Digest: `sha256:…` or `sha512:…` of some bytes.
+// Computes and verifies `sha256:…` and `sha512:…` digests.
 
 import { createHash } from 'node:crypto'
 
@@ -7,7 +7,7 @@ export interface Hashing {
   digest(): string
 }
 
-/** By the algorithm of another digest. */
+/** Creates a hasher with the same algorithm as the digest `like`. */
 export function hashFor(like = 'sha256:'): Hashing {
   const algorithm = like.startsWith('sha512:') ? 'sha512' : 'sha256'
   const hash = createHash(algorithm)

@@ -1,18 +1,19 @@
-// Endpoints: where an image is asked for, by which way, and where a registry may send the client on.
+// Decides which endpoints and proxies a pull uses, and where a registry may redirect the client.
 //
-// Whoever creates a pod names the registry, and may run one, also behind a NodePort on the host's loopback. So a registry's word never
-// leads to plain HTTP, to an unchecked certificate or to the host itself: only the user's does.
+// A pod's author chooses the registry and may control it, even behind a NodePort on the host's loopback. A registry can
+// therefore never direct the client to plain HTTP, to an unverified certificate or to the host itself. Only the user's
+// configuration can allow those.
 
 import { isInRange, parseIp, parseIpRange, scopeOf } from '../../../runtime/std/index.js'
 
 export type Env = Readonly<Record<string, string | undefined>>
 
 export interface Endpoint {
-  /** Under which credentials for it are filed. */
+  /** The registry name under which this endpoint's credentials are stored. */
   readonly registry: string
-  /** Ends with `/v2/`, or with a mirror's path below that. */
+  /** The base URL, which ends with `/v2/` or with a mirror's path below that. */
   readonly url: URL
-  /** Its certificate is not checked, and plain HTTP is tried if TLS fails. */
+  /** If true, the certificate is not verified, and plain HTTP is tried if TLS fails. */
   readonly isInsecure: boolean
   readonly isMirror: boolean
 }
@@ -27,7 +28,7 @@ function scopeOfHost(url: URL): ReturnType<typeof scopeOf> {
   return isLocalName(url.hostname) ? 'loopback' : ip && scopeOf(ip)
 }
 
-/** The mirrors in the user's order, then the registry itself. */
+/** Returns the mirrors in the configured order, followed by the registry itself. */
 export function endpointsOf(registry: string, env: Env): readonly Endpoint[] {
   const endpoint = (address: string, isMirror: boolean): Endpoint => {
     const text = address.includes('://') ? address : `https://${address}`
@@ -47,7 +48,7 @@ export function endpointsOf(registry: string, env: Env): readonly Endpoint[] {
   ]
 }
 
-/** Throws unless a redirect, or the realm of a challenge, may lead there. Says whether the certificate there goes unchecked. */
+/** Throws unless a redirect or a challenge's realm may point to this URL. The result says whether to skip certificate verification. */
 export function checkTarget(url: URL, from: Endpoint, env: Env): { readonly isInsecure: boolean } {
   if (!/^https?:$/.test(url.protocol)) throw new Error('the registry points to an address that is neither HTTP nor HTTPS')
   if (url.origin === from.url.origin) return from
@@ -58,7 +59,7 @@ export function checkTarget(url: URL, from: Endpoint, env: Env): { readonly isIn
   )
 }
 
-/** `host`, `host:port` or a range of addresses, as Docker's `insecure-registries`. */
+/** As in Docker's `insecure-registries`, an entry is `host`, `host:port` or a CIDR range. */
 const isListedInsecure = (url: URL, env: Env): boolean =>
   listIn(env.KABUKI_INSECURE_REGISTRIES?.toLowerCase())
     .map(entry => entry.replace(/^https?:\/\/|\/$/g, ''))
@@ -69,7 +70,7 @@ function isInRangeOf(entry: string, url: URL): boolean {
   return range !== undefined && ip !== undefined && isInRange(range, ip)
 }
 
-/** As Go reads the variables (golang.org/x/net/http/httpproxy), and so Docker and containerd. */
+/** Reads the proxy variables as Go does (golang.org/x/net/http/httpproxy), which matches Docker and containerd. */
 export function proxyFor(url: URL, env: Env): URL | undefined {
   const name = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
   const given = env[name] || env[name.toLowerCase()]

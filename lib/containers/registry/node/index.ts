@@ -1,4 +1,4 @@
-// The client of OCI registries. It only pulls.
+// A client for OCI registries that only pulls images.
 
 export { type Client, fromRegistries } from './attempts.js'
 export { checkDigest, digestOf, hashed, hashFor } from './digest.js'

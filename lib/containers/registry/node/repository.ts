@@ -1,6 +1,5 @@
-// Repository: manifests and blobs of one name at one endpoint, as the OCI distribution specification has them pulled.
-//
-// Guarantee: what is asked for by digest is that content, or the call fails.
+// Pulls the manifests and blobs of one repository from one endpoint, following the OCI distribution specification.
+// Content that is requested by digest is always verified against it.
 
 import { open } from 'node:fs/promises'
 import { type Descriptor, isDigest, manifestBytesMax, manifestTypes } from '../index.js'
@@ -17,14 +16,14 @@ export class Repository {
   readonly #path: string
   readonly #query: string
 
-  /** `mirrored`: the registry for which a mirror is asked. */
+  /** If the endpoint is a mirror, `mirrored` is the name of the original registry. */
   constructor(session: Session, path: string, mirrored?: string) {
     this.#session = session
     this.#path = path
     this.#query = mirrored === undefined ? '' : `?ns=${encodeURIComponent(mirrored)}`
   }
 
-  /** The digest of a tag or digest. By HEAD if that tells it: Docker Hub counts only GET against its limits. */
+  /** Resolves a tag or digest to a digest. It tries HEAD first, because Docker Hub's rate limit counts only GET requests. */
   async resolve(reference: string, name: string): Promise<string> {
     const head = await this.#send('HEAD', `manifests/${reference}`, { accept })
     head.discard()
@@ -34,7 +33,7 @@ export class Repository {
     return isDigest(reference) ? reference : digestOf(bytes)
   }
 
-  /** `name`: what an error calls it. */
+  /** Fetches a manifest. `name` is used in error messages. */
   async manifest(reference: string, name = `content ${reference}`): Promise<Buffer> {
     for (let tries = 1; ; tries++) {
       const response = await this.#get(`manifests/${reference}`, { accept }, name)
@@ -49,7 +48,7 @@ export class Repository {
     }
   }
 
-  /** Writes a new file. When the connection breaks, it goes on where it was. `tell`: how much of it is there. */
+  /** Downloads a blob to a new file, and resumes if the connection breaks. `tell` receives the number of bytes so far. */
   async download({ digest, size }: Descriptor, file: string, tell: (bytes: number) => void): Promise<void> {
     const handle = await open(file, 'wx', 0o600)
     let [hash, done, furthest] = [hashFor(digest), 0, 0]
@@ -86,7 +85,7 @@ export class Repository {
     if (response.status === 200 || (response.status === 206 && 'range' in headers)) return response
     if (response.status !== 404) throw await unexpected('GET', response)
     response.discard()
-    throw new Denied(`${name}: not found`) // Some registries hide what the caller may not see.
+    throw new Denied(`${name}: not found`) // Some registries return 404 for content that the caller may not access.
   }
 
   #send(method: 'HEAD' | 'GET', path: string, headers: Record<string, string>): Promise<Response> {

@@ -1,7 +1,8 @@
-// Session: requests to one endpoint with one set of credentials: challenges, tokens, redirects, and tries again.
+// Sends requests to one registry endpoint with one set of credentials. It handles challenges, tokens, redirects and
+// retries.
 //
-// Guarantee: credentials and tokens go only to the origin that they are for, and to the realm that this origin names. No redirect takes
-// them along: a registry behind a redirect is authorized separately.
+// Credentials and tokens are sent only to their own origin and to the realm that it names. They never follow a
+// redirect, so a registry behind a redirect is authorized separately.
 
 import { STATUS_CODES } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -13,20 +14,20 @@ export const triesMax = 4
 const firstWaitMs = 250
 const retryAfterMsMax = 60_000
 const redirectsMax = 10
-const challengesMax = 8 // For one request, over all the registries that it is redirected to.
+const challengesMax = 8 // This limit applies to one request, across all the registries that it is redirected to.
 const tokenBytesMax = 1 << 20
 const errorBytesMax = 64 << 10
 const passing = [408, 429, 500, 502, 503, 504]
 const denied = 'pull access denied, repository does not exist or may require authorization'
 
-/** Other credentials may fare better. */
+/** The request was denied, but may succeed with other credentials. */
 export class Denied extends Error {}
 
 export interface SessionOptions {
   readonly endpoint: Endpoint
-  /** `repository:NAME:pull`. */
+  /** The token scope, in the form `repository:NAME:pull`. */
   readonly scope: string
-  /** Called when a challenge comes, and not before. */
+  /** Returns the credentials. It is called only after the server sends a challenge. */
   readonly credentials: () => Promise<Credentials | undefined>
   /** Returns the user's login for another registry, to which the endpoint has redirected. */
   readonly loginAt: (registry: string) => Promise<Credentials | undefined>
@@ -48,7 +49,7 @@ export class Session {
     this.#endpoint = options.endpoint
   }
 
-  /** `path`: below the endpoint. Answers with anything but a challenge. */
+  /** Sends a request for a path relative to the endpoint, and handles any authentication challenges. */
   async send(method: 'HEAD' | 'GET', path: string, headers: Request['headers']): Promise<Response> {
     const send = () => this.#patiently({ method, url: new URL(`./${path}`, this.#endpoint.url), headers }, this.#authorizations)
     let response = await send().catch(error => {
@@ -82,12 +83,12 @@ export class Session {
     return url.origin === this.#endpoint.url.origin
   }
 
-  /** A CDN also answers 401 to an expired signature, but it names no realm. */
+  /** A CDN also returns 401 for an expired signature, but without a realm. */
   #isChallenge({ status, url, headers }: Response): boolean {
     return status === 401 && (this.#isHome(url) || /\brealm\s*=/i.test(headers['www-authenticate'] ?? ''))
   }
 
-  /** Another registry gets the user's login for it, and then none, so that a stale login does not block a public image. */
+  /** For another registry, try the user's login and then anonymous access, so that a stale login does not block a public image. */
   async #loginsFor(url: URL): Promise<SessionOptions['credentials'][]> {
     if (this.#isHome(url)) return [this.#options.credentials]
     const own = scopeOf(url) === '' ? undefined : await this.#options.loginAt(url.host)
@@ -110,7 +111,10 @@ export class Session {
     return basic(credentials.username ?? '', credentials.password)
   }
 
-  /** https://distribution.github.io/distribution/spec/auth/: a password goes by GET, which every server has; a refresh token by POST. */
+  /**
+   * Fetches a bearer token (https://distribution.github.io/distribution/spec/auth/). A password is sent with GET, which
+   * every server supports, and a refresh token with POST.
+   */
   async #token(challenge: ReadonlyMap<string, string>, wanted: string, credentials: Credentials): Promise<string> {
     const { username = '', password, identityToken } = credentials
     const [realm = '', service] = [challenge.get('realm'), challenge.get('service')]
@@ -145,7 +149,7 @@ export class Session {
       try {
         const response = await this.#followed(request, authorizations)
         askedMs = retryAfterMs(response)
-        // After a HEAD that fails comes a GET, whose answer says why.
+        // A failed HEAD need not be retried, because the GET that follows it returns the error details.
         const isLast = tries === triesMax || askedMs > retryAfterMsMax || (request.method === 'HEAD' && askedMs === 0)
         if (!passing.includes(response.status) || isLast) return response
         response.discard()
@@ -188,7 +192,7 @@ async function rejection(response: Response): Promise<Denied> {
   return new Denied(`${denied}: ${said === undefined ? await statusText(response) : `server message: ${said}`}: authorization failed`)
 }
 
-/** In seconds, or as a date. */
+/** Parses the Retry-After header, which is a number of seconds or a date. */
 function retryAfterMs({ headers }: Response): number {
   const text = headers['retry-after'] ?? ''
   return Math.max(0, /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.now() || 0)

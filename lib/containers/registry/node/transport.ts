@@ -1,6 +1,7 @@
-// Transport: single HTTP requests of one pull, over connections that it keeps: direct or through a proxy, with TLS or plain.
+// Sends the HTTP requests of one pull over reusable connections, with optional TLS and an optional proxy.
 //
-// It is built on `node:http`, since `fetch` takes neither a connection that another process has made nor, in Node 20, a proxy.
+// It uses `node:http` because `fetch` cannot use a connection that another process opened, and has no proxy support in
+// Node 20.
 
 import { once } from 'node:events'
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http'
@@ -28,7 +29,10 @@ export interface Response {
 }
 
 export class NetworkError extends Error {
-  /** The connection broke or stalled. One that is refused, or whose name is unknown, waits for the kubelet's back-off. */
+  /**
+   * True if the connection broke or stalled. A refused connection or an unknown host is not retried here, and is left
+   * to the kubelet's back-off.
+   */
   readonly isPassing: boolean
 
   constructor({ method, url }: Request, cause: unknown) {
@@ -40,7 +44,7 @@ export class NetworkError extends Error {
   }
 }
 
-/** Without the query, which is a signature at a CDN. */
+/** Formats a URL without its query, which may contain a CDN signature. */
 export const shown = (url: URL): string => `${url.origin}${url.pathname}`.slice(0, 400)
 
 function inGoWords(code: string, url: URL): string | undefined {
@@ -70,13 +74,13 @@ export class Transport {
     return this.#closed.signal
   }
 
-  /** Fails all requests. */
+  /** Closes all connections, which fails any pending requests. */
   close(): void {
     this.#closed.abort()
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  /** The promise and the body fail with a NetworkError. */
+  /** Sends a request. Both the promise and the response body can fail with a `NetworkError`. */
   async send(asked: Request, isInsecure: boolean): Promise<Response> {
     this.closed.throwIfAborted()
     const { method, url, body } = asked
@@ -96,7 +100,10 @@ export class Transport {
     return { url, status: incoming.statusCode ?? 0, headers: incoming.headers, body: { [Symbol.asyncIterator]: () => ({ next }) }, discard }
   }
 
-  /** A request that still waits for its connection tells nobody that it was destroyed. */
+  /**
+   * Rejects on a stall or on close. This must be done explicitly, because a request that is still waiting for its
+   * connection emits no event when it is destroyed.
+   */
   #inTime<T>(asked: Request, step: Promise<T>, outgoing: { destroy(): void }): Promise<T> {
     return new Promise((resolve, reject) => {
       const end = (): void => {

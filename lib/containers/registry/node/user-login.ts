@@ -1,4 +1,4 @@
-// User's login: what `docker login` has left for a registry, in Docker's configuration or with a credential helper.
+// Reads the credentials that `docker login` stored for a registry, from Docker's configuration or a credential helper.
 
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
@@ -13,7 +13,7 @@ export type Run = (argv: readonly string[], input: string) => Promise<{ readonly
 
 export interface UserLogin {
   readonly credentials?: Credentials | undefined
-  /** Why there may be none. It stops no pull of a public image. */
+  /** The reason why credentials could not be read. This does not prevent pulling a public image. */
   readonly problem?: string
 }
 

@@ -1,4 +1,5 @@
-// ContainerCgroup: the limits of one container, and what it uses. kabuki writes the limits, and runc only puts the processes there.
+// Sets the limits of one container and measures its usage. kabuki writes the limits itself, and runc only moves the
+// processes into the cgroup.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -13,7 +14,7 @@ const removalTriesMax = 200
 const betweenTriesMs = 10
 
 export class ContainerCgroup {
-  /** For `linux.cgroupsPath`. Undefined: the container has none. */
+  /** The value for `linux.cgroupsPath`, or undefined if the container has no cgroup. */
   readonly path: string | undefined
   /** Events that report unenforced limits. */
   readonly events: readonly RuntimeEvent[]
@@ -22,7 +23,7 @@ export class ContainerCgroup {
   readonly #proc: () => string
   #cpuSecondsSeen = 0
 
-  /** `proc`: where the node's /proc is. */
+  /** `proc` returns the path of the node's /proc. */
   constructor({ cgroup, advice }: Delegation, resources: ContainerResources | undefined, proc: () => string) {
     this.path = cgroup?.path
     this.#cgroup = cgroup
@@ -30,17 +31,17 @@ export class ContainerCgroup {
     this.#proc = proc
     const message = resources && this.#unenforced(resources)
     this.events = message === undefined ? [] : [{ type: 'Warning', reason: 'LimitsNotEnforced', message }]
-    // runc makes it in the other hierarchies of version 1.
+    // With cgroup v1, runc creates the cgroup in the remaining hierarchies.
     const directories = cgroup?.version === 2 ? cgroup.directories : [cgroup?.controllers.cpu, cgroup?.controllers.memory]
     for (const directory of directories) if (directory !== undefined) fs.mkdirSync(directory, { recursive: true })
     if (resources !== undefined) this.#write(resources)
   }
 
-  /** Throws why the container does not have these limits now. */
+  /** Applies new limits, and throws if they cannot be enforced. */
   resize(resources: ContainerResources): void {
     const { memoryLimitBytes = Number.POSITIVE_INFINITY } = resources
     const usedBytes = this.#workingSetBytes() ?? 0
-    // As upstream: the kernel would kill the container.
+    // Like upstream, reject a limit below the current usage, because the kernel would kill the container.
     if (usedBytes > memoryLimitBytes)
       throw new Error(`attempting to set container memory limit (${memoryLimitBytes}) below current usage (${usedBytes})`)
     this.#write(resources)
@@ -66,28 +67,29 @@ export class ContainerCgroup {
     }
   }
 
-  /** Whether the kernel has killed a process of it for want of memory. */
+  /** Returns true if the OOM killer has killed any process in the container. */
   wasOomKilled(): boolean {
     return numberIn(this.#read('memory', this.#cgroup?.version === 2 ? 'memory.events' : 'memory.oom_control'), 'oom_kill') > 0
   }
 
-  /** `pid`: of its first process, in the node. */
+  /** `pid` is the container's main process, in the node's PID namespace. */
   usage(pid: number): Usage {
     const [cpuSeconds, memoryBytes] = [this.#cpuSeconds(), this.#workingSetBytes()]
     if (cpuSeconds !== undefined && memoryBytes !== undefined) return { cpuSeconds, memoryBytes }
     const summed = usageOfProcesses(this.#proc(), pid)
-    this.#cpuSecondsSeen = Math.max(this.#cpuSecondsSeen, summed.cpuSeconds) // The sum falls when a process of `exec` ends.
+    // Keep the maximum, because the sum drops when an exec process exits.
+    this.#cpuSecondsSeen = Math.max(this.#cpuSecondsSeen, summed.cpuSeconds)
     return { cpuSeconds: cpuSeconds ?? this.#cpuSecondsSeen, memoryBytes: memoryBytes ?? summed.memoryBytes }
   }
 
   #cpuSeconds(): number | undefined {
-    // Version 2 counts it without the controller too.
+    // cgroup v2 reports CPU usage even without the cpu controller.
     if (this.#cgroup?.version === 2) return numberIn(textOf(`${this.#cgroup.directories[0]}/cpu.stat`), 'usage_usec') / 1e6
     const nanos = this.#read('cpuacct', 'cpuacct.usage')
     return nanos === '' ? undefined : Number(nanos) / 1e9
   }
 
-  /** As cAdvisor: without the file cache that the kernel would drop first. */
+  /** Like cAdvisor, this excludes the inactive file cache, which the kernel reclaims first. */
   #workingSetBytes(): number | undefined {
     const [file, inactive] =
       this.#cgroup?.version === 2 ? ['memory.current', 'inactive_file'] : ['memory.usage_in_bytes', 'total_inactive_file']
@@ -100,7 +102,10 @@ export class ContainerCgroup {
     return directory === undefined ? '' : textOf(path.join(directory, file))
   }
 
-  /** Kills what is still in it: processes outlive their container's first one in a shared pid namespace. What stays goes with the node. */
+  /**
+   * Kills any remaining processes and removes the cgroup. In a shared PID namespace, processes can outlive the
+   * container's main process. If removal fails, the cgroup is removed with the node.
+   */
   async remove(): Promise<void> {
     let left = this.#cgroup?.directories ?? []
     for (let tries = 0; tries < removalTriesMax; tries++) {

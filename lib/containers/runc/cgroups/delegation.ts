@@ -1,6 +1,6 @@
-// Delegation: how a cluster comes by a cgroup in which it may make others (https://systemd.io/CGROUP_DELEGATION).
+// Obtains a cgroup under which the cluster may create others (https://systemd.io/CGROUP_DELEGATION).
 //
-// Guarantee: nothing above the cgroup of this process is written, and no process is moved but this one and its descendants.
+// It never writes above this process's cgroup, and moves only this process and its descendants.
 
 import { type ExecFileException, execFile } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -9,13 +9,13 @@ import type { Hierarchy } from './hierarchies.js'
 import type { CgroupVersion } from './limits.js'
 import { descendantsOf, textOf } from './processes.js'
 
-/** A cgroup, in all hierarchies. */
+/** One cgroup, across all mounted hierarchies. */
 export interface Cgroup {
   readonly version: CgroupVersion
-  /** As runc's `cgroupsPath`. In version 1 it is relative to the process's own cgroups, which differ between hierarchies. */
+  /** The value for runc's `cgroupsPath`. In cgroup v1 it is relative to the process's own cgroups, which differ between hierarchies. */
   readonly path: string
   readonly directories: readonly string[]
-  /** The directory of each controller that it has. */
+  /** The directory of each available controller. */
   readonly controllers: Readonly<Record<string, string>>
 }
 
@@ -34,14 +34,14 @@ const noController =
   'the cgroup of this cluster lacks the controller. Set `Delegate=cpu memory pids` by `sudo systemctl edit user@.service`, and log in again'
 
 /**
- * The words before a command that start it in a scope of its own, or none if this system has no such thing. systemd-run becomes the
- * command, and systemd removes the scope with all cgroups in it when its last process has ended.
+ * Returns the systemd-run prefix that starts a command in its own scope, or an empty list if that is unavailable.
+ * systemd-run execs the command, and systemd removes the scope and its cgroups when its last process exits.
  */
 export async function delegationPrefix(): Promise<string[]> {
   if (!fs.existsSync('/sys/fs/cgroup/cgroup.controllers') || !fs.existsSync('/run/systemd/system')) return []
   const manager = process.getuid?.() === 0 ? [] : ['--user']
   const flags = [...manager, '--scope', '--quiet', '--collect', '--description=kabuki', '--property=Delegate=yes', '--']
-  // systemd 254 brought this flag. Before that it left the `$` in a scope's command alone.
+  // --expand-environment was added in systemd 254. Earlier versions do not expand `$` in a scope's command.
   for (const words of [['--expand-environment=no', ...flags], flags]) {
     const error = await new Promise<ExecFileException | null>(done =>
       execFile('systemd-run', [...words, 'true'], { timeout: probeTimeoutMs }, done)
@@ -52,7 +52,7 @@ export async function delegationPrefix(): Promise<string[]> {
   return []
 }
 
-/** The cgroup below which this process may make others. Any number of its threads may ask at once. */
+/** Returns the cgroup under which this process may create others. Several threads may call this concurrently. */
 export function delegationOf(hierarchies: readonly Hierarchy[]): Delegation {
   const [first] = hierarchies
   if (first === undefined || !hierarchies.every(({ directory }) => isWritable(directory))) return { advice: noDelegation }
@@ -75,13 +75,13 @@ export function delegationOf(hierarchies: readonly Hierarchy[]): Delegation {
 }
 
 /**
- * In version 2 only the root may both hold processes and pass controllers on. So the cluster's processes move into a child of their
- * cgroup. Undefined: others are there as well.
+ * Moves the cluster's processes into a child cgroup, because in cgroup v2 only the root may both hold processes and
+ * delegate controllers. Returns the parent, or undefined if it contains unrelated processes.
  */
 function vacate(own: string): string | undefined {
   const leafName = `kabuki-${process.pid}`
   const top = path.basename(own) === leafName ? path.dirname(own) : own
-  if (!fs.existsSync(path.join(top, 'cgroup.type'))) return top // Only the root has none.
+  if (!fs.existsSync(path.join(top, 'cgroup.type'))) return top // Only the root cgroup has no cgroup.type file.
   for (let round = 0; round < moveRoundsMax; round++) {
     const members = membersOf(top)
     if (members.length === 0) return top
@@ -99,7 +99,7 @@ function vacate(own: string): string | undefined {
   return undefined
 }
 
-/** Passes those that the cgroup has on to its children, and answers which these are. */
+/** Enables the cpu and memory controllers for a cgroup's children, and returns those that were available. */
 export function enableControllers(directory: string): readonly string[] {
   const available = textOf(path.join(directory, 'cgroup.controllers')).split(/\s+/)
   const names = wanted.filter(name => available.includes(name))
@@ -107,7 +107,7 @@ export function enableControllers(directory: string): readonly string[] {
   return names
 }
 
-/** A process of another pid namespace is listed as 0. */
+/** Lists the PIDs in a cgroup. A process in another PID namespace is listed as 0. */
 export const membersOf = (directory: string): number[] => (textOf(path.join(directory, 'cgroup.procs')).match(/\d+/g) ?? []).map(Number)
 
 export function childOf({ version, path: above, directories, controllers }: Cgroup, name: string): Cgroup {

@@ -1,7 +1,7 @@
-// Freezes all containers of a node, or one of them. It uses the freezer of cgroup v2 if the node has such a cgroup, and SIGSTOP otherwise.
-// The freezer of v1 is not used: its processes survive SIGKILL, and would stay forever if nobody were left to thaw them.
+// Freezes all containers of a node, or one of them. It uses the cgroup v2 freezer if available, and SIGSTOP otherwise.
+// The v1 freezer is not used, because its processes survive SIGKILL and would stay forever if they were never thawed.
 //
-// Guarantee: a frozen container can be killed, and one that was frozen by itself stays frozen when its node is thawed.
+// A frozen container can be killed. A container that was frozen individually stays frozen when its node is thawed.
 
 import * as fs from 'node:fs'
 import { constants } from 'node:os'
@@ -16,7 +16,7 @@ interface Node {
 }
 
 const { SIGSTOP, SIGCONT } = constants.signals
-const allOfNode = -1 // For kill(2): every process of its pid namespace but the first.
+const allOfNode = -1 // In kill(2), -1 means every process in the PID namespace except PID 1.
 const stopTriesMax = 300
 const betweenTriesMs = 10
 
@@ -37,7 +37,8 @@ export class Freezer {
     if (isFrozen || this.#stopped.size === 0) return this.#node.kill(isFrozen ? SIGSTOP : SIGCONT, allOfNode)
     try {
       const proc = this.#node.fromOutside('/proc')
-      // runc would forward SIGCONT to its container, so the ancestors stay stopped too. A set's loop also visits what is added.
+      // runc would forward SIGCONT to its container, so the ancestors stay stopped too. Iterating over a Set also
+      // visits the entries that are added during the loop.
       for (const pids of this.#stopped.values()) for (const pid of pids) if (parentOf(proc, pid) > 1) pids.add(parentOf(proc, pid))
       const stopped = new Set([...this.#stopped.values()].flatMap(pids => [...pids]))
       this.#node.kill(SIGCONT, ...pidsIn(proc).filter(pid => !stopped.has(pid)))

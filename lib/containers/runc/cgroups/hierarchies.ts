@@ -1,16 +1,16 @@
-// Hierarchies: the cgroups that a process is in, from /proc/self/cgroup and /proc/self/mountinfo (cgroups(7), proc(5)). Pure.
+// Finds the cgroups of a process by parsing /proc/self/cgroup and /proc/self/mountinfo (cgroups(7), proc(5)).
 
 import * as path from 'node:path/posix'
 import type { CgroupVersion } from './limits.js'
 
 export interface Hierarchy {
   readonly version: CgroupVersion
-  readonly controllers: readonly string[] // For cgroup v1.
+  readonly controllers: readonly string[] // This is empty for cgroup v2.
   readonly mountPoint: string
   readonly directory: string // The cgroup that this process is in.
 }
 
-/** Those that are mounted where this process can see its own cgroup. */
+/** Returns the hierarchies whose mounts include this process's own cgroup. */
 export function hierarchiesOf(cgroupText: string, mountinfo: string): readonly Hierarchy[] {
   const mounts = mountinfo.split('\n').map(line => {
     const [before = '', after = ''] = line.split(' - ')
@@ -23,7 +23,7 @@ export function hierarchiesOf(cgroupText: string, mountinfo: string): readonly H
     const mount = mounts.findLast(
       ({ root, mountPoint, type, options }) =>
         type === (list === '' ? 'cgroup2' : 'cgroup') &&
-        `${mountPoint}/`.startsWith('/sys/fs/cgroup/') && // runc looks nowhere else.
+        `${mountPoint}/`.startsWith('/sys/fs/cgroup/') && // runc only looks under /sys/fs/cgroup.
         controllers.every(name => options.includes(name)) &&
         (root === '/' || `${own}/`.startsWith(`${root}/`))
     )

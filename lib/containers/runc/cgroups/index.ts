@@ -1,4 +1,4 @@
-// runc/cgroups: the limits of real containers, what they use, and freezing them.
+// Uses cgroups to limit, measure and freeze real containers.
 
 export { delegationPrefix } from './delegation.js'
 export { NodeCgroups } from './node-cgroups.js'

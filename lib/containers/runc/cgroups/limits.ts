@@ -1,6 +1,7 @@
-// Limits: the files of a cgroup that hold a container's resources, in both versions of cgroups. Pure.
+// Maps a container's resources to cgroup files, for both cgroup v1 and v2.
 //
-// Sources: the kernel's Documentation/admin-guide/cgroup-v2.rst and cgroup-v1/memory.rst; upstream's kuberuntime_container_linux.go.
+// The sources are the kernel's Documentation/admin-guide/cgroup-v2.rst and cgroup-v1/memory.rst, and upstream's
+// kuberuntime_container_linux.go.
 
 import type { ContainerResources } from '../../../kubernetes/kubelet/index.js'
 
@@ -10,14 +11,14 @@ export interface Setting {
   readonly controller: 'cpu' | 'memory'
   readonly file: string
   readonly value: string
-  /** Not every kernel has that file. */
+  /** Set if some kernels do not have this file. */
   readonly isOptional?: true
 }
 
 const shares = { least: 2, most: 262_144 }
 const weightMax = 10_000
 
-/** In the order in which they are written. Containers get no swap, as with upstream's default. */
+/** Returns the settings in the order in which they must be written. Containers get no swap, which is upstream's default. */
 export function settingsOf(version: CgroupVersion, resources: ContainerResources): readonly Setting[] {
   const { cpuShares, cpuPeriodMicros, cpuQuotaMicros, memoryLimitBytes } = resources
   const cpu = (file: string, value: string | number): Setting => ({ controller: 'cpu', file, value: String(value) })
@@ -30,19 +31,20 @@ export function settingsOf(version: CgroupVersion, resources: ContainerResources
       bandwidth(cpu('cpu.max', `${cpuQuotaMicros ?? 'max'} ${cpuPeriodMicros}`)),
       memory('memory.max', memoryLimitBytes ?? 'max'),
       optional(memory('memory.swap.max', 0)),
-      optional(memory('memory.oom.group', 1)) // If one process is killed for memory, all are.
+      optional(memory('memory.oom.group', 1)) // If one process is OOM-killed, all processes in the container are.
     ]
   return [
     cpu('cpu.shares', cpuShares),
     bandwidth(cpu('cpu.cfs_period_us', cpuPeriodMicros)),
     bandwidth(cpu('cpu.cfs_quota_us', cpuQuotaMicros ?? -1)),
-    optional(memory('memory.memsw.limit_in_bytes', -1)), // It may never be below the limit of memory alone.
+    // Lift the memory-plus-swap limit first, because it may never be below the memory limit.
+    optional(memory('memory.memsw.limit_in_bytes', -1)),
     memory('memory.limit_in_bytes', memoryLimitBytes ?? -1),
     optional(memory('memory.memsw.limit_in_bytes', memoryLimitBytes ?? -1))
   ]
 }
 
-/** What a user is told of limits for which there is no controller. Undefined: all are enforced. */
+/** Returns a warning about limits whose controller is missing, or undefined if all are enforced. */
 export function unenforced(
   { cpuQuotaMicros, memoryLimitBytes }: ContainerResources,
   has: (controller: string) => boolean

@@ -1,10 +1,9 @@
-// NodeCgroups: the cgroup of one life of a node, with a child for each container.
+// Manages the cgroup of one incarnation of a node, which has a child for each container. The layout under the cluster's
+// cgroup is:
+// - `kabuki-PID/` holds the cluster's processes (cgroup v2 only).
+// - `kabuki-PID-worker-1-a1b2c3/ID/` holds one container.
 //
-//   the cluster's own cgroup
-//     kabuki-PID/                      the cluster's processes (version 2 only)
-//     kabuki-PID-worker-1-a1b2c3/ID/   a container
-//
-// Guarantee: the node's first process removes them when the node ends, also after SIGKILL of the cluster.
+// The node's init process removes the node's cgroups when the node stops, even if the cluster was killed with SIGKILL.
 
 import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -16,16 +15,16 @@ import { Freezer } from './freezer.js'
 import { type Hierarchy, hierarchiesOf } from './hierarchies.js'
 import { textOf } from './processes.js'
 
-/** The namespaces of the node. */
+/** The operations that are needed inside the node's namespaces. */
 export interface CgroupsNode {
   fromOutside(inside: string): string
   run(argv: readonly string[]): Promise<string>
-  /** Has the node's first process send a signal, before this thread goes on. */
+  /** Synchronously tells the node's init process to send a signal. */
   kill(signal: number, ...pids: readonly number[]): void
   atEnd(lines: string): void
 }
 
-const removalTriesMax = 500 // 10 ms apart: a process with much memory takes a while to die.
+const removalTriesMax = 500 // The attempts are 10 ms apart. A process with a lot of memory takes a while to exit.
 
 const ownHierarchies = (): readonly Hierarchy[] => hierarchiesOf(textOf('/proc/self/cgroup'), textOf('/proc/self/mountinfo'))
 
@@ -37,7 +36,8 @@ export class NodeCgroups {
   static async open(node: CgroupsNode, machine: string, hierarchies = ownHierarchies()): Promise<NodeCgroups> {
     const { cgroup: above, advice } = delegationOf(hierarchies)
     if (above === undefined) {
-      // Without a path runc makes a cgroup wherever it may, in version 2 beside the cluster's, and nobody would remove that.
+      // Make the hierarchies read-only. Without a path, runc would create a cgroup wherever it can (next to the
+      // cluster's in v2), and it would never be removed.
       for (const { mountPoint } of hierarchies.filter(({ version, directory }) => version === 2 || isWritable(directory)))
         await node.run(['mount', '-n', '-o', 'remount,bind,ro', mountPoint])
       return new NodeCgroups(node, { advice })
@@ -67,7 +67,7 @@ export class NodeCgroups {
     return { path: path.relative('/sys/fs/cgroup', directory), level: path.relative(root, directory).split('/').length }
   }
 
-  /** `id`: a name for a directory. */
+  /** Creates a container's cgroup. `id` must be a valid directory name. */
   create(id: string, resources: ContainerResources | undefined): ContainerCgroup {
     const { cgroup, advice } = this.#own
     return new ContainerCgroup({ ...(cgroup && { cgroup: childOf(cgroup, id) }), advice }, resources, () => this.#node.fromOutside('/proc'))

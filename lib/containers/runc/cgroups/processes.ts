@@ -1,16 +1,16 @@
-// Processes: what /proc says of processes (proc(5)). It measures a container that has no cgroup.
+// Reads process information from /proc (proc(5)). This is used to measure containers that have no cgroup.
 
 import * as fs from 'node:fs'
 import { numberIn } from './limits.js'
 
 export interface Usage {
-  readonly cpuSeconds: number // Since its start.
+  readonly cpuSeconds: number // The total CPU time since the container started.
   readonly memoryBytes: number
 }
 
-const ticksPerSecond = 100 // USER_HZ.
+const ticksPerSecond = 100 // This is the kernel's USER_HZ.
 
-/** Empty if it cannot be read: processes and cgroups go at any time. */
+/** Returns '' if the file cannot be read, because processes and cgroups can disappear at any time. */
 export const textOf = (file: string): string => orEmpty(() => fs.readFileSync(file, 'utf8'))
 
 function orEmpty(read: () => string): string {
@@ -23,7 +23,7 @@ function orEmpty(read: () => string): string {
 
 export const pidsIn = (proc: string): number[] => fs.readdirSync(proc).map(Number).filter(Number.isInteger)
 
-/** The fields of `stat` from the third on. The second is a name that may hold anything. */
+/** Returns the fields of /proc/PID/stat, starting with the third. The second is the command name, which may contain any character. */
 function statOf(proc: string, pid: number): readonly number[] {
   const text = textOf(`${proc}/${pid}/stat`)
   return text
@@ -32,13 +32,13 @@ function statOf(proc: string, pid: number): readonly number[] {
     .map(Number)
 }
 
-/** 0 if the process is gone. */
+/** Returns the parent's PID, or 0 if the process is gone. */
 export const parentOf = (proc: string, pid: number): number => statOf(proc, pid)[1] ?? 0
 
 /** Whether a process that was sent SIGSTOP runs no more code. One in an uninterruptible wait stops when it wakes. */
 export const isStopped = (proc: string, pid: number): boolean => !/^State:\s+[RS]/m.test(textOf(`${proc}/${pid}/status`))
 
-/** With the process itself. */
+/** Returns a process and all its descendants. */
 export const descendantsOf = (pid: number): ReadonlySet<number> => withDescendants('/proc', [pid])
 
 function withDescendants(proc: string, pids: readonly number[]): ReadonlySet<number> {
@@ -59,13 +59,13 @@ export const processesOfContainer = (proc: string, pid: number): number[] =>
   [...withDescendants(proc, [pid, ...inMountNamespaceOf(proc, pid)])].sort((a, b) => a - b)
 
 /**
- * The sum over all processes that share the mount namespace of `pid`, which those of `kubectl exec` do. Pages that several have
- * count in shares. Processes that have ended count if one of these has waited for them.
+ * Sums the usage of all processes in the mount namespace of `pid`, which includes those of `kubectl exec`. Shared pages
+ * are counted proportionally. Exited processes count if one of these processes has waited for them.
  */
 export function usageOfProcesses(proc: string, pid: number): Usage {
   let [ticks, kibibytes] = [0, 0]
   for (const member of inMountNamespaceOf(proc, pid)) {
-    for (const spent of statOf(proc, member).slice(11, 15)) ticks += spent // utime, stime, cutime, cstime
+    for (const spent of statOf(proc, member).slice(11, 15)) ticks += spent // These fields are utime, stime, cutime and cstime.
     kibibytes += numberIn(textOf(`${proc}/${member}/smaps_rollup`), 'Pss:')
   }
   return { cpuSeconds: ticks / ticksPerSecond, memoryBytes: kibibytes * 1024 }

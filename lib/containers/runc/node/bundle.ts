@@ -1,6 +1,8 @@
-// Bundle: what runc is given for a container: its config.json, and an overlay on its image as its root.
+// The OCI bundle from which runc starts a container. It consists of config.json and a root filesystem, which is an
+// overlay on the image.
 //
-// Nothing here is read from a place that a container can write, but for the termination message: a file that it cannot replace.
+// The only container-writable file that this module reads is the termination message, and the container cannot replace
+// that file.
 
 import * as fs from 'node:fs'
 import { posix } from 'node:path'
@@ -13,11 +15,17 @@ import { bind } from './sandbox.js'
 
 const terminationMessageBytesMax = 4096
 
-/** The overlay's folders have relative names, so that /proc/mounts tells a container no path of the host. Nothing there outlives a crash. */
+/**
+ * The overlay's directories are relative, so that /proc/mounts reveals no host path to a container. `volatile` is safe
+ * because their contents need not survive a crash.
+ */
 const overlayOptions = 'lowerdir=image,upperdir=disk/upper,workdir=disk/work,userxattr,volatile'
 const mountOverlay = (name: string): readonly string[] => ['mount', '-nc', '-t', 'overlay', '-o', overlayOptions, name, 'rootfs']
 
-/** Where containers write their roots: on the node's disk, or in memory if that cannot bear an overlay, as NFS and overlays cannot. */
+/**
+ * Prepares the directory for the containers' writable layers. It is on the node's disk, or in memory if that filesystem
+ * cannot hold an overlay (as with NFS or another overlay).
+ */
 export async function layersFolderOf(node: NodeNamespaces): Promise<{ readonly folder: string; readonly isInMemory: boolean }> {
   const folder = `${node.scratchFolder}/layers`
   for (const name of ['image', 'rootfs', 'disk/upper', 'disk/work']) fs.mkdirSync(`${folder}/${name}`, { recursive: true })
@@ -29,12 +37,12 @@ export async function layersFolderOf(node: NodeNamespaces): Promise<{ readonly f
 export class Bundle {
   /** The container's name for runc, and the source of its overlay. */
   readonly name: string
-  /** In the node's `runFolder`. */
+  /** The bundle directory, inside the node's `runFolder`. */
   readonly folder: string
   readonly #disk: string
   readonly #node: NodeNamespaces
 
-  /** `layers`: of `layersFolderOf`. */
+  /** `layers` is the directory that `layersFolderOf` returned. */
   constructor(node: NodeNamespaces, layers: string, id: string) {
     this.name = id
       .replace(/^.*\/\//, '')
@@ -45,7 +53,7 @@ export class Bundle {
     this.#node = node
   }
 
-  /** Where this thread finds what it has written to its root. */
+  /** The path at which this thread can read the container's writable layer. */
   get upper(): string {
     return this.#node.fromOutside(`${this.#disk}/upper`)
   }
@@ -69,14 +77,14 @@ export class Bundle {
     return path === '' ? [] : [bind(`${this.#disk}/termination-log`, posix.resolve('/', path))]
   }
 
-  /** The directories among an image's VOLUMEs stay writable, as containerd's copies of them are. */
+  /** Returns mounts that keep the image's VOLUME directories writable, as they are under containerd, which copies them. */
   imageVolumeMounts(imageRoot: string, volumes: readonly string[]): readonly OciMount[] {
     const paths = volumes.map(path => resolveIn(imageRoot, path))
     const usable = paths.filter(path => !isReservedPath(path) && statIn(imageRoot, path)?.isDirectory() === true)
     return usable.map(path => bind(`${this.folder}/rootfs${path}`, path))
   }
 
-  /** Its end, as upstream's kubelet reads it. */
+  /** Returns the last bytes of the termination log. Upstream's kubelet also reads the end of the file. */
   terminationMessage(): Uint8Array {
     const fd = fs.openSync(this.#node.fromOutside(`${this.#disk}/termination-log`), 'r')
     try {
@@ -87,19 +95,19 @@ export class Bundle {
     }
   }
 
-  /** Kills the processes whose root it is. */
+  /** Kills every process whose root filesystem is this bundle's overlay. */
   async killProcesses(): Promise<void> {
     const find = shellWords(['grep', '-lsE', `^[^ ]+ [^ ]+ [^ ]+ / / .* - overlay ${this.name} `])
     await this.#node.script(`for file in $(${find} /proc/[0-9]*/mountinfo); do file=\${file#/proc/}; kill -9 \${file%/*} || :; done`)
   }
 
-  /** `rm` follows no link, and no process of the container is left. */
+  /** Removes the bundle's files. This is safe because `rm` does not follow symlinks and the container has no processes left. */
   async remove(): Promise<void> {
     await this.#node.run(['rm', '-rf', this.folder, this.#disk, `${stateFolderOf(this.#node)}/${this.name}`])
   }
 }
 
-/** Throws if the image's links or these mounts would put something where runc makes /proc, /sys and /dev. */
+/** Throws if a symlink in the image, or one of the mounts, would occupy a path where runc mounts /proc, /sys or /dev. */
 export function checkMountPoints(imageRoot: string, mounts: readonly OciMount[]): void {
   const link = ['/proc', '/sys', '/dev'].find(path => statIn(imageRoot, path)?.isDirectory() === false)
   if (link !== undefined) throw new Error(`${link} of the image is not a directory`)

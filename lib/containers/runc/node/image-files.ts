@@ -1,13 +1,14 @@
-// ImageFiles: reading an unpacked image as its containers would. Nobody writes there, so a path that was checked stays as it is.
+// Reads files from an unpacked image as its containers would see them. The image is never modified, so a path cannot
+// change after it has been checked.
 //
-// Guarantee: links and `..` are followed as if the image's folder were `/`.
+// Symlinks and `..` are resolved as if the image's directory were `/`.
 
 import * as fs from 'node:fs'
 
 const linksMax = 40
 const fileBytesMax = 4 << 20
 
-/** The absolute path in the image that `name` leads to. It has no links, and need not exist. */
+/** Resolves `name` to an absolute path within the image. The result contains no symlinks and need not exist. */
 export function resolveIn(root: string, name: string): string {
   const [done, left] = [[] as string[], name.split('/')]
   for (let links = 0; left.length > 0; ) {
@@ -26,7 +27,7 @@ export function resolveIn(root: string, name: string): string {
   return `/${done.join('/')}`
 }
 
-/** `resolved` has no links but perhaps its last name. */
+/** Only the last segment of `resolved` may be a symlink. */
 export function statIn(root: string, resolved: string): fs.Stats | undefined {
   try {
     return fs.lstatSync(root + resolved)
@@ -36,7 +37,7 @@ export function statIn(root: string, resolved: string): fs.Stats | undefined {
   }
 }
 
-/** Empty unless it is a regular file. */
+/** Returns the file's text, or an empty string if the path is not a regular file. */
 export function textIn(root: string, name: string): string {
   const resolved = resolveIn(root, name)
   const stats = statIn(root, resolved)

@@ -1,3 +1,3 @@
-// runc/node: the namespaces of a node whose containers are real.
+// Exports the Linux namespaces of a node that runs real containers.
 
 export { NodeNamespaces } from './node-namespaces.js'

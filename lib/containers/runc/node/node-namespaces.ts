@@ -1,9 +1,12 @@
-// NodeNamespaces: the pid, mount and IPC namespaces of one node, and the way to run a command in them. The network is the cluster's.
+// Creates the PID, mount and IPC namespaces of one node, and runs commands in them. The node shares the cluster's
+// network namespace.
 //
-// Their first process is a shell that reads commands from a pipe of this thread. It forks far faster than Node, whose every `spawn`
-// copies the page tables of the whole cluster.
-// Guarantee: when this thread or process ends, however it does, the pipe closes, and the kernel removes every process and mount.
-// The commands are trusted and see the host's files: no container may see them.
+// The init process is a shell that reads commands from a pipe that this thread holds. The shell forks much faster than
+// Node.js, where every `spawn` copies the page tables of the whole cluster.
+//
+// However this thread or process ends, the pipe closes, and the kernel removes all of the node's processes and mounts.
+//
+// The commands are trusted and can access the host's files, so they must never be visible to a container.
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -11,13 +14,13 @@ import * as net from 'node:net'
 import * as path from 'node:path'
 import { createInterface } from 'node:readline'
 
-/** A command that runs in the node. Whoever starts it reads both outputs to their end. */
+/** A command that runs in the node. The caller must read both stdout and stderr to the end. */
 export interface NodeProcess {
-  readonly pid: number // In the node's pid namespace.
+  readonly pid: number // The PID in the node's PID namespace.
   readonly stdin: net.Socket
   readonly stdout: net.Socket
   readonly stderr: net.Socket
-  /** Its exit code, or 128 and the signal. */
+  /** Resolves with the exit code, or with 128 plus the signal number. */
   readonly exited: Promise<number>
 }
 
@@ -27,18 +30,18 @@ const complaintCharsMax = 2_000
 const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const { O_RDONLY, O_RDWR, O_NONBLOCK } = fs.constants
 
-/** These words as a line of sh. */
+/** Quotes the arguments and joins them into a command line for sh. */
 export const shellWords = (words: readonly string[]): string =>
   words.map(word => `'${word.replaceAll('\0', '').replaceAll("'", "'\\''")}'`).join(' ')
 
 export class NodeNamespaces {
-  /** A tmpfs that only the node has: a path for its commands. This thread reaches it by `fromOutside`. */
+  /** The path of a tmpfs that is mounted only inside the node. This thread accesses it through `fromOutside`. */
   readonly runFolder: string
-  /** On disk, at the same path for the node and this thread. It is removed when the node ends. */
+  /** A directory on disk that has the same path inside and outside the node. It is removed when the node stops. */
   readonly scratchFolder: string
   /** Resolves, with the reason, when all processes of the node are gone. */
   readonly ended: Promise<string>
-  /** The PATH of its commands. */
+  /** The PATH for commands that run in the node. */
   readonly path = [...(process.env.PATH ?? '').split(':').filter(path.isAbsolute), systemPath].join(':')
   readonly #holder: ChildProcessWithoutNullStreams
   readonly #listeners = new Map<string, (word: string, value: number) => void>()
@@ -47,16 +50,18 @@ export class NodeNamespaces {
   #jobLast = 0
   #pid = 0
 
-  /** `folder` is this node's alone: what earlier lives left in it is removed. */
+  /** `folder` must belong to this node alone, because everything that earlier incarnations left in it is removed. */
   static async open(folder: string): Promise<NodeNamespaces> {
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
     const earlier = fs.readdirSync(folder).map(name => path.join(folder, name))
     const node = new NodeNamespaces(fs.mkdtempSync(path.join(fs.realpathSync(folder), 'life-')))
     const mounts = [
       ['-t', 'proc', '-o', 'nosuid,nodev,noexec', 'proc', '/proc'],
-      ['--bind', node.scratchFolder, node.scratchFolder], // One `umount` then takes all that is mounted in it.
+      // The bind mount lets a single `umount` detach everything below this directory.
+      ['--bind', node.scratchFolder, node.scratchFolder],
       ['-t', 'tmpfs', '-o', 'mode=700', 'run', node.runFolder],
-      // runc binds devices of /dev into containers, whose root may be their owner: on a read-only mount it cannot change their modes.
+      // runc bind-mounts devices from /dev into containers, whose root user may own them. A read-only mount prevents
+      // that user from changing their modes.
       ['-o', 'remount,bind,ro', '/dev']
     ]
     const prepare = mounts.map(words => shellWords(['mount', '-n', ...words])).join(' && ')
@@ -77,7 +82,7 @@ export class NodeNamespaces {
     this.#holder = spawn('unshare', [...flags, 'sh'], { env, cwd: '/', detached: true })
     let complaint = ''
     this.#holder.stderr.on('data', (bytes: Buffer) => (complaint = `${complaint}${bytes}`.slice(-complaintCharsMax)))
-    this.#holder.stdin.on('error', () => undefined) // `ended` tells.
+    this.#holder.stdin.on('error', () => undefined) // The failure is reported through `ended`.
     createInterface({ input: this.#holder.stdout }).on('line', line => {
       const [job = '', word = '', value] = line.split(' ')
       this.#listeners.get(job)?.(word, Number(value))
@@ -93,27 +98,31 @@ export class NodeNamespaces {
       this.#listeners.delete('first')
       this.#pid = pid
     })
-    this.#holder.stdin.write('read pid _ </proc/self/stat; echo first is $pid\n') // /proc is still the host's.
+    // This reads the host PID, because the host's /proc is still mounted.
+    this.#holder.stdin.write('read pid _ </proc/self/stat; echo first is $pid\n')
     this.atEnd(':')
   }
 
-  /** The first process, as the host knows it. */
+  /** The host PID of the node's init process. */
   get pid(): number {
     return this.#pid
   }
 
-  /** Where this thread finds what the node has at that absolute path. It must lead through no absolute link. */
+  /**
+   * Converts an absolute path inside the node to a path that this thread can open. The path must not pass through an
+   * absolute symlink.
+   */
   fromOutside(inside: string): string {
     if (this.#whyEnded !== undefined) throw new Error(this.#whyEnded)
     return `/proc/${this.#pid}/root${inside}`
   }
 
-  /** Runs a command to its end and gives its output. Rejects with what it wrote to stderr, unless it exits with 0. */
+  /** Runs a command to completion and returns its stdout. Rejects with its stderr if the exit code is not 0. */
   run(argv: readonly string[], input?: string): Promise<string> {
     return this.script(shellWords(argv), input)
   }
 
-  /** As `run`, for lines of sh. The first that fails ends them. */
+  /** Like `run`, but takes a shell script. The script stops at the first command that fails. */
   async script(lines: string, input = ''): Promise<string> {
     let files: readonly string[] = []
     const code = await this.#job(job => {
@@ -131,7 +140,7 @@ export class NodeNamespaces {
     return out
   }
 
-  /** Starts a command whose three streams are pipes to this thread. */
+  /** Starts a command whose stdin, stdout and stderr are piped to this thread. */
   start(argv: readonly string[], cwd = '/'): Promise<NodeProcess> {
     return new Promise((resolve, reject) => {
       let files: readonly string[] = []
@@ -140,7 +149,7 @@ export class NodeNamespaces {
       const lineOf = (job: string): string => {
         files = this.#filesOf(job)
         const [from, out, err] = files.map(file => shellWords([file]))
-        // Opening a FIFO waits for its other end.
+        // Opening a FIFO blocks until its other end is opened.
         const opened = `${shellWords(['cd', cwd])} || exit; exec 4<${from} 5>${out} 6>${err}; read pid _ </proc/self/stat; echo ${job} started $pid`
         return `mkfifo ${from} ${out} ${err} && echo ${job} made && (${opened}; exec ${shellWords(argv)} <&4 >&5 2>&6 4<&- 5>&- 6>&-)`
       }
@@ -166,15 +175,18 @@ export class NodeNamespaces {
     })
   }
 
-  /** Sends a signal, by its number, to processes of the node. Those that are gone are skipped. */
+  /** Sends a signal to processes of the node. Processes that have already exited are skipped. */
   kill(signal: number, ...pids: readonly number[]): void {
     if (pids.length > 0) this.#holder.stdin.write(`kill -s ${signal} -- ${pids.join(' ')} 2>/dev/null\n`)
   }
 
-  /** Lines of sh for the node's first process to run last, also after SIGKILL of this one. All its other processes have been sent SIGKILL. */
+  /**
+   * Registers a script that the node's init process runs on exit, even if kabuki is killed with SIGKILL. By then, all
+   * other processes of the node have been sent SIGKILL.
+   */
   atEnd(lines: string): void {
     this.#lastScripts.push(lines)
-    // Parts of claims are mounted in there: `rm` must not run while they are.
+    // Directories of persistent volumes are mounted below the scratch folder, so `rm` may only run once they are unmounted.
     const remove = `${shellWords(['umount', '-ncl', this.scratchFolder])} && ${shellWords(['rm', '-rf', '--', this.scratchFolder])}`
     const all = ['kill -9 -1 2>/dev/null', ...this.#lastScripts.map(one => `(${one}\n)`), remove].join('\n')
     this.#holder.stdin.write(`${shellWords(['trap', `trap '' PIPE\n${all}`, 'EXIT'])}\n`)
@@ -188,7 +200,7 @@ export class NodeNamespaces {
     return ['in', 'out', 'err'].map(name => `${this.runFolder}/${job}.${name}`)
   }
 
-  /** Not by `&`: commands in the background would inherit that SIGINT and SIGQUIT are ignored. */
+  /** Runs a script in the background. It uses `setsid` because commands started with `&` would ignore SIGINT and SIGQUIT. */
   #job(lineOf: (job: string) => string, heard?: (word: string, value: number) => void): Promise<number> {
     return new Promise(resolve => {
       if (this.#whyEnded !== undefined) throw new Error(this.#whyEnded)
@@ -215,8 +227,11 @@ async function openPipes(files: readonly string[]): Promise<Pipes> {
 }
 
 /**
- * A descriptor that nobody else will close. A worker remembers those of `fs.open`, does not notice that a socket closes one, and at its
- * end closes whatever has that number by then. A FileHandle can let go of its own, though only by a method that Node keeps to itself.
+ * Opens a file descriptor that a socket can own exclusively.
+ *
+ * A worker thread tracks the descriptors from `fs.open` and does not notice when a socket closes one. On exit it closes
+ * that number again, even if it has been reused. A FileHandle can release its descriptor, but only through a method
+ * internal to Node.js.
  */
 async function openForSocket(file: string, flags: number): Promise<number> {
   const handle = await fs.promises.open(file, flags)

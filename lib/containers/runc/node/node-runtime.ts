@@ -1,4 +1,4 @@
-// NodeRuntime: the sandboxes, containers and running commands of one node, by their names.
+// Tracks the sandboxes, containers and exec commands of one node by their IDs.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -33,9 +33,9 @@ const oldRunc: RuntimeEvent = {
 export class NodeRuntime {
   readonly parts: NodeParts
   readonly version: string
-  readonly #events: readonly RuntimeEvent[] // Every pod is told them.
+  readonly #events: readonly RuntimeEvent[] // These events are reported for every pod.
   readonly #network: PodNetwork
-  readonly #sandboxes = new Map<string, Sandbox>() // By the pod's uid.
+  readonly #sandboxes = new Map<string, Sandbox>() // Keyed by pod UID.
   readonly #containers = new Map<string, RunningContainer>()
   readonly #execs = new Map<string, Task>()
 
@@ -50,7 +50,7 @@ export class NodeRuntime {
         node.script(mountShm(nodeShmOf(node)))
       ])
       const [version, ids] = [/version (\S+)/.exec(said)?.[1] ?? 'unknown', idMapping()]
-      images.pins.prune() // Those of earlier clusters.
+      images.pins.prune() // Removes the pins that earlier clusters left behind.
       const oomScoreMin = Number(fs.readFileSync('/proc/self/oom_score_adj', 'utf8'))
       const volumes = new NodeVolumes(node, { dataDir, machine })
       const parts = { node, layers: layers.folder, images, volumes, cgroups, ids, oomScoreMin }
@@ -98,7 +98,7 @@ export class NodeRuntime {
   async removeSandbox(uid: string): Promise<void> {
     const sandbox = this.#sandboxes.get(uid)
     await Promise.all([...this.#containersOf(uid).map(({ config }) => this.remove(config.id)), this.stopSandbox(uid)])
-    if (this.#sandboxes.get(uid) !== sandbox) return // It was made anew meanwhile.
+    if (this.#sandboxes.get(uid) !== sandbox) return // The sandbox was recreated in the meantime.
     this.#sandboxes.delete(uid)
     await this.parts.volumes.removePod(uid)
     this.parts.images.pins.removePod(uid)
@@ -139,7 +139,7 @@ export class NodeRuntime {
     return this.#containers.get(id)?.signal(name) ?? this.#execs.get(id)?.use(process => process.abort())
   }
 
-  /** Undefined: it is over. */
+  /** Returns the task of a container or exec command, or undefined if it no longer exists. */
   task(id: string): Task | undefined {
     return this.#containers.get(id)?.task ?? this.#execs.get(id)
   }

@@ -1,4 +1,5 @@
-// runc: the real implementation. It turns messages into calls of `NodeRuntime`, and their promises and streams into answers.
+// The Node.js implementation of the runc port. It turns messages into calls to `NodeRuntime`, and turns the resulting
+// promises and streams into replies.
 
 import { PassThrough, type Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,7 +12,7 @@ import type { RuncOwner, RuncProtocol } from '../index.js'
 import { NodeRuntime } from './node-runtime.js'
 import { type NodeParts, UnfitError } from './running-container.js'
 
-/** What the port tells itself. */
+/** The messages that the port sends to itself. */
 interface Notices {
   settled(call: { readonly later: Later<unknown>; readonly outcome: unknown }): void
   readable(stream: { readonly key: number }): void
@@ -19,7 +20,7 @@ interface Notices {
 }
 
 const retryMs = 30_000
-const mailboxMax = 1 << 16 // Bounded by the containers and commands, and what each has under way.
+const mailboxMax = 1 << 16 // The actual depth is bounded by the number of containers and commands and their pending requests.
 
 export const loadRunc: PortLoader = async () => services => (owner, post) => {
   const images = new ImageStore()
@@ -83,14 +84,14 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
 
 const refusalOf = (error: Error): Refusal => refuse(error instanceof UnfitError ? 'unfit' : 'failed', error.message)
 
-/** Has the node's containers do as their machine does. The function returned ends them. */
+/** Freezes and thaws the node's containers when their machine is paused and resumed. Returns a function that terminates them. */
 function follow(opened: Promise<NodeRuntime>, services: PortServices, ended: (reason: string) => void): () => void {
   let running: NodeParts | undefined
   const unsubscribe = services.onPause(change => change === 'killed' || running?.cgroups.freezer.setNodeFrozen(change === 'paused'))
   const parts = opened.then(runtime => (running = runtime.parts))
   const over = parts.then(
     ({ node }) => node.ended,
-    (error: Error) => sleep(retryMs, error.message, { ref: false }) // Until then every call tells why.
+    (error: Error) => sleep(retryMs, error.message, { ref: false }) // Until the retry, every call is rejected with this error.
   )
   void over.then(ended)
   return () => {
@@ -129,13 +130,13 @@ function pull(images: ImageStore, { image, auth }: ImagePull): Readable {
   return items
 }
 
-/** Streams of Node's on their way into sinks, no faster than those take them. A sink that closes destroys its stream. */
+/** Forwards Node.js streams into sinks, with backpressure. When a sink closes, its stream is destroyed. */
 class Streams {
   readonly #open = new Map<number, { readonly sink: Sink<unknown>; from?: Readable; error?: Error }>()
   readonly #wake: (key: number) => void
   #keyLast = 0
 
-  /** `wake` has `pump` called in a turn. */
+  /** `wake` must arrange for `pump` to be called in one of the actor's turns. */
   constructor(wake: (key: number) => void) {
     this.#wake = wake
   }

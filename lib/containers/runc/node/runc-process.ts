@@ -1,7 +1,9 @@
-// RuncProcess: one `runc run` or `runc exec` in the foreground, and the process that it started.
+// Wraps one foreground `runc run` or `runc exec`, and the process that it starts.
 //
-// In the foreground runc gives the exit code, and real pipes or a terminal to the process: it is what containerd's shim is.
-// Guarantee: `start` rejects if the program never began, so runc's own complaint is not taken for the program's output.
+// In the foreground, runc plays the role of containerd's shim. It reports the exit code and gives the process real
+// pipes or a terminal.
+//
+// `start` rejects if the program never started, so an error from runc is not mistaken for the program's output.
 
 import * as fs from 'node:fs'
 import type { Socket } from 'node:net'
@@ -12,7 +14,7 @@ import type { TerminalSize } from '../index.js'
 import { type NodeNamespaces, type NodeProcess, shellWords } from './node-namespaces.js'
 
 export interface RuncCommand {
-  /** A folder of its own below the node's `runFolder`. runc starts there. */
+  /** The working directory of runc. Each command has its own, below the node's `runFolder`. */
   readonly folder: string
   readonly verb: 'run' | 'exec'
   readonly flags: readonly string[]
@@ -29,7 +31,7 @@ const complaintCharsMax = 2_000
 export const stateFolderOf = (node: NodeNamespaces): string => `${node.runFolder}/runc`
 
 export class RuncProcess {
-  /** In the node's pid namespace. */
+  /** The PID in the node's PID namespace. */
   readonly pid: number
   readonly #node: NodeNamespaces
   readonly #runc: NodeProcess
@@ -37,7 +39,7 @@ export class RuncProcess {
   readonly #runcPid: number
   #hasExited = false
 
-  /** Rejects with runc's words. */
+  /** Rejects with runc's error message if the process cannot be started. */
   static async start(node: NodeNamespaces, command: RuncCommand): Promise<RuncProcess> {
     const read = (name: string): string => {
       const file = node.fromOutside(`${command.folder}/${name}`)
@@ -69,7 +71,10 @@ export class RuncProcess {
     void runc.exited.then(() => (this.#hasExited = true))
   }
 
-  /** Resolves with the exit code when all output has been written to `to`. What a closed `to` does not take is dropped. */
+  /**
+   * Resolves with the exit code once all output has been written to `to`. If that stream closes early, the remaining
+   * output is dropped.
+   */
   async pipe(to: Writable): Promise<number> {
     const { stdout, stderr, exited } = this.#runc
     const flow = (): void => void [stdout.resume(), stderr.resume()]
@@ -86,12 +91,12 @@ export class RuncProcess {
     return new Promise(resolve => (this.#runc.stdin.writable ? this.#runc.stdin.write(bytes, () => resolve()) : resolve()))
   }
 
-  /** A terminal has no end of input. */
+  /** Closes stdin. Does nothing for a terminal, whose input cannot be closed separately. */
   endInput(): void {
     if (!this.#hasTerminal) this.#runc.stdin.destroySoon()
   }
 
-  /** runc hears of it by SIGWINCH, and resizes the container's terminal. */
+  /** Resizes runc's terminal. runc then receives SIGWINCH and resizes the container's terminal. */
   async resize(size: TerminalSize): Promise<void> {
     if (!this.#hasTerminal || this.#hasExited) return
     await this.#node.run(['stty', '-F', `/proc/${this.#runcPid}/fd/0`, ...sizeWords(size)]).catch(() => undefined)
@@ -101,7 +106,7 @@ export class RuncProcess {
     if (!this.#hasExited) this.#node.kill(number, this.pid)
   }
 
-  /** Kills its process group, and runc, which would wait for whoever else holds its pipes. */
+  /** Kills the process group. Also kills runc, which would otherwise wait for any other process that holds the pipes. */
   abort(): void {
     if (!this.#hasExited) this.#node.kill(9, this.pid, -this.pid, this.#runcPid)
   }
@@ -112,7 +117,7 @@ const sizeWords = ({ columns, rows }: TerminalSize): readonly string[] => ['cols
 function argvOf(node: NodeNamespaces, { folder, verb, flags, container, mount, terminal }: RuncCommand): readonly string[] {
   const global = ['--root', stateFolderOf(node), '--rootless=true', '--log', `${folder}/log`, '--log-format', 'json']
   let argv = ['runc', ...global, verb, '--pid-file', `${folder}/pid`, ...flags, container]
-  // runc wants a terminal of its own to give one, and Node can make none.
+  // runc can only give the container a terminal if it runs on one itself. Node.js cannot create a terminal, so script(1) does.
   if (terminal !== undefined) {
     const line = `echo $$ >runc-pid; ${shellWords(['stty', '-echo', ...sizeWords(terminal)])}; exec ${shellWords(argv)}`
     argv = ['script', '--quiet', '--return', '--command', line, '/dev/null']

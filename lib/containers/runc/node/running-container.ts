@@ -1,6 +1,7 @@
-// RunningContainer: the port's side of one container: its bundle, cgroup and processes, from its start until it is removed.
+// Manages the bundle, cgroup and processes of one container for the runc port, from its start until its removal.
 //
-// Guarantee: whatever it took (image, mounts, cgroup, files) is given back at its exit, or when its start fails. Its output then ends.
+// The container's images, mounts, cgroup and files are released when it exits or fails to start. Its output stream ends
+// at that point.
 
 import * as fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -27,7 +28,7 @@ import { RuncProcess } from './runc-process.js'
 import type { Sandbox } from './sandbox.js'
 import { Task } from './task.js'
 
-/** What all containers of a node use. */
+/** The services and settings that all containers of a node share. */
 export interface NodeParts extends Pick<SpecInputs, 'ids' | 'oomScoreMin'> {
   readonly node: NodeNamespaces
   readonly layers: string
@@ -36,10 +37,10 @@ export interface NodeParts extends Pick<SpecInputs, 'ids' | 'oomScoreMin'> {
   readonly cgroups: NodeCgroups
 }
 
-/** The pod's spec is at fault: CreateContainerConfigError. */
+/** An error in the pod's spec. It is reported as CreateContainerConfigError. */
 export class UnfitError extends Error {}
 
-const sizeWaitMs = 250 // Clients send the size of their terminal first of all, if they have one.
+const sizeWaitMs = 250 // A client that has a terminal sends its size before anything else.
 const usualSize = { columns: 80, rows: 24 }
 const exitPollMs = 200
 const measureEveryMs = 10_000
@@ -48,19 +49,19 @@ export class RunningContainer {
   readonly config: ContainerConfig
   readonly task: Task
   readonly started: Promise<Started>
-  /** Resolves when nothing of it is left. It never rejects. */
+  /** Resolves when all of the container's resources have been released. It never rejects. */
   readonly ended: Promise<void>
   readonly #parts: NodeParts
   readonly #bundle: Bundle
   readonly #images: UsedImage[] = []
   #cgroup: ReturnType<NodeCgroups['create']> | undefined
   #spec: OciProcess | undefined
-  #process: RuncProcess | undefined // While it runs.
+  #process: RuncProcess | undefined // Set only while the container is running.
   #stopSignal = 15
   #execCount = 0
   #root = { bytes: 0, measuredMs: performance.now() }
 
-  /** `target`: the container whose processes it sees. */
+  /** `target` is the container whose PID namespace this container joins, if any. */
   constructor(parts: NodeParts, sandbox: Sandbox, config: ContainerConfig, target: RunningContainer | undefined) {
     this.config = config
     this.#parts = parts
@@ -121,7 +122,7 @@ export class RunningContainer {
     if (this.isRunning) this.#cgroup?.resize(resources)
   }
 
-  /** What it has written to its root is as of the call before. */
+  /** Returns the resource usage. The writable layer is measured in the background, so its size dates from an earlier call. */
   work(): Work {
     if (this.#process === undefined || this.#cgroup === undefined) return { cpuCores: 0, memoryBytes: 0, isWhole: true }
     if (performance.now() - this.#root.measuredMs > measureEveryMs) {
@@ -152,7 +153,7 @@ export class RunningContainer {
       this.#process = await RuncProcess.start(this.#parts.node, {
         folder: this.#bundle.folder,
         verb: 'run',
-        // With `--keep` its cgroup stays, which tells whether it ran out of memory.
+        // `--keep` preserves the cgroup after the exit, so that we can check for an OOM kill.
         flags: ['--no-new-keyring', ...(this.#cgroup.path === undefined ? [] : ['--keep'])],
         container: this.#bundle.name,
         mount: this.#bundle.mountCommand,
@@ -221,7 +222,10 @@ export class RunningContainer {
     }
   }
 
-  /** In a shared pid namespace the kernel does not end a container with its first process, and runc waits for all who hold its pipes. */
+  /**
+   * Kills the container's remaining processes once its main process has exited. The kernel does not do so in a shared
+   * PID namespace, and runc waits for every process that holds its pipes.
+   */
   async #killLeftovers(process: RuncProcess): Promise<void> {
     while (this.isRunning) {
       await sleep(exitPollMs)

@@ -1,6 +1,8 @@
-// Sandbox: what the containers of one pod share: network, IPC and UTS namespaces, /dev/shm, the files that name things, and perhaps a pid namespace.
+// A sandbox holds the resources that the containers of one pod share. These are the network, IPC and UTS namespaces,
+// /dev/shm, the hosts, hostname and resolv.conf files, and optionally a PID namespace.
 //
-// A sleeping process of the node holds the namespaces, so no pause image is pulled. Containers cannot see that process.
+// A sleeping process on the node keeps the namespaces alive, so no pause image is pulled. Containers cannot see that
+// process.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -18,11 +20,14 @@ export const bind = (source: string, destination: string, isReadOnly = false): O
 
 export const nodeShmOf = (node: NodeNamespaces): string => `${node.runFolder}/shm`
 
-/** Lines of sh. */
+/** Returns a shell command that mounts a tmpfs for /dev/shm at `folder`. */
 export const mountShm = (folder: string): string =>
   `${shellWords(['mount', '-n', '-t', 'tmpfs', '-o', 'nosuid,nodev,noexec,mode=1777,size=65536k,X-mount.mkdir', 'shm', folder])}`
 
-/** The first process of a shared pid namespace. It leaves the host's files, says its pid in the node, and reaps orphans. The links are for `umount`. */
+/**
+ * The init process of a shared PID namespace. It detaches from the host's filesystem, prints its node-level PID and
+ * reaps orphans. The symlinks let `umount` run after `pivot_root`.
+ */
 const pauseScript = `read pid _ </proc/self/stat
 for name in /*; do set -- "$@" ".old$name"; done
 mount -n -t tmpfs -o size=64k pause /sys && cd /sys && mkdir .old && ln -s "$@" . && pivot_root . .old && umount -ncl /.old || exit
@@ -31,17 +36,17 @@ echo $pid; trap : CHLD; while :; do read _; jobs; done
 
 export class Sandbox {
   readonly config: SandboxConfig
-  /** Rejects with why it could not be made. */
+  /** Resolves when the sandbox has been created, and rejects if that fails. */
   readonly ready: Promise<SandboxReport>
   readonly #node: NodeNamespaces
   readonly #network: PodNetwork
-  readonly #files: string // On disk: containers may write to them.
+  readonly #files: string // These files are on disk because containers may write to them.
   readonly #shm: string
   #holder: number | undefined
   #pause: number | undefined
   #stopped: Promise<void> | undefined
 
-  /** It is made when `after` has resolved. */
+  /** The sandbox is created once `after` has resolved. */
   constructor(node: NodeNamespaces, network: PodNetwork, config: SandboxConfig, after: Promise<void> | undefined) {
     this.config = config
     this.#node = node
@@ -55,7 +60,7 @@ export class Sandbox {
     return this.#stopped !== undefined
   }
 
-  /** Somebody on the host has killed a process that held its namespaces. */
+  /** True if a process that held the sandbox's namespaces has been killed from the host. */
   get isLost(): boolean {
     return [this.#holder, this.#pause].some(pid => pid !== undefined && !fs.existsSync(this.#node.fromOutside(`/proc/${pid}/ns/uts`)))
   }
@@ -83,7 +88,7 @@ export class Sandbox {
     return [bind(this.#shm, '/dev/shm'), file('hosts', false), file('hostname', isRootReadOnly), file('resolv.conf', isRootReadOnly)]
   }
 
-  /** No container starts in it any more. It ends after those that it has. It never rejects. */
+  /** Prevents new containers from starting, and destroys the sandbox once its existing containers have ended. It never rejects. */
   stop(containersEnded?: Promise<unknown>): Promise<void> {
     this.#stopped ??= Promise.allSettled([this.ready, containersEnded]).then(() => this.#unmake().catch(() => undefined))
     return this.#stopped

@@ -1,6 +1,7 @@
-// Task: a process of a container under a name, from before it is started until its output has been read.
+// A task represents a process in a container, from before it starts until its output has been read.
 //
-// Guarantee: what is sent to it while it starts reaches it in order. Its output ends with its exit, or fails with why it never ran.
+// Input and signals that are sent while the process is starting are delivered in order. The output stream ends with the
+// exit status, or fails with the error that prevented the start.
 
 import { PassThrough } from 'node:stream'
 import type { TerminalSize } from '../index.js'
@@ -10,8 +11,9 @@ const bufferedItems = 2
 
 export class Task {
   /** A stream of `Output` objects. */
-  readonly output = new PassThrough({ objectMode: true, highWaterMark: bufferedItems }).on('error', () => undefined) // Its reader hears.
-  /** Resolves when its terminal is first given a size. */
+  // The stream's reader handles the error.
+  readonly output = new PassThrough({ objectMode: true, highWaterMark: bufferedItems }).on('error', () => undefined)
+  /** Resolves when the terminal size is first set. */
   readonly sized: Promise<TerminalSize>
   readonly #process: Promise<RuncProcess | undefined>
   #setSize!: (size: TerminalSize) => void
@@ -22,7 +24,7 @@ export class Task {
     this.#process = start(this).catch(error => void this.output.destroy(error))
   }
 
-  /** Does nothing if it never ran. */
+  /** Calls `action` once the process has started. Does nothing if it failed to start. */
   async use(action: (process: RuncProcess) => unknown): Promise<void> {
     const process = await this.#process
     if (process !== undefined) await action(process)

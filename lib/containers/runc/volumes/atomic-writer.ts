@@ -12,7 +12,7 @@ export type Content = Pick<VolumeFiles, 'files' | 'modes' | 'owners' | 'group' |
 const groupReads = 0o440
 const groupEnters = 0o2550
 
-/** Makes the directory, or replaces its content. */
+/** Creates the directory, or replaces its content. */
 export function writeAtomically(directory: string, content: Content): void {
   const at = (name: string): string => path.join(directory, name)
   const isNew = !fs.existsSync(directory)

@@ -1,11 +1,11 @@
-// Tells a pod where its hostPath or local volume is not what its author probably expects.
+// Builds warning events for hostPath and local volumes that probably do not behave as the pod's author expects.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { RuntimeEvent, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 import { isWithin } from '../../../runtime/std/index.js'
 
-/** `--mount` refuses these, so there is nothing to suggest. */
+/** `--mount` rejects these paths, so it is not suggested for them. */
 const unmountable = /^\/(proc|sys|dev(?!\/shm\/)|)(\/|$)/
 
 export async function hostPathEvents({ of, at: given = '/', group, hostMounts = [] }: VolumeFiles): Promise<readonly RuntimeEvent[]> {

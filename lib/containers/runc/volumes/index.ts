@@ -1,4 +1,4 @@
-// runc/volumes: the volumes of real containers, as real files.
+// Provides the volumes of real containers, backed by real files.
 
 export { NodeVolumes } from './node-volumes.js'
 export type { VolumesNode } from './volumes-node.js'

@@ -1,7 +1,9 @@
-// The root of a node with the directories of `--mount` in it. Pods get their hostPaths from here.
+// Builds a node's root directory with the `--mount` directories mounted into it. The hostPath volumes of pods are
+// resolved in this root.
 //
-// Guarantee: these mounts exist only in the node's tmpfs and mount namespace. The node's directory on disk has empty mount points, so
-// nothing that removes the data directory or changes its owners can reach the user's files. The kernel enforces `ro`.
+// These mounts exist only in the node's tmpfs and mount namespace. The node's directory on disk has only empty mount
+// points, so removing the data directory or changing its owners cannot affect the user's files. The kernel enforces
+// `ro`.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -20,7 +22,10 @@ export class MountedRoot {
     this.#node = node
   }
 
-  /** Returns its path in the node. It is made at its first use, and again if a directory was replaced, as builds do with their output. */
+  /**
+   * Returns the root's path inside the node. The root is built on first use, and rebuilt if a mounted directory has
+   * been replaced, as build tools do with their output.
+   */
   open(disk: string, mounts: readonly HostMount[]): Promise<string> {
     const opened = this.#last.then(async () => {
       const identities = [disk, ...mounts.flatMap(({ host, hidden }) => [host, ...hidden])].map(identityOf).join()
@@ -54,7 +59,7 @@ export class MountedRoot {
 
   async #add(mount: HostMount, stage: string, root: string): Promise<void> {
     await mountIn(this.#node, mount.host, '--rbind', '.', stage)
-    // What the host mounts later would arrive writable.
+    // Disable propagation, because anything that the host mounts later would appear here as writable.
     await mountIn(this.#node, stage, '--make-rprivate', stage)
     await this.#hide(mount, stage)
     if (mount.isReadOnly) await this.#makeReadOnly(mount, stage)
@@ -64,7 +69,10 @@ export class MountedRoot {
     await mountIn(this.#node, path.join(root, ...names), '--move', stage, '.')
   }
 
-  /** Covers kabuki's own directories. Their parents become mount points, so that no pod can rename them and put others in their place. */
+  /**
+   * Hides kabuki's own directories under empty mounts. Their parents become mount points, so that a pod cannot rename
+   * and replace them.
+   */
   async #hide({ host, hidden }: HostMount, stage: string): Promise<void> {
     const staged = (folder: string): string => path.join(stage, path.relative(host, folder))
     // The node's own mounts were copied too, and would multiply with every container.
@@ -76,7 +84,7 @@ export class MountedRoot {
     for (const folder of covered) await mountIn(this.#node, folder, '-t', 'tmpfs', '-o', 'ro,mode=755', 'hidden', '.')
   }
 
-  /** `ro` applies to one mount, and the directory may contain others. */
+  /** Remounts every mount below `stage` as read-only, because `ro` does not apply to nested mounts. */
   async #makeReadOnly({ host, hidden }: HostMount, stage: string): Promise<void> {
     const isHidden = (point: string): boolean => hidden.some(folder => isWithin(path.join(host, path.relative(stage, point)), folder))
     const lines = (await this.#node.run(['cat', '/proc/self/mountinfo'])).split('\n').map(line => line.split(' '))
@@ -84,7 +92,7 @@ export class MountedRoot {
     for (const [point, flags] of flagsAt) {
       if (!isWithin(point, stage) || isHidden(point)) continue
       const [directory, name] = fs.statSync(this.#node.fromOutside(point)).isDirectory() ? [point, '.'] : [path.dirname(point), point]
-      // A user namespace must repeat the other flags, such as nosuid.
+      // In a user namespace, a remount must repeat the existing flags, such as nosuid.
       await mountIn(this.#node, directory, '-o', `remount,bind,${flags},ro`, 'none', name)
     }
   }

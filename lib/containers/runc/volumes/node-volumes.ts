@@ -1,12 +1,14 @@
-// NodeVolumes: the volumes of one node's real containers, from their first mount to their removal.
+// Manages the volumes of one node's real containers, from their first mount to their removal. They are stored as
+// follows:
 //
-//   claims, hostPaths                          the machine's disk; they outlast the node
-//   hostPaths under --mount                    the host's directory (mounted-root.ts)
-//   emptyDir                                   the pod's folder on that disk; with `medium: Memory` a tmpfs is mounted there
-//   ConfigMap, Secret, downward API, token     the node's tmpfs
-//   CSI, image, a device's files               where the driver or the image store has them
+// - Claims and hostPaths are on the machine's disk, and survive a restart of the node.
+// - A hostPath under `--mount` is the host's directory (see `mounted-root.ts`).
+// - An emptyDir is in the pod's folder on the machine's disk. With `medium: Memory`, a tmpfs is mounted there.
+// - ConfigMap, Secret, downward API and token volumes are in the node's tmpfs.
+// - CSI volumes, image volumes and device files stay where the driver or the image store put them.
 //
-// Guarantee: runc is given no source whose path a container can change. What lies inside a volume is first mounted in the node's tmpfs.
+// runc is never given a mount source whose path a container can change. A path inside a volume is first bind-mounted
+// into the node's tmpfs.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -44,11 +46,11 @@ type Container = Pick<ContainerConfig, 'id' | 'name' | 'mounts' | 'volumes'> & {
 type ImageRoot = (imageId: string) => Promise<string>
 
 interface PodState {
-  /** What is done for one pod does not overlap. */
+  /** The most recently queued operation. Operations on one pod run one at a time. */
   last: Promise<unknown>
-  /** What was last written to each of its projected volumes. */
+  /** The content that was last written to each of the pod's projected volumes. */
   readonly written: Map<string, VolumeFiles>
-  /** Volumes that were made and given to its group, by name and path. */
+  /** The volumes that have been created and had fsGroup applied, identified by name and path. */
   readonly prepared: Set<string>
 }
 
@@ -90,7 +92,7 @@ export class NodeVolumes {
     }
   }
 
-  /** Makes the volumes that the container is the first to use. A mount comes after those that it is inside of. */
+  /** Returns the container's mounts, and creates any volumes that do not exist yet. A nested mount is listed after its parent. */
   mountsOf(container: Container, imageRoot: ImageRoot): Promise<BindMount[]> {
     return this.#forPod(container.pod.uid, async pod => {
       const mounts: BindMount[] = []
@@ -114,14 +116,15 @@ export class NodeVolumes {
     })
   }
 
-  /** `own`: a free path for this mount alone. */
+  /** Returns the source path for a mount. `own` is an unused path that is reserved for this mount. */
   async #sourceOf(pod: PodState, asked: VolumeFiles, mount: Mount, own: string, imageRoot: ImageRoot): Promise<string> {
     if (mount.propagation === 'shared') throw new Error('mountPropagation Bidirectional is not supported: real containers cannot mount')
     if (asked.isHugePages === true) throw new Error('an emptyDir of huge pages cannot be mounted in a user namespace: use medium Memory')
     const volume = withMappedOwners(asked, this.#ids)
     const subPath = (mount.subPath ?? '').slice(volume.at?.length ?? 0)
     if (volume.imageId !== undefined) return this.#unchanging(await imageRoot(volume.imageId), subPath, false)
-    if (volume.folder !== undefined && volume.at !== undefined) return fs.realpathSync(path.join(volume.folder, mount.subPath ?? '')) // A device's.
+    // These are the files of a device.
+    if (volume.folder !== undefined && volume.at !== undefined) return fs.realpathSync(path.join(volume.folder, mount.subPath ?? ''))
     if (volume.isFrozen === true) {
       writeAtomically(this.#node.fromOutside(own), volume)
       return this.#unchanging(own, subPath, true)
@@ -147,7 +150,7 @@ export class NodeVolumes {
     return folder
   }
 
-  /** The directory of a volume that containers write. It is given to the pod's group when the pod first mounts it. */
+  /** Returns the directory of a writable volume. fsGroup is applied when the pod first mounts it. */
   async #writable(pod: PodState, volume: VolumeFiles, { readOnly = false }: Mount): Promise<string> {
     const { name, at = '', folder, lasts = false, group } = volume
     const lasting = lasts ? new LastingDirectory(this.#folders, name).path : undefined
@@ -168,16 +171,19 @@ export class NodeVolumes {
   }
 
   async #makeEmptyDir(folder: string, { filesystem, bytesMax, rootMode = 0o777 }: VolumeFiles): Promise<void> {
-    // The folders above keep other users of the host from what containers write. An existing emptyDir keeps its mode.
+    // The mode of the parent directories prevents other host users from accessing the containers' files. An existing
+    // emptyDir keeps its mode.
     if (fs.mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined) fs.chmodSync(folder, rootMode)
     const options = [`mode=${rootMode.toString(8)}`, ...(bytesMax === undefined ? [] : [`size=${bytesMax}`])]
     if (filesystem === 'tmpfs') await this.#node.run(['mount', '-n', '-t', 'tmpfs', '-o', options.join(), 'tmpfs', folder])
   }
 
   /**
-   * Mounts what was found in `top` at `target`. `mount` goes by path, where a container may have put a link since (CVE-2017-1002101,
-   * CVE-2021-25741), so the mount is used only if it shows the very file that is held. Its directory is checked too: a link to the
-   * host's own path of a `--mount` would lead to the same file, but writable.
+   * Bind-mounts a resolved path within `top` at `target`.
+   *
+   * mount(8) takes a path, which a container may have replaced with a symlink since it was resolved (CVE-2017-1002101,
+   * CVE-2021-25741). The mount is therefore used only if it is the same inode as the open handle. The directory is
+   * checked too, because a symlink to the host path of a `--mount` would reach the same inode, but with write access.
    */
   async #pin(top: string, { handle, names }: Resolved, target: string): Promise<string> {
     try {
@@ -186,7 +192,7 @@ export class NodeVolumes {
       if (!handle.stats.isDirectory()) fs.writeFileSync(outside, '')
       const at = path.join(top, ...names)
       const [directory, name] = handle.stats.isDirectory() ? [at, '.'] : [path.dirname(at), `./${path.basename(at)}`]
-      // What `mount` says of a path that was swapped would tell of the host's files.
+      // The error is discarded, because for a swapped path it could reveal information about the host's files.
       await mountIn(this.#node, directory, '--rbind', name, target).catch(() => undefined)
       const [held, mounted] = [handle.path, outside].map(at => fs.statSync(at, { bigint: true })) as [fs.BigIntStats, fs.BigIntStats]
       if (held.dev === mounted.dev && held.ino === mounted.ino) return target
@@ -218,12 +224,12 @@ export class NodeVolumes {
     return bytes
   }
 
-  /** Removes a volume that lasts. */
+  /** Removes a persistent volume. */
   forget(name: string): Promise<void> {
     return new LastingDirectory(this.#folders, name).remove()
   }
 
-  /** Removes what was mounted or written for that container alone. */
+  /** Removes the mounts and files that only this container uses. */
   async release(container: Pick<Container, 'id' | 'pod'>): Promise<void> {
     if (this.#pods.has(container.pod.uid)) await this.#forPod(container.pod.uid, () => this.#removeMounts(this.#containerFolder(container)))
   }
@@ -233,11 +239,12 @@ export class NodeVolumes {
       const folder = path.join(this.#node.runFolder, 'volumes', uid)
       for (const name of namesIn(this.#node.fromOutside(`${folder}/containers`))) await this.#removeMounts(`${folder}/containers/${name}`)
       await removeDirectory(this.#node.fromOutside(folder))
-      await removeDirectory(this.#emptyDirFolder(uid)) // This thread does not see a tmpfs there, which goes with its mount point.
+      // A tmpfs mounted there is invisible to this thread, and is detached when its mount point is removed.
+      await removeDirectory(this.#emptyDirFolder(uid))
     }).finally(() => this.#pods.delete(uid))
   }
 
-  /** Mounts go first: their files are a volume's, and stay. */
+  /** Unmounts before it deletes the folder, because the mounted files belong to a volume and must be kept. */
   async #removeMounts(folder: string): Promise<void> {
     const outside = this.#node.fromOutside(folder)
     for (const name of namesIn(outside)) unless(['ENOTEMPTY'], () => unmount(path.join(outside, name)))
@@ -252,7 +259,7 @@ export class NodeVolumes {
     return done
   }
 
-  /** `name`: `UID/NAME`. */
+  /** `name` has the form `UID/NAME`. */
   #projectedFolder(name: string): string {
     return path.join(this.#node.runFolder, 'volumes', name.replace('/', '/projected/'))
   }
@@ -268,7 +275,7 @@ export class NodeVolumes {
 }
 
 function accessOf({ readOnly, isDeeplyReadOnly }: Mount, { hostMounts }: VolumeFiles): readonly string[] {
-  // Without an option each mount keeps its flags. From 1.2 on, runc would make a read-only one writable for `rw`.
+  // Without an option, each mount keeps its flags. Given `rw`, runc 1.2 and later would make a read-only mount writable.
   if (hostMounts !== undefined) return readOnly === true ? ['rro'] : []
   return readOnly !== true ? ['rw'] : isDeeplyReadOnly === true ? ['ro', 'rro'] : ['ro']
 }
@@ -277,7 +284,7 @@ const namesIn = (folder: string): readonly string[] => (fs.existsSync(folder) ? 
 
 const depthOf = (at: string): number => at.split('/').filter(part => part !== '').length
 
-/** Without the paths of the host that Node's messages have. */
+/** Describes the error without the host paths that Node.js includes in its messages. */
 function reasonOf(error: NodeJS.ErrnoException): string {
   return getSystemErrorMap().get(error.errno ?? 0)?.[1] ?? error.message
 }

@@ -1,9 +1,12 @@
-// Owners: the users and groups that a volume names, as far as this user namespace has them.
+// Checks the user and group IDs of a volume against the IDs that are mapped in this user namespace.
 
 import type { IdMapping } from '../../../io/namespace/node/index.js'
 import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 
-/** With one id, all containers run as root and all files are root's. With more, an id beyond them is an error. */
+/**
+ * If only one ID is mapped, the owners are dropped, because all containers run as root and root owns all files.
+ * Otherwise, this throws for an ID outside the mapped range.
+ */
 export function withMappedOwners(volume: VolumeFiles, { kind, uids, gids }: IdMapping): VolumeFiles {
   const { group, owners = {}, ...rest } = volume
   if (kind === 'single') return rest

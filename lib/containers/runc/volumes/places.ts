@@ -1,6 +1,7 @@
-// Places: the paths in a volume that pods name: a hostPath in the node's root, and a subPath below that or in any other volume.
+// Resolves the volume paths that pods specify: a hostPath in the node's root, and a subPath within any volume.
 //
-// Links in the node's root lead to the node's files, never to the host's. A link in a subPath may not lead out of what the pod mounts.
+// Symlinks in the node's root resolve to the node's files, never to the host's. A symlink in a subPath must not lead
+// outside the mounted volume.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path/posix'
@@ -17,7 +18,7 @@ const hostPathTypes: Readonly<Record<string, readonly [is: (stats: fs.Stats) => 
   BlockDevice: [stats => stats.isBlockDevice(), 'block device']
 }
 
-/** Checks or makes what the type of a hostPath asks for. Throws in the kubelet's words. `top`: the directory of the volume. */
+/** Checks or creates a hostPath according to its type. Throws the same errors as the kubelet. `top` is the volume's directory. */
 export function provideHostPath(top: string, { at = '/', isNode = false }: Place, type: string): void {
   const makeFile = (file: Buffer, isLast: boolean): void => {
     if (!isLast) throw new Error(`open ${at}: no such file or directory`)
@@ -31,11 +32,17 @@ export function provideHostPath(top: string, { at = '/', isNode = false }: Place
   if (found === undefined || is?.(found.handle.stats) !== true) throw new Error(`hostPath type check failed: ${at} is not a ${text}`)
 }
 
-/** What a pod has of a volume. A hostPath without a type becomes a directory if nothing is there, as container runtimes make one. */
+/**
+ * Resolves the path in a volume that a pod mounts. A missing hostPath without a type is created as a directory, as
+ * container runtimes do.
+ */
 export const baseOf = (top: string, { at = '/', isNode = false }: Place): Resolved =>
   found(resolve(top, at, { isRoot: isNode, make: directoryMaker(0o755) }))
 
-/** What is at `subPath` of that. Missing directories get the mode of the base, as upstream's SafeMakeDir gives it. */
+/**
+ * Resolves `subPath` below the volume's base path. Missing directories are created with the mode of the base, as in
+ * upstream's SafeMakeDir.
+ */
 export function subPathOf(top: string, place: Place, subPath: string, mayMake = true): Resolved {
   const { handle, names } = baseOf(top, place)
   handle.close()
@@ -43,14 +50,20 @@ export function subPathOf(top: string, place: Place, subPath: string, mayMake = 
   return found(resolve(top, path.join(...names, subPath), { isRoot: place.isNode === true, within: names, ...make }))
 }
 
-/** What another mount needs at `at` in a read-only volume, where runc cannot make it (upstream's MakeNestedMountpoints). */
+/**
+ * Creates the mount point for a nested mount in a read-only volume, where runc cannot create it. See upstream's
+ * MakeNestedMountpoints.
+ */
 export function makeMountPoint(top: string, at: string, isDirectory: boolean): void {
   const make = (place: Buffer, isLast: boolean): void =>
     isLast && !isDirectory ? fs.writeFileSync(place, '') : directoryMaker(0o755)(place, isLast)
   resolve(top, at, { make })?.handle.close()
 }
 
-/** Null: it is something else, or larger. What a container appends meanwhile is not read. */
+/**
+ * Returns null if the path is not a regular file or is larger than `bytesMax`. Data that a container appends during the
+ * read is ignored.
+ */
 export async function readPlainFile(top: string, at: string, bytesMax: number): Promise<Uint8Array | null> {
   const { handle } = found(resolve(top, at, { isRoot: true }))
   try {
@@ -76,7 +89,7 @@ const directoryMaker =
     setMode(at, mode)
   }
 
-/** Whatever the umask is. */
+/** Sets the exact mode, regardless of the umask. */
 function setMode(at: Buffer, mode: number): void {
   const made = Handle.at(at)
   try {

@@ -1,8 +1,8 @@
-// What volumes need of a node's namespaces, and how they mount there although containers can replace directories with links.
+// Mounts and unmounts volumes in a node's namespaces, in a way that is safe even if a container replaces a directory with a symlink.
 
 import * as fs from 'node:fs'
 
-/** The namespaces of the node. Paths are as its commands see them. */
+/** The node's namespaces, as far as volumes need them. All paths are as seen from inside the node. */
 export interface VolumesNode {
   readonly runFolder: string
   readonly scratchFolder: string
@@ -14,9 +14,12 @@ export interface VolumesNode {
 const script = `cd -P -- "$0" && [ "$(pwd -P; echo .)" = "$0\n." ] || { echo 'a directory was removed, or replaced by a link' >&2; exit 1; }
 exec mount -n --no-canonicalize "$@"`
 
-/** Runs `mount` in `directory`, which `words` can name as `.`. It fails if a link has led anywhere else. */
+/** Runs mount(8) in `directory`, which `words` can refer to as `.`. Fails if a symlink has redirected that path. */
 export const mountIn = (node: VolumesNode, directory: string, ...words: readonly string[]): Promise<string> =>
   node.run(['sh', '-c', script, directory, ...words])
 
-/** Removing a mount point from another mount namespace detaches what is mounted there (Linux 3.18), and touches none of its files. */
+/**
+ * Unmounts by removing the mount point from another mount namespace. Since Linux 3.18, this detaches the mount without
+ * touching its files.
+ */
 export const unmount = (at: string): void => (fs.lstatSync(at).isDirectory() ? fs.rmdirSync(at) : fs.unlinkSync(at))

@@ -1,4 +1,5 @@
-// The log files of one pod's containers. Each line is a `LogLine` as JSON. A full file is renamed, and replaces the full file before it.
+// Reads and writes the log files of one pod's containers. Each line is a `LogLine` as JSON. A full file is rotated, and
+// only one rotated file is kept.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

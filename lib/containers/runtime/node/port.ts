@@ -38,7 +38,10 @@ export const podDisk =
     })
   }
 
-/** It is renamed first, because `reset()` can bring a pod back with its UID. A kubelet that starts removes what a crash left over. */
+/**
+ * Renames the folder before deleting it, because `reset()` can recreate a pod with the same UID. If a crash interrupts
+ * this, the kubelet removes the leftovers when it starts.
+ */
 async function remove(folder: string): Promise<void> {
   if (!fs.existsSync(folder)) return
   const aside = path.join(path.dirname(folder), `removed-${randomUUID()}`)

@@ -1,7 +1,7 @@
-// ShellCommand: a command that runs in a container, with all that it starts: the container's own, or that of an exec. It connects the
-// first process to whoever gives it input and takes its output.
+// A command that runs in a container, together with its child processes. It is either the container's main command or
+// an exec. This class connects the first process to its input and output.
 //
-// Guarantee: `exited` is called exactly once, after the last output.
+// `exited` is called exactly once, after the last output.
 
 import type { ExecResult } from '../../../kubernetes/kubelet/index.js'
 import type { FileView } from '../../filesystem/index.js'
@@ -17,17 +17,17 @@ import { Device, nullStream, type Stream, unlessAborted } from './system/streams
 import { ShellTerminal } from './terminal/terminal.js'
 
 export interface Console {
-  /** Absent: it is at its end. */
+  /** If this is undefined, stdin is at end of file. */
   readonly input: ShellInput | undefined
-  /** Whoever waits for it slows the script down; otherwise it is held to a rate. */
+  /** Receives output. If it returns a promise, the script waits for it. Otherwise the script is rate-limited. */
   output(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> | undefined
   exited(exit: Omit<ShellExit, 'id'>): void
 }
 
-const homes: Readonly<Record<number, string>> = { 0: '/root', 65534: '/home' } // As /etc/passwd has them.
-/** How long an exec waits for what the children of its command still write. */
+const homes: Readonly<Record<number, string>> = { 0: '/root', 65534: '/home' } // These match /etc/passwd.
+/** How long to wait for remaining output from child processes after the command has exited. */
 const drainMs = 200
-/** How long a command may go on with input that it was sent, after its client has hung up. */
+/** How long a command may keep processing its input after the client has disconnected. */
 const uploadMs = 5000
 
 export class ShellCommand {
@@ -56,7 +56,7 @@ export class ShellCommand {
     const terminal = input instanceof ShellTerminal ? input : undefined
     const screen = terminal && Object.assign(outputOf('stdout', { read: (signal: AbortSignal) => typed(terminal, signal) }), { terminal })
     const session: Session = { terminal: screen, prompts: [], isExec: table.get(table.firstPid) !== undefined }
-    // Runtimes add HOME behind what the pod asks for.
+    // Container runtimes append HOME after the pod's variables.
     const all = { PATH: defaultPath, HOSTNAME: hostname, ...(terminal && { TERM: 'xterm' }), ...env, HOME: env.HOME ?? homes[uid] ?? '/' }
     const environment = new Map(Object.entries(all).map(([name, value]) => [encoded(name), encoded(value)]))
     this.#process = new Process({
@@ -74,7 +74,7 @@ export class ShellCommand {
     if (terminal !== undefined) terminal.interrupt = () => this.#interrupt()
   }
 
-  /** Undefined: it runs. Otherwise why not, in runc's words. */
+  /** Starts the command. Returns undefined on success, or the error message that runc would give. */
   async start(): Promise<string | undefined> {
     const process = this.#process
     try {
@@ -93,13 +93,16 @@ export class ShellCommand {
     this.#process.kill(signal.slice('SIG'.length))
   }
 
-  /** Kills it with all that it has started, if it still runs. */
+  /** Kills the command and all of its descendants, if it is still running. */
   kill(): void {
     const { table, session, exitCode } = this.#process
     if (exitCode === undefined) table.killSession(session)
   }
 
-  /** Its client is gone. Some send a file and hang up at once, so what they have sent is still read. */
+  /**
+   * Handles a client disconnect. Some clients send a file and disconnect immediately, so the command gets time to read
+   * what was sent.
+   */
   hangUp(): void {
     if (!(this.input instanceof PipeInput && this.input.hasBeenFed)) return this.kill()
     this.input.end()
@@ -107,14 +110,14 @@ export class ShellCommand {
     void this.#process.exited.then(() => clearTimeout(timer))
   }
 
-  /** Whoever talked with it says no more. True: its input ends with that. */
+  /** Called when an attached client stops sending input. Returns true if this closes the command's stdin. */
   left(): boolean {
     const isOnce = this.#process.host.run.stdinOnce === true
     if (isOnce) this.input?.end()
     return isOnce
   }
 
-  /** Ctrl-C reaches the newest shell with a prompt, and what that has started. Jobs in the background ignore it. */
+  /** Delivers Ctrl-C to the newest interactive shell and its descendants. Background jobs ignore it. */
   #interrupt(): void {
     const { table, session } = this.#process
     const leader = session.prompts.findLast(shell => shell.exitCode === undefined) ?? this.#process
@@ -153,7 +156,7 @@ async function typed(terminal: ShellTerminal, signal: AbortSignal): Promise<stri
   return line === undefined ? undefined : encoded(line)
 }
 
-/** Runs a command to its end, or for as long as it may. */
+/** Runs a command until it exits or times out, and collects its output. */
 export async function runToEnd(table: ProcessTable, view: FileView, { argv, stdin, timeoutMs }: ShellExec): Promise<ExecResult> {
   const said = { stdout: { chunks: [] as Uint8Array[], bytes: 0 }, stderr: { chunks: [] as Uint8Array[], bytes: 0 } }
   const output = async (stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> => {

@@ -1,4 +1,4 @@
-// FileAccess: single files of a run, read and written for its owner, with the run's own rights.
+// Reads and writes individual files in a shell run's filesystem for the port's owner, using the run's permissions.
 
 import type { VolumeFile } from '../../../kubernetes/kubelet/index.js'
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
@@ -36,6 +36,6 @@ export async function writeTo(fs: FileView, { path, bytes, mode }: ShellWrite): 
   }
 }
 
-/** As Go's os package words it. */
+/** Formats the error as Go's os package does. */
 const refusalOf = (error: unknown, path: string): Refusal =>
   refuse('failed', `open ${path}: ${error instanceof FileFault ? faultTexts[error.code] : String(error)}`)

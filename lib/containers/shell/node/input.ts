@@ -1,26 +1,26 @@
-// ShellInput: the standard input that somebody sends to a command: through a pipe, or by typing at a terminal (terminal/terminal.ts).
+// The standard input that a client sends to a command, either through a pipe or through a terminal (see `terminal.ts`).
 
 import { fromBuffer } from './system/bytes.js'
 import { Pipe } from './system/streams.js'
 
 export interface ShellInput {
   readonly isTerminal: boolean
-  /** Resolves when there is room for more. */
+  /** Resolves when more input can be accepted. */
   feed(bytes: Uint8Array): Promise<void> | undefined
-  /** Nothing more comes. */
+  /** Signals the end of input. */
   end(): void
 }
 
 export class PipeInput implements ShellInput {
   readonly isTerminal = false
   readonly #pipe = new Pipe()
-  /** The end that the command reads. */
+  /** The end of the pipe that the command reads from. */
   readonly stream = this.#pipe.reader()
   hasBeenFed = false
   readonly #writer = this.#pipe.writer().hold()
   readonly #ended = new AbortController()
 
-  /** What nobody reads any more is dropped. */
+  /** The bytes are dropped if the pipe has no reader left. */
   async feed(bytes: Uint8Array): Promise<void> {
     this.hasBeenFed = true
     await this.#writer.write(fromBuffer(bytes), this.#ended.signal).catch(() => undefined)

@@ -1,5 +1,5 @@
-// Output: what a run writes on its way to its owner. What comes within a few milliseconds is told at once: a message for each line would cost more
-// than the line.
+// Batches and rate-limits the output that a shell run sends to the port's owner. Output that is written within a few
+// milliseconds is sent together, because one message per line would be too expensive.
 
 const delayMs = 5
 const chunkBytes = 64 << 10
@@ -38,12 +38,12 @@ export class Output {
 const bytesPerSecond = 1 << 20
 const burstBytes = 1 << 18
 
-/** How fast a process may write. */
+/** A token bucket that limits how fast a process may write. */
 export class Pace {
   #budgetBytes = burstBytes
   #atMs = performance.now()
 
-  /** How long it is to wait after so many bytes. */
+  /** Returns how long the process must wait after writing this many bytes. */
   delayMs(bytes: number): number {
     const nowMs = performance.now()
     const earned = ((nowMs - this.#atMs) / 1000) * bytesPerSecond
@@ -53,7 +53,7 @@ export class Pace {
   }
 }
 
-/** As a terminal wants its lines. */
+/** Converts line endings to CRLF, as a terminal requires. */
 export const returned = (bytes: Uint8Array): Uint8Array =>
   Buffer.from(
     Buffer.from(bytes)

@@ -1,4 +1,5 @@
-// OwnerAsks: what a run of the shell asks the owner of its port: names, and the processes of other containers.
+// Sends requests from a shell run to the actor that owns the port. They resolve DNS names, and list or signal processes
+// outside the run.
 
 import type { DnsAnswer, DnsQuestion } from '../../../io/dns/index.js'
 import type { ContainerNeighbour } from '../index.js'
@@ -29,13 +30,13 @@ export class OwnerAsks {
     return (await this.#ask('shellNeighbours', {}).catch(() => [])) as readonly ContainerNeighbour[]
   }
 
-  /** Sends a signal to the image's program. False: its owner is gone. */
+  /** Sends a signal to the image's program. Returns false if the owner cannot be reached. */
   async signalProgram(signal: string): Promise<boolean> {
     if (!toldSignals.includes(signal)) throw unsupported(`sending SIG${signal} to the image's program`)
     return (await this.#ask('shellProgramSignal', { signal: `SIG${signal}` }).catch(() => false)) !== false
   }
 
-  /** False: there is none. */
+  /** Sends a signal to a process of another container. Returns false if there is no such process. */
   async signal(pid: number, signal: string): Promise<boolean> {
     return this.#seesOthers && (await this.#ask('shellNeighbourSignal', { pid, signal: `SIG${signal}` }).catch(() => false)) === true
   }

@@ -1,8 +1,8 @@
-// shell: the real implementation. An actor of the host's own, one for each owner; see lib/containers/shell/protocol.ts.
+// The Node.js implementation of the shell port. The host runs one such actor for each owner. The protocol is in
+// lib/containers/shell/protocol.ts.
 //
-// Below shell/ are the processes and their streams (system), the interpreter (language) and the programs.
-// Volumes belong to the thread, not to the owner:
-// the containers of a pod may have owners of their own.
+// The subfolders hold the processes and streams (system/), the interpreter (language/) and the programs (programs/).
+// Volumes belong to the thread rather than to an owner, because the containers of one pod can have different owners.
 
 import type { HttpStreamsProtocol } from '../../../io/http/index.js'
 import { hasOwnNetwork, Network } from '../../../io/network/index.js'
@@ -48,9 +48,9 @@ import { ShellTerminal } from './terminal/terminal.js'
 
 const runsMax = 512
 const resolveTimeoutMs = 5000
-const talkMsMax = 2 ** 31 - 1 // Somebody may sit before a terminal for days.
-const lookerBytesMax = 4 << 20 // Who is further behind is left behind.
-const mailboxMax = 1 << 18 // Bounded by runs and what each has under way; none may be lost.
+const talkMsMax = 2 ** 31 - 1 // A terminal session can stay idle for days.
+const lookerBytesMax = 4 << 20 // An attached client that falls further behind than this is dropped.
+const mailboxMax = 1 << 18 // No message may be lost. The actual depth is bounded by the number of runs and their pending requests.
 
 /** The interpreter and its programs are loaded when a container first runs something. */
 const loadPrograms = async () => (await import('./program-table.js')).programs
@@ -70,7 +70,7 @@ export const loadShell: PortLoader = async () => services => {
   }
 }
 
-/** What the port tells itself. */
+/** The messages that the port sends to itself. */
 interface Notices {
   worked(work: { readonly id: number; readonly outcome: unknown }): void
   wrote(output: { readonly id: number; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
@@ -165,10 +165,10 @@ class Shell implements TalksHost {
   readonly #works = new Map<number, Later<unknown>>()
   readonly sleeps: Sleeps
   readonly #questions = new Map<number, { resolve(answer: unknown): void; reject(error: Error): void }>()
-  readonly #calls = new Map<number, (result: ProgramResult) => void>() // Programs of the owner's that a run called.
+  readonly #calls = new Map<number, (result: ProgramResult) => void>() // Pending calls from runs to programs that the owner implements.
   #idLast = 0
   #closed = false
-  #resumed: Promise<void> | undefined // It exists while the runs are paused.
+  #resumed: Promise<void> | undefined // Set only while the runs are paused.
   #resume = (): void => undefined
 
   constructor(services: PortServices, owner: string, post: (type: string, body: unknown) => void, volumes: ShellVolumes) {
@@ -198,7 +198,7 @@ class Shell implements TalksHost {
     if (later !== undefined) ctx.answer(later, outcome)
   }
 
-  /** Why the run cannot be; undefined: its id is taken for it. */
+  /** Validates a run and reserves its ID. Returns a rejection if the run cannot be started. */
   reserve(run: ShellRun): Refusal | undefined {
     const { id, argv, mounts = [] } = run
     if (argv.length === 0) return refuse('invalid', 'no command')
@@ -258,7 +258,7 @@ class Shell implements TalksHost {
     return table && files ? runToEnd(table, files.fs, command) : refuse('not found', `no run ${command.id}`)
   }
 
-  // Talks -------------------------------------------------------------------------------------------
+  // Exec and attach sessions
 
   processOf(run: number): ShellCommand | undefined {
     return this.#runs.get(run)?.process
@@ -317,7 +317,7 @@ class Shell implements TalksHost {
     this.setPaused(false)
   }
 
-  // What runs ask -----------------------------------------------------------------------------------
+  // Callbacks from runs
 
   async #exited(exit: ShellExit, { id, lastWordsPath }: ShellRun, fs: RunFiles['asRoot']): Promise<void> {
     if (this.#closed) return
@@ -342,9 +342,9 @@ class Shell implements TalksHost {
         resolve(result)
       })
       signal.addEventListener('abort', giveUp, { once: true })
-      this.#runs.get(id)?.output.flush() // The program writes by itself: what was written before comes before.
+      this.#runs.get(id)?.output.flush() // The program writes to the log directly, so flush earlier output to preserve the order.
       this.#post('called', { id, call, ...program })
-      if (signal.aborted) giveUp() // Before anybody listened.
+      if (signal.aborted) giveUp() // The signal was aborted before the listener was added.
     })
   }
 

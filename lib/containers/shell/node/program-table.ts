@@ -1,4 +1,4 @@
-// ProgramTable: every program of the simulated shell, by name. A new one is added only if scripts of charts, probes or hooks need it.
+// All programs of the simulated shell, by name. Add a program only if scripts in charts, probes or hooks need it.
 
 import { shells } from './language/invocation.js'
 import { awk } from './programs/awk/awk.js'
@@ -35,7 +35,7 @@ import { sort } from './programs/text/sort.js'
 import { Failure } from './system/failures.js'
 import type { Program } from './system/process.js'
 
-/** What takes the place of programs that cannot be had here. */
+/** The error messages for well-known programs that the simulated shell cannot provide. */
 const instead: Readonly<Record<string, string>> = {
   ping: 'there is no ICMP here; nc -zv HOST PORT tries a port',
   traceroute: 'there is no ICMP here; nc -zv HOST PORT tries a port',

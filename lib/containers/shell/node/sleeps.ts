@@ -1,4 +1,4 @@
-// Sleeps: sleeps of scripts, on the dispatcher's timers: when the cluster's clock is advanced, sleepers wake with everybody else.
+// Implements the sleeps of scripts with the dispatcher's timers, so that advancing the cluster's clock also wakes sleeping scripts.
 
 import { type Context, type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 
@@ -8,7 +8,7 @@ export class Sleeps {
   #idLast = 0
   #over = false
 
-  /** `tell`: has `begin` called in a turn. */
+  /** The callback must arrange for `begin` to be called in one of the actor's turns. */
   constructor(tell: (sleeper: { readonly id: number; readonly delayMs: number }) => void) {
     this.#tell = tell
   }
@@ -34,7 +34,7 @@ export class Sleeps {
     if (sleeper !== undefined) sleeper.running = ctx.run(this.#sleeping(id, delayMs))
   }
 
-  /** Everybody wakes. */
+  /** Wakes all sleepers. Later sleeps return immediately. */
   end(): void {
     this.#over = true
     for (const { wake } of this.#sleeps.values()) wake()

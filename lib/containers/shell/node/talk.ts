@@ -1,13 +1,15 @@
-// ShellTalk: the other end of a conversation: what a client says becomes a process's input, what the process writes is said to the client.
+// The shell's side of an exec or attach session. It forwards the client's input to a process, and the process's output
+// to the client.
 //
-// The client is another port, maybe in another thread. What is written while a piece is on its way goes with the next one.
+// The client is another port, possibly on another thread. Output that is written while a chunk is in flight is sent
+// with the next chunk.
 
 import type { Heard } from '../../../io/http/index.js'
 import type { ShellTalk as Asked } from '../index.js'
 import { PipeInput, type ShellInput } from './input.js'
 import { ShellTerminal } from './terminal/terminal.js'
 
-/** Asks the other port; rejects if it cannot be reached. */
+/** Sends a request to the client's port. Rejects if that port cannot be reached. */
 export type AskClient = (type: 'hear' | 'say', body: object) => Promise<unknown>
 
 type StreamName = 'stdout' | 'stderr'
@@ -34,7 +36,7 @@ export class ShellTalk {
     return this.#waitingBytes
   }
 
-  /** Resolves when there is room for more. */
+  /** Queues output for the client. Resolves when the queue can accept more. */
   write(name: StreamName, bytes: Uint8Array): Promise<void> {
     const stream = this.#asked.tty ? 'stdout' : name
     if (!this.#asked[stream] || bytes.length === 0) return Promise.resolve()
@@ -45,12 +47,15 @@ export class ShellTalk {
     return new Promise(resolve => this.#relieved.push(resolve))
   }
 
-  /** Everything that was written has left. */
+  /** Resolves when all queued output has been sent. */
   async flushed(): Promise<void> {
     while (this.#sending !== undefined) await this.#sending
   }
 
-  /** Hears the client out, until it is gone. `to`: whose input it is; `ended`: the client says no more, but listens. */
+  /**
+   * Forwards the client's input to `to` until the client disconnects. Calls `ended` if the client closes its input but
+   * stays connected.
+   */
   async listen(to: ShellInput, ended: () => void): Promise<void> {
     for (;;) {
       const heard = (await this.#ask('hear', { id: this.#asked.with.id }).catch(() => ({ kind: 'gone' }))) as Heard
@@ -71,7 +76,7 @@ export class ShellTalk {
   }
 
   async #send(): Promise<void> {
-    await undefined // What is written in this turn goes together.
+    await undefined // Yield once, so that consecutive synchronous writes are sent together.
     for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
       const { stream } = first
       const pieces: Uint8Array[] = []

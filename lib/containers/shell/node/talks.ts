@@ -1,6 +1,7 @@
-// ShellTalks: commands that somebody talks with: beside a run, or the run itself (lib/containers/shell/protocol.ts, `converse`).
+// Manages the exec and attach sessions of the shell port (see `converse` in lib/containers/shell/protocol.ts).
 //
-// Guarantee: who talks hears all that was written before he hears of the end. Who only looks on and does not listen is left behind, and slows nobody.
+// A client receives all output before it receives the exit code. An attached client that stops reading is dropped, so
+// it cannot slow down the container.
 
 import type { TalkEnd } from '../../../kubernetes/kubelet/index.js'
 import { type Refusal, refuse, type Sink } from '../../../runtime/actor/index.js'
@@ -9,13 +10,13 @@ import type { ShellCommand } from './command.js'
 import { type AskClient, ShellTalk } from './talk.js'
 import { ShellTerminal } from './terminal/terminal.js'
 
-/** What these need of the port. */
+/** The operations that sessions need from the shell port. */
 export interface TalksHost {
-  /** Undefined: there is no such run. */
+  /** Returns the main command of a run, or undefined if there is no such run. */
   processOf(run: number): ShellCommand | undefined
-  /** A process beside that run, which is not started yet. */
+  /** Creates an exec command in the run's container, without starting it. */
   beside(run: number, argv: readonly string[], talk: ShellTalk, exited: (code: number) => void): ShellCommand
-  /** Until the run ends, `looker` is told what it writes. */
+  /** Sends the run's output to `looker` until the run ends. Returns a function that detaches it. */
   lookOn(run: number, looker: ShellTalk, exited: (code: number) => void): () => void
   askerOf(port: string): AskClient
   ended(id: number, outcome: TalkEnd | Refusal): void
@@ -77,7 +78,7 @@ export class ShellTalks {
     this.#hangUps.set(sink, leave)
     if (input === undefined || !asked.stdin) return
     if (input instanceof ShellTerminal) input.refresh()
-    // As containerd: whose input ends is no longer attached, unless the process's input ends with it.
+    // As in containerd, a client that closes its input is detached, unless that also closes the process's stdin.
     const ended = (): void => {
       if (process.left() && !asked.tty) return
       leave()

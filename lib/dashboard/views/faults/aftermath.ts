@@ -13,45 +13,45 @@ import { Story } from '../story/story.js'
 
 /** The result of trying to write through the API after a fault. */
 interface Write {
-  /** The fault hits something that every write passes. */
+  /** Whether the fault affects a component that every write passes through. */
   readonly isConcerned: boolean
   readonly atUs?: number
   readonly failure?: string
 }
 
-/** Its moments are times of the trace. */
+/** All times are in trace time. */
 export interface FaultAccount {
   readonly fromUs: number
-  /** False: it was a healing. */
+  /** False if the action healed a fault. */
   readonly isHarm: boolean
-  /** The fault hits a leader, or a majority of the store. */
+  /** Whether the fault affects a leader or a majority of the store. */
   readonly mayElect: boolean
-  /** The fault hits something that the cluster monitors: a leader, a node or a pod. */
+  /** Whether the fault affects something that the cluster monitors: a leader, a node or a pod. */
   readonly mayBeNoticed: boolean
-  /** The last moment that is known. */
+  /** The end of the time range that the report covers. */
   readonly untilUs: number
   readonly sentences: readonly Sentence[]
-  /** When another part first acted on it. */
+  /** When another component first reacted to the fault. */
   readonly noticedUs: number | undefined
   readonly leader: { readonly atUs: number; readonly address: string } | undefined
   readonly write: Write
-  /** Since when the fault is over and nothing is wrong that was not wrong before. */
+  /** The time since which the fault has been over and the cluster has had no new problems. */
   readonly wellUs: number | undefined
-  /** What is wrong at the last moment and was not before. */
+  /** The problems at `untilUs` that did not exist before the fault. */
   readonly problems: readonly Problem[]
-  /** What was wrong before the fault, and still is. */
+  /** The problems that existed before the fault and still do. */
   readonly earlierProblems: readonly Problem[]
 }
 
 const momentsMax = 100_000
 const calmUs = 1_500_000
-const writeWaitUs = 10_000_000 // For a write that fails although the fault does not concern writes.
+const writeWaitUs = 10_000_000 // The settling time if the test write fails even though the fault should not affect writes.
 const elections: ReadonlySet<Happening['what']> = new Set(['orphaned', 'leads'])
 const podLosses: ReadonlySet<Happening['what']> = new Set(['lacking', 'failing', 'givenUp'])
 const podActors = new Set(['kubelet', 'containers', 'container', 'runc'])
 
 export class Aftermath {
-  /** It holds no messages. */
+  /** The cluster history, without messages. */
   readonly chronicle = new Chronicle()
   readonly #story = new Story(this.chronicle)
   readonly #changes: number[] = [] // The moments at which the cluster's health may have changed.
@@ -68,18 +68,18 @@ export class Aftermath {
     }
   }
 
-  /** `endUs`: when the fault ended; undefined while it is in force. `knownUs`: later records may be missing. */
+  /** `endUs` is when the fault ended, or undefined while it is active. Records after `knownUs` may be missing. */
   accountOf(action: ActionRecord, endUs: number | undefined, write: Write, knownUs = this.chronicle.untilUs): FaultAccount {
     const { atUs: fromUs, isHarm } = action
     const untilUs = Math.max(fromUs, knownUs)
     const { mayElect, hitsPods } = reachOf(action, this.chronicle.actorsAt(fromUs - 1), write)
-    // In a busy cluster, workloads lack pods all the time.
+    // Missing pods count as a reaction only if the fault affects pods, because workloads in a busy cluster lack pods all the time.
     const isReaction = (one: Happening): boolean =>
       elections.has(one.what) || (one.what === 'node' && !one.isReady && !one.isNew) || (hitsPods && podLosses.has(one.what))
     const since = this.#story.happenings().filter(({ atUs }) => atUs >= fromUs)
     const leaders = since.filter(one => one.what === 'leads')
     const elected = leaders.find(({ actor }) => actor === 'store')
-    // Whoever heals waits for everything; whoever breaks something does not wait for what was broken already.
+    // Recovery from a fault ignores the problems that existed before it. After a heal, all problems must be resolved.
     const earlier = new Set(isHarm ? this.#problemsAt(fromUs - 1).map(keyOf) : [])
     const isNew = (problem: Problem): boolean => !earlier.has(keyOf(problem))
     const problems = this.#problemsAt(untilUs)
@@ -114,21 +114,21 @@ export class Aftermath {
   }
 }
 
-/** Whether all has been well for so long that nothing more is to come of the fault. */
+/** Whether the cluster has been healthy for long enough that no further effects of the fault are expected. */
 export const isSettled = ({ wellUs, untilUs, write }: FaultAccount): boolean =>
   wellUs !== undefined && untilUs - wellUs >= (write.atUs === undefined && write.failure !== undefined ? writeWaitUs : calmUs)
 
-/** `actors`: as they were before the fault. */
+/** Determines which kinds of effect the fault can have. `actors` holds the actors' states before the fault. */
 function reachOf(
   { targets, deed }: ActionRecord,
   actors: readonly ActorRecord[],
   write: Write
 ): { readonly mayElect: boolean; readonly hitsPods: boolean } {
-  // A fault of a disk names a machine, and hits only its store.
+  // A disk fault targets a machine, but affects only its store.
   const exposed = deed.endsWith('-disk') ? actors.filter(isStore) : actors
   const hit = exposed.filter(({ address, thread }) => targets.some(target => target === thread || covers(target, address)))
   const hitStores = hit.filter(isStore).length
-  // A link to a node names a machine of the control plane too, but neither writes nor elections cross it.
+  // A fault on a node's link also names a control plane machine, but neither writes nor elections use that link.
   const isNodeLink = !write.isConcerned && !targets.some(target => target.includes('/'))
   return {
     mayElect: !isNodeLink && (hit.some(saysItLeads) || (hitStores > 0 && 2 * hitStores >= actors.filter(isStore).length)),
@@ -141,7 +141,10 @@ const isStore = ({ actor }: ActorRecord): boolean => actor === 'store'
 const isChange = (record: TraceRecord): boolean =>
   record.what === 'actor' || record.what === 'network' || (record.what === 'object' && !record.key.startsWith('leases/'))
 
-/** An object stays the same problem while its reasons change. All links have one subject. */
+/**
+ * Identifies a problem by its subject, because its reason can change. Network problems all share one subject, so their
+ * text is used instead.
+ */
 const keyOf = ({ subject, text }: Problem): string => (subject === 'network' ? text : subject)
 
 function note(moments: number[], us: number): void {

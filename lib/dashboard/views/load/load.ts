@@ -10,7 +10,7 @@ export type Unit = 'time' | 'rate' | 'share' | 'count' | 'bytes'
 
 export interface Line {
   readonly name: string
-  /** One for each piece of time; undefined: nothing happened in it. */
+  /** One value per time bucket, or undefined if the bucket has no data. */
   readonly values: readonly (number | undefined)[]
 }
 
@@ -37,7 +37,7 @@ export interface Load {
 
 const pieces = 120
 const marksMax = 60
-const tellsUs = 2_000_000 // Threads tell of themselves each second: so long the last counts.
+const tellsUs = 2_000_000 // How long a thread's last load report stays valid. Threads report every second.
 const threadsMax = 8 // Only the busiest threads are charted.
 
 export function loadOf(chronicle: Chronicle, fromUs: number, toUs: number): Load {
@@ -56,7 +56,7 @@ class Time {
     this.pieceUs = Math.max(1, (toUs - fromUs) / pieces)
   }
 
-  /** -1: outside. */
+  /** Returns -1 if the time is outside the range. */
   pieceOf(us: number): number {
     const piece = Math.floor((us - this.fromUs) / this.pieceUs)
     return piece < 0 || piece > pieces ? -1 : Math.min(piece, pieces - 1)
@@ -91,7 +91,7 @@ function throughput(messages: readonly MessageRecord[], gaps: readonly GapRecord
   return { title: 'Messages', unit: 'rate', lines, summary }
 }
 
-/** How many happened in each piece of time that were not kept: nobody knows when exactly. */
+/** Estimates the number of unrecorded messages in each bucket. Their exact times are unknown, so each gap's count is spread evenly. */
 function unkept(gaps: readonly GapRecord[], time: Time): number[] {
   const counts = empty()
   for (const { sinceUs, atUs, messages } of gaps) {
@@ -106,7 +106,7 @@ function unkept(gaps: readonly GapRecord[], time: Time): number[] {
   return counts
 }
 
-/** What is asked of whom, as one who waits for it sees it; undefined: nobody waits for that but the machinery. */
+/** Returns the title of the latency chart for a request, or undefined for internal requests that are not charted. */
 function requestKind({ to, type, text }: MessageRecord): string | undefined {
   const actor = actorIn(to)
   if (actor === 'apiserver' && type === 'request') {
@@ -174,13 +174,13 @@ function threads(chronicle: Chronicle, time: Time): Chart[] {
   ]
 }
 
-/** What share of each piece of time a thread worked. */
+/** Returns the fraction of each bucket during which the thread was busy. */
 function shares(told: readonly LoadRecord[], time: Time): (number | undefined)[] {
   const values: (number | undefined)[] = new Array(pieces).fill(undefined)
   for (let i = 1; i < told.length; i++) {
     const before = told[i - 1] as LoadRecord
     const { atUs, busyMs } = told[i] as LoadRecord
-    // A thread that was started again counts from the beginning.
+    // The counter resets when a thread restarts.
     const share = busyMs < before.busyMs || atUs === before.atUs ? undefined : ((busyMs - before.busyMs) * 1000) / (atUs - before.atUs)
     fill(values, time, before.atUs, atUs, share)
   }
@@ -212,7 +212,7 @@ function total(
   return { title, unit, lines: [{ name: 'all threads', values: sums }], summary: `peak ${amount(most, unit)}` }
 }
 
-// Marks and words -----------------------------------------------------------------------------------------
+// Markers and formatting
 
 function marksOf(events: readonly EventRecord[]): Mark[] {
   const marks = events.flatMap((event): Mark[] => {
@@ -224,7 +224,7 @@ function marksOf(events: readonly EventRecord[]): Mark[] {
 }
 
 const mebibyte = 2 ** 20
-/** `12,345`. */
+/** Formats a number with thousands separators, such as `12,345`. */
 const thousands = (value: number): string => String(Math.round(value)).replace(/\B(?=(?:\d{3})+$)/g, ',')
 
 export function amount(value: number, unit: Unit): string {

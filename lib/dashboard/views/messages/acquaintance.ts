@@ -5,12 +5,12 @@ import type { Chronicle } from '../../cluster-history/index.js'
 
 export interface Acquaintance {
   readonly record: ActorRecord
-  /** Since when it is running, paused or down. */
+  /** When the actor entered its current state (running, paused or down). */
   readonly sinceUs: number
   readonly restarts: number
-  /** The newest first. */
+  /** The actor's log records, newest first. */
   readonly notes: readonly NoteRecord[]
-  /** Those it talks to most first. */
+  /** The actors that it exchanged messages with, busiest first. */
   readonly partners: readonly Partner[]
 }
 
@@ -22,10 +22,10 @@ export interface Partner {
 
 const notesMax = 6
 const partnersMax = 8
-const messagesMax = 20_000 // Looked through at a time.
-const eventsUs = 600_000_000 // How far back its notes are looked for.
+const messagesMax = 20_000 // The maximum number of messages to scan per call.
+const eventsUs = 600_000_000 // How far back to search for the actor's log records.
 
-/** Undefined: it was not there yet. `spanUs`: of how long whom it talked to is counted. */
+/** Returns undefined if the actor did not exist yet. Messages are counted over the preceding `spanUs`. */
 export function acquaint(chronicle: Chronicle, address: string, us: number, spanUs: number): Acquaintance | undefined {
   const record = chronicle.actorAt(address, us)
   if (record === undefined) return undefined
@@ -58,7 +58,7 @@ function partnersOf(chronicle: Chronicle, address: string, us: number, spanUs: n
   return [...partners.values()].sort((a, b) => b.sent + b.received - a.sent - a.received).slice(0, partnersMax)
 }
 
-/** `address 127.0.0.1, port 6443` */
+/** Formats the non-empty fields, such as "address 127.0.0.1, port 6443". */
 export const fieldsInWords = (fields: Readonly<Record<string, unknown>>): string =>
   Object.entries(fields)
     .filter(([, value]) => value !== '' && value !== undefined)

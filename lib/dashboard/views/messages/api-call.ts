@@ -3,23 +3,23 @@
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 
 export interface ApiCall {
-  /** As one says it: `create`, `bind`. */
+  /** The verb to display, such as "create" or "bind". */
   readonly verb: string
-  /** `pods`; of what is no resource the path. */
+  /** The resource, such as "pods", or the path of a non-resource request. */
   readonly resource: string
   readonly namespace: string
-  /** Empty: of a collection, or not in the path yet. */
+  /** Empty for requests to a collection, including creates. */
   readonly name: string
-  /** `status`, `scale`; empty: the object itself. */
+  /** The subresource, such as "status" or "scale". It is empty for the object itself. */
   readonly part: string
   readonly isWrite: boolean
 }
 
 const verbs: Readonly<Record<string, string>> = { GET: 'read', POST: 'create', PUT: 'update', PATCH: 'patch', DELETE: 'delete' }
-const call = /^(GET|POST|PUT|PATCH|DELETE) (\/[^?\s]*)(\?\S*)?(?: by .*)?$/ // Over HTTP it says who asks.
+const call = /^(GET|POST|PUT|PATCH|DELETE) (\/[^?\s]*)(\?\S*)?(?: by .*)?$/ // The text of an HTTP request ends with the client's name.
 const resource = /^\/(?:api\/[^/]+|apis\/[^/]+\/[^/]+)\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/
 
-/** Undefined: that text is no request to the apiserver. */
+/** Returns undefined if the text does not describe an apiserver request. */
 export function apiCallIn(text: string): ApiCall | undefined {
   const [, method = '', path = '', query = ''] = call.exec(text) ?? []
   const verb = verbs[method]
@@ -33,10 +33,10 @@ export function apiCallIn(text: string): ApiCall | undefined {
   return { verb: method === 'GET' && name === '' ? 'list' : verb, resource: kind, namespace, name, part, isWrite }
 }
 
-/** What a message asks an apiserver for: one of an actor, or one that came by HTTPS. */
+/** Returns the API call in a message, whether it came from an actor or over HTTPS. */
 export function apiCallOf({ kind, type, text }: MessageRecord): ApiCall | undefined {
   return (kind === 'ask' && type === 'request') || kind === 'open' || type === 'httpRequest' ? apiCallIn(text) : undefined
 }
 
-/** `pods/default/web-1`, as the store calls it, as far as the path says. */
+/** Returns the store key, such as `pods/default/web-1`, or as much of it as the path specifies. */
 export const keyOfCall = ({ resource: kind, namespace, name }: ApiCall): string => [kind, namespace, name].filter(Boolean).join('/')

@@ -8,19 +8,19 @@ import { revisionsTold, revisionWritten, writeOf } from './revisions.js'
 
 export interface Chain {
   readonly chosen: MessageRecord
-  /** In the order of their handling, with the one that was chosen. */
+  /** The messages in the order in which they were handled, including the selected one. */
   readonly messages: readonly MessageRecord[]
   readonly ids: ReadonlySet<number>
-  /** False: it goes on, and is too long to be shown. */
+  /** False if the chain was truncated because it is too long. */
   readonly isWhole: boolean
 }
 
 const causesMax = 400
 const afterMax = 20_000
-const silenceUsMax = 5_000_000 // After which nothing more is expected to come of it.
+const silenceUsMax = 5_000_000 // The search ends if the chain has no further message for this long.
 const passesMax = 4
 
-/** Undefined: that message is not known any more. */
+/** Returns undefined if the message is no longer in the history. */
 export function chainOf(chronicle: Chronicle, id: number): Chain | undefined {
   const chosen = chronicle.message(id)
   if (chosen === undefined) return undefined
@@ -30,7 +30,7 @@ export function chainOf(chronicle: Chronicle, id: number): Chain | undefined {
   return { chosen, messages, ids: new Set(messages.map(message => message.id)), isWhole }
 }
 
-/** The nearest first. */
+/** Returns the message's causes, starting with the direct one. */
 function causesOf(chronicle: Chronicle, chosen: MessageRecord): MessageRecord[] {
   const causes: MessageRecord[] = []
   const seen = new Set([chosen.id])
@@ -53,7 +53,10 @@ interface Consequences {
   readonly isWhole: boolean
 }
 
-/** A watch may tell of a write before the one who wrote hears of it: what was overlooked then is found in another pass. */
+/**
+ * A watch may report a write before the writer gets its response. A single pass would miss that event, so the scan
+ * repeats while it finds new revisions.
+ */
 function consequencesOf(chronicle: Chronicle, chosen: MessageRecord): Consequences {
   const revisions = new Set<number>()
   let found: Consequences = { came: [chosen], isWhole: true }

@@ -14,23 +14,23 @@ export interface Span {
   readonly toUs: number
 }
 
-/** A port is part of its actor, unless clients from elsewhere speak through it. */
+/** Returns the diagram participant for an address. A port counts as part of its actor, unless it represents external clients. */
 export const speakerOf = (address: string): string => {
   const colon = address.indexOf(':')
   return colon < 0 || isClients(address) ? address : address.slice(0, colon)
 }
 
-// What is wanted ----------------------------------------------------------------------------------------------
+// Filtering
 
 export interface Wish {
   readonly topics: ReadonlySet<Topic>
-  /** Words that all have to occur in its names, its kind or what it says. */
+  /** Search terms that must all occur in the message's addresses, type or text. */
   readonly text: string
-  /** An actor or a machine that has to take part. */
+  /** An actor or machine that must be the sender or the receiver. */
   readonly party?: string | undefined
 }
 
-/** What an actor says to itself and its ports is no line's affair. */
+/** Returns a predicate for the filter. It always excludes messages between an actor and itself or its ports. */
 export function wisher({ topics, text, party }: Wish): (message: MessageRecord) => boolean {
   const words = wordsOf(text)
   const takesPart = (address: string): boolean => address === party || speakerOf(address) === party || address.startsWith(`${party}/`)
@@ -42,7 +42,7 @@ export function wisher({ topics, text, party }: Wish): (message: MessageRecord) 
   }
 }
 
-/** The last that is wanted before that time, else the first after it. */
+/** Returns the last matching message up to this time, or else the first one after it. */
 export function nearest({ messages }: Chronicle, wish: Wish, us: number): MessageRecord | undefined {
   const wants = wisher(wish)
   return messages.findLast(message => message.atUs <= us && wants(message)) ?? messages.find(message => message.atUs > us && wants(message))
@@ -50,10 +50,14 @@ export function nearest({ messages }: Chronicle, wish: Wish, us: number): Messag
 
 const sampleMax = 5_000
 
-/** Who took part from one place to another; of very many messages as far as a sample tells. To be told of a death is no part, unless that is all. */
+/**
+ * Counts each actor's matching messages between two indexes, using a sample if there are very many. Exit notifications
+ * count only if there are no other messages.
+ */
 export function talkIn(messages: readonly MessageRecord[], first: number, last: number, wants: (message: MessageRecord) => boolean): Talk {
   const [talk, losses] = [new Map<string, number>(), new Map<string, number>()]
-  const step = Math.floor((last - first) / sampleMax) | 1 // Odd: what repeats itself does not hide.
+  // The step is odd, so that sampling does not hide one side of an alternating pattern.
+  const step = Math.floor((last - first) / sampleMax) | 1
   for (let at = first; at < last; at += step) {
     const message = messages[at] as MessageRecord
     if (!wants(message)) continue
@@ -65,7 +69,10 @@ export function talkIn(messages: readonly MessageRecord[], first: number, last: 
 
 const struckMax = 3
 
-/** Who died or was paused in that time takes part, though it says nothing. Not so all actors of a large machine: the stage shows those. */
+/**
+ * Returns the actors that died or were paused in the span, which get a lane even without messages. Returns none if
+ * there are many, as when a whole machine fails, because the machine list shows those.
+ */
 export function struckIn(chronicle: Chronicle, { fromUs, toUs }: Span): string[] {
   const struck = chronicle
     .actorsAt(toUs)
@@ -80,25 +87,25 @@ export function struckIn(chronicle: Chronicle, { fromUs, toUs }: Span): string[]
 
 export interface Arrow {
   readonly message: MessageRecord
-  /** Lines, from the top. */
+  /** `from` and `to` are lane indexes, counted from the top. */
   readonly from: number
   readonly to: number
   readonly topic: Topic
 }
 
-/** The line of each actor, and by their keys those that actors share. */
+/** Maps each actor address and each lane key to its lane index. */
 export type Places = ReadonlyMap<string, number>
 
 export const placesOf = (lanes: readonly Lane[]): Places =>
   new Map(lanes.flatMap(({ key, actors }, place) => [key, ...actors].map(name => [name, place])))
 
-/** Who speaks so seldom that nobody thought of them belongs to the others. */
+/** An actor that was not assigned a lane falls back to its machine's lane, and then to the "others" lane. */
 function placeOf(places: Places, address: string): number | undefined {
   const speaker = speakerOf(address)
   return places.get(speaker) ?? places.get(machineOf(speaker)) ?? places.get(othersKey)
 }
 
-/** Those between lines: what is said within one is not drawn. */
+/** Returns an arrow for each message between two lanes. Messages within one lane are not drawn. */
 export function arrowsOf(messages: readonly MessageRecord[], places: Places): Arrow[] {
   return messages.flatMap(message => {
     const from = placeOf(places, message.from)
@@ -107,7 +114,7 @@ export function arrowsOf(messages: readonly MessageRecord[], places: Places): Ar
   })
 }
 
-/** Messages of one column of time between two lines. */
+/** Aggregates the messages between two lanes in one time column. */
 export interface Stroke {
   readonly column: number
   readonly from: number
@@ -135,7 +142,7 @@ export function strokesOf(arrows: readonly Arrow[], fromUs: number, columnUs: nu
   return strokes
 }
 
-// Lines -------------------------------------------------------------------------------------------------------
+// Actor states
 
 export interface Phase extends Span {
   readonly look: 'up' | 'leads' | 'paused' | 'down'
@@ -146,7 +153,10 @@ const leads = ({ facts }: ActorRecord): boolean => facts.role === 'leader' || fa
 const lookOf = (record: ActorRecord): Phase['look'] =>
   record.state === 'down' ? 'down' : record.state === 'paused' ? 'paused' : leads(record) ? 'leads' : 'up'
 
-/** How an actor was from one moment to the next, from its states in the order of time. Before the first it was not there. */
+/**
+ * Divides the span into periods in which the actor's status is constant. `states` must be in time order. There is no
+ * period before the first state.
+ */
 export function phasesOf(states: readonly ActorRecord[], { fromUs, toUs }: Span): Phase[] {
   const phases: Phase[] = []
   const first = firstPlace(states.length, at => (states[at] as ActorRecord).atUs > fromUs)
@@ -176,15 +186,16 @@ export function gapsIn(gaps: readonly GapRecord[], { fromUs, toUs }: Span): GapR
 
 // Time --------------------------------------------------------------------------------------------------------
 
-/** A moment as it stands at a tick: with as many digits as tell it from the next. `originUs`: as for `momentText`. */
+/** Formats a tick label with enough digits to distinguish it from the next tick. See `momentText` for `originUs`. */
 export function tickText(us: number, ticks: readonly number[], originUs?: number): string {
   const [first, second] = ticks
-  if (first === undefined || second === undefined) return clockText(us, 6, originUs).replace(/\.?0+$/, '') // It is round.
+  // Ticks are round numbers, so trailing zeros are dropped.
+  if (first === undefined || second === undefined) return clockText(us, 6, originUs).replace(/\.?0+$/, '')
   const step = second - first
   return clockText(us, Math.max(0, Math.min(6, 6 - Math.floor(Math.log10(Math.max(1, step))))), originUs)
 }
 
-/** Moments that are round as they are written, at most so many. */
+/** Returns up to about `ticksMax` times that are round numbers when displayed. */
 export function ticksIn({ fromUs, toUs }: Span, ticksMax: number, originUs = 0): number[] {
   const least = (toUs - fromUs) / Math.max(1, ticksMax)
   const power = 10 ** Math.floor(Math.log10(Math.max(1, least)))

@@ -6,20 +6,21 @@ import { keyWritten } from './message-words.js'
 import { requestOf, revisionsTold, revisionWritten } from './revisions.js'
 
 export interface Effect {
-  /** `pods/default/web-1`. */
+  /** The object's store key, such as `pods/default/web-1`. */
   readonly key: string
-  /** 0: not written, or not known. */
+  /** The revision of the write, or 0 if it failed or is unknown. */
   revision: number
-  /** Whom a watch told of it. */
+  /** The addresses of the watchers that were notified of the write. */
   readonly heard: Set<string>
 }
 
-/** By the id of the request, from messages in the order of their handling. */
+/** Returns the effects by request id. `messages` must be in the order in which they were handled. */
 export function effectsIn(chronicle: Chronicle, messages: readonly MessageRecord[]): ReadonlyMap<number, Effect> {
   const byRequest = new Map<number, Effect>()
   const byWrite = new Map<number, Effect>()
   const byRevision = new Map<number, Effect>()
-  const tellings = new Map<number, number>() // Single revisions only: a batch does not say which watcher got which.
+  // Only messages with a single revision are tracked, because a batch does not show which watcher got which event.
+  const tellings = new Map<number, number>()
   for (const message of messages) {
     const { id, cause, kind, to } = message
     const key = message.type === 'txn' ? keyWritten(message) : ''

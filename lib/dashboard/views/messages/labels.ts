@@ -12,35 +12,35 @@ export interface Segment {
 
 /** The text is written along the segment, which runs through its middle. */
 export interface Label extends Segment {
-  /** Which of the arrows it names. */
+  /** The index of the arrow that the label belongs to. */
   readonly at: number
   readonly text: string
 }
 
 interface Named extends Segment {
-  /** The best first. */
+  /** The possible label texts, in order of preference. */
   readonly names: readonly string[]
-  /** Its label would rather stand to the right, that of others to the left: so a question is read before its answer. */
+  /** A response is preferably labelled on the right and other messages on the left, so that a request is read before its response. */
   readonly isAnswer: boolean
 }
 
 interface Room {
-  /** From the top left corner to the bottom right one. */
+  /** The diagram's bounds, from the top left corner to the bottom right one. */
   readonly box: Segment
   /** The y positions of the lanes, which horizontal text must avoid. */
   readonly ys: readonly number[]
   readonly widthOf: (text: string) => number
 }
 
-const halfPx = 6 // Half the height of text.
-const awayPx = 9 // From the middle of a label to its arrow.
-const gapPx = 6.5 // From the near end of a level label to its arrow.
-const freePx = 14 // Behind a level label, so that it is not taken for that of the next arrow.
-const twinPx = 4 // A question and its answer may lie on each other.
-const headPx = 8 // At both ends of an arrow.
+const halfPx = 6
+const awayPx = 9 // The distance from the middle of a parallel label to its arrow.
+const gapPx = 6.5 // The distance from the near end of a horizontal label to its arrow.
+const freePx = 14 // The free space beyond a horizontal label, so that it does not seem to belong to the next arrow.
+const twinPx = 4 // Arrows closer than this count as overlapping, as a request and its response often do.
+const headPx = 8 // The space that stays free at both ends of an arrow.
 const shares = [0.5, 0.25, 0.75]
 
-/** The first arrows choose first. */
+/** Places the labels greedily, so earlier arrows have priority. */
 export function labelsOf(arrows: readonly Named[], { box, ys, widthOf }: Room): Label[] {
   const labels: Label[] = []
   for (const [at, arrow] of arrows.entries()) {
@@ -62,16 +62,19 @@ export function labelsOf(arrows: readonly Named[], { box, ys, widthOf }: Room): 
 interface Candidate {
   readonly text: string
   readonly place: Segment
-  /** What no other arrow may come near. */
+  /** The segment that other arrows must keep clear of. */
   readonly needs: Segment
 }
 
-/** Level text is easier to read, so it comes first, unless the arrow is nearly level itself. Time runs to the right: `x2` is not left of `x1`. */
+/**
+ * Returns the possible positions of a label. Horizontal text is easier to read, so it comes first, unless the arrow is
+ * nearly horizontal itself. Time runs to the right, so `x2` is never less than `x1`.
+ */
 function candidatesOf({ x1, y1, x2, y2, isAnswer }: Named, name: string, widthOf: Room['widthOf']): Candidate[] {
   const [dx, dy] = [x2 - x1, y2 - y1]
   const length = Math.hypot(dx, dy)
   const [ux, uy] = [dx / length, dy / length]
-  // Two upright arrows that lie on each other have a head at both ends: each label says which is its own.
+  // Two overlapping vertical arrows look like one with two heads, so each label shows its arrow's direction.
   const text = dx >= twinPx ? name : `${name} ${dy > 0 ? '↓' : '↑'}`
   const [width, levelWidth] = [widthOf(name), widthOf(text)]
   const level: Candidate[] = []
@@ -98,13 +101,14 @@ const isWithin = ({ x1, y1, x2, y2 }: Segment, box: Segment): boolean =>
 
 function areApart(a: Segment, b: Segment, px: number): boolean {
   if (a.x1 - px > b.x2 || b.x1 - px > a.x2) return true
-  if (sideOf(a, b.x1, b.y1) !== sideOf(a, b.x2, b.y2) && sideOf(b, a.x1, a.y1) !== sideOf(b, a.x2, a.y2)) return false // They cross.
+  // The segments cross.
+  if (sideOf(a, b.x1, b.y1) !== sideOf(a, b.x2, b.y2) && sideOf(b, a.x1, a.y1) !== sideOf(b, a.x2, a.y2)) return false
   return Math.min(distanceTo(a, b.x1, b.y1), distanceTo(a, b.x2, b.y2), distanceTo(b, a.x1, a.y1), distanceTo(b, a.x2, a.y2)) >= px
 }
 
 const sideOf = ({ x1, y1, x2, y2 }: Segment, x: number, y: number): boolean => (x2 - x1) * (y - y1) > (y2 - y1) * (x - x1)
 
-/** From that point to the nearest of the segment. */
+/** Returns the distance from a point to the nearest point on the segment. */
 export function distanceTo({ x1, y1, x2, y2 }: Segment, x: number, y: number): number {
   const length = (x2 - x1) ** 2 + (y2 - y1) ** 2
   const along = length === 0 ? 0 : Math.max(0, Math.min(1, ((x - x1) * (x2 - x1) + (y - y1) * (y2 - y1)) / length))

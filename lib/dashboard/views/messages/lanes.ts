@@ -10,16 +10,16 @@ export interface Lane {
   /** An actor's address, a machine, or `othersKey`. */
   readonly key: string
   readonly machine: string
-  /** More than one: they share it. */
+  /** The actors in this lane. Several actors can share one. */
   readonly actors: readonly string[]
 }
 
 export const othersKey = 'others'
 
-/** How many messages each actor sent or was sent. */
+/** The number of messages that each actor sent or received. */
 export type Talk = ReadonlyMap<string, number>
 
-/** `kept`: who has a line of its own whatever it says. `before`: the keys of the lines that stand. */
+/** The actors in `kept` always get their own lane. `before` holds the keys of the lanes that are currently shown. */
 export function lanesOf(talk: Talk, kept: ReadonlySet<string>, lanesMax: number, before: readonly string[] = []): Lane[] {
   const spoken = new Map([...[...kept].map(actor => [actor, 0] as const), ...talk])
   return folded(spoken, kept, lanesMax, new Set(before)).sort(fromTop)
@@ -27,7 +27,10 @@ export function lanesOf(talk: Talk, kept: ReadonlySet<string>, lanesMax: number,
 
 // Order -------------------------------------------------------------------------------------------------------
 
-/** As a request goes, so that arrows are short: from clients and nodes to the apiserver, to its store, to the other stores. */
+/**
+ * Orders the lanes along the path of a request, so that arrows are short: clients and nodes, then the apiserver, its
+ * store and the other stores.
+ */
 const fromTop = (a: Lane, b: Lane): number =>
   machineRank(a.machine) - machineRank(b.machine) || byNumber(a.machine, b.machine) || actorRank(a) - actorRank(b) || byNumber(a.key, b.key)
 
@@ -38,11 +41,11 @@ const lastActors = ['apiserver:http', 'apiserver', 'store']
 
 const actorRank = ({ key, machine }: Lane): number => (key === machine ? -2 : lastActors.indexOf(actorIn(key)))
 
-// Folding -----------------------------------------------------------------------------------------------------
+// Merging lanes
 
-const standingWorth = 4 // Who has a line gives way only to somebody who speaks so many times as much.
+const standingWorth = 4 // An existing lane is replaced only by an actor with this many times as many messages.
 
-const loudMin = 8 // Times as much as those of its kind on average.
+const loudMin = 8 // An actor counts as busy if it has this many times the average traffic of its kind.
 
 /** Returns the actors whose kind outnumbers the lanes, except for a few that are much busier than the rest. */
 function crowdIn(spoken: Talk, kept: ReadonlySet<string>, lanesMax: number): Set<string> {
@@ -72,7 +75,7 @@ function folded(spoken: Talk, kept: ReadonlySet<string>, lanesMax: number, stand
     [...lanes.values()]
       .filter(({ actors }) => !actors.some(actor => kept.has(actor)))
       .sort((a, b) => said(a) - said(b) || (a.key < b.key ? -1 : 1))
-  // The quietest of a machine share one line; one alone saves nothing.
+  // Merge the least active actors of each machine into one lane. This takes at least two, because moving a single actor saves no space.
   const waiting = new Map<string, Lane>()
   for (const lane of quietFirst()) {
     if (lanes.size <= room) break
@@ -92,7 +95,7 @@ function folded(spoken: Talk, kept: ReadonlySet<string>, lanesMax: number, stand
   return [...lanes.values()]
 }
 
-/** Who shares the line of all others: `997 kubelets`. */
+/** Returns the label of the "others" lane, such as "997 kubelets". */
 export function othersInWords({ actors }: Lane): string {
   const counts = new Map<string, number>()
   for (const actor of actors) counts.set(actorIn(actor), (counts.get(actorIn(actor)) ?? 0) + 1)

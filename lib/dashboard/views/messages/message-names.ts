@@ -7,7 +7,7 @@ import { isRaft, isResponse, keyWritten } from './message-words.js'
 
 const lengthMax = 34
 
-/** The name that says most first, then shorter ones for less room. A message that we do not know has its type, and what it holds. */
+/** Returns the possible labels, from the most informative to the shortest. An unknown message is labelled with its type and text. */
 export function namesOf(message: MessageRecord, cause?: MessageRecord): readonly string[] {
   const names = allNames(message, cause).filter(name => name !== '')
   const fitting = names.filter(name => name.length <= lengthMax)
@@ -59,7 +59,7 @@ function raftNames({ type, term, fields }: RaftWords): readonly string[] {
     case 'appendResponse':
       return fields.rejected === true ? ['entries missing', 'no'] : [`has ${fields.index}`]
     case 'heartbeatResponse':
-      return [] // It says nothing, and would take the room of the heartbeat's name.
+      return [] // A label would add no information, and would take the space of the heartbeat's label.
     case 'timeoutNow':
       return ['take over']
     default:

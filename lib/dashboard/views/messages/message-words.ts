@@ -4,17 +4,17 @@ import { type MessageRecord, type RaftWords, readRaftText } from '../../../runti
 import { isClients } from '../short-names.js'
 import { apiCallOf, keyOfCall } from './api-call.js'
 
-/** One colour each, everywhere. `loss`: somebody is told that another is gone. */
+/** Each topic has the same colour in all views. 'loss' covers notifications that an actor is gone. */
 export type Topic = 'vote' | 'log' | 'request' | 'watch' | 'loss'
 
 export const topics: readonly Topic[] = ['vote', 'log', 'request', 'watch', 'loss']
 
 const streamKinds = new Set(['open', 'opened', 'items', 'end', 'credit'])
-/** What is written to a client over HTTPS piece by piece. */
+/** The message types of a streamed HTTPS response. */
 const streamTypes = new Set(['begin', 'write', 'end'])
 const lossKinds = new Set(['down', 'lost', 'stop', 'monitor', 'demonitor'])
 
-/** A user's actors may call a message `raft` or `write` too. */
+/** The text is checked as well as the type, because a user's actors may use the same message types as ours. */
 export const isRaft = ({ type, text }: MessageRecord): boolean => type === 'raft' && /^$|^\w+ term \d/.test(text)
 export const isResponse = ({ type, to }: MessageRecord): boolean => type === 'respond' && isClients(to)
 
@@ -25,7 +25,7 @@ export function topicOf(message: MessageRecord): Topic {
   return lossKinds.has(kind) ? 'loss' : 'request'
 }
 
-/** What it says, behind its sender's name: `asks for a vote in term 2`. */
+/** Returns a phrase to follow the sender's name, such as "asks for a vote in term 2". */
 export function saying(message: MessageRecord): string {
   const { kind, type, text } = message
   const call = apiCallOf(message)
@@ -65,7 +65,7 @@ const behind = (text: string): string => (text === '' ? '' : `: ${text}`)
 const storedKey = /key \/registry\/([^\s,]+)/
 const operation = /^(put|delete)[a-zA-Z]* \/registry\/(\S+)$/
 
-/** The object that a transaction of the store writes, if it is one. */
+/** Returns the key of the object that a store transaction writes, or '' for other messages. */
 export const keyWritten = ({ text }: MessageRecord): string => operation.exec(text)?.[2] ?? ''
 
 function requestSaying(type: string, text: string): string {

@@ -8,7 +8,7 @@ import { apiCallOf } from './api-call.js'
 const written = /^succeeded true, revision (\d+)/
 const told = /^revision (\d+), events (.*)$/
 
-/** What a store answers to a write that was done. */
+/** Returns the revision in a store's response to a successful write. */
 export function revisionWritten({ kind, text }: MessageRecord): number | undefined {
   const revision = kind === 'answer' ? written.exec(text)?.[1] : undefined
   return revision === undefined ? undefined : Number(revision)
@@ -27,7 +27,7 @@ export function revisionsTold({ kind, text }: MessageRecord): Revisions | undefi
   return { first: Number(revision) - Math.max(1, count) + 1, last: Number(revision) }
 }
 
-/** The request that made an object, as far back as is known. */
+/** Returns the request that wrote the oldest known version of an object. */
 export function makerOf(chronicle: Chronicle, key: string): MessageRecord | undefined {
   const [first] = chronicle.objectVersions(key)
   if (first === undefined) return undefined
@@ -35,9 +35,9 @@ export function makerOf(chronicle: Chronicle, key: string): MessageRecord | unde
   return write === undefined ? undefined : (requestOf(chronicle, write) ?? write)
 }
 
-const readsMax = 50 // Before it writes.
+const readsMax = 50 // The maximum number of messages between an API request and its write.
 
-/** The request to an apiserver for which the store was asked something: there may be reads in between. */
+/** Returns the API request that led to a store request. There may be store reads in between. */
 export function requestOf(chronicle: Chronicle, asked: MessageRecord): MessageRecord | undefined {
   let message = chronicle.message(asked.cause)
   for (let steps = 0; message !== undefined && steps < readsMax; steps++) {
@@ -47,9 +47,9 @@ export function requestOf(chronicle: Chronicle, asked: MessageRecord): MessageRe
   return undefined
 }
 
-const nearMax = 4_000 // Messages before and after, in which the answer to a write is looked for.
+const nearMax = 4_000 // The number of messages in each direction to search for a write's response.
 
-/** The transaction that made one of these revisions: the one that names `key`, else the last. */
+/** Returns the transaction that wrote one of these revisions. It prefers the one that mentions `key`, and otherwise the latest. */
 export function writeOf(chronicle: Chronicle, { first, last }: Revisions, atUs: number, key: string): MessageRecord | undefined {
   const { messages } = chronicle
   const place = chronicle.placeOf(atUs)

@@ -12,31 +12,31 @@ import { saying } from './message-words.js'
 import { newsOf } from './news.js'
 
 export interface Step {
-  /** When the first and the last of those that are alike began. */
+  /** `atUs` and `untilUs` are the times of the first and last message in the step. */
   readonly atUs: number
   readonly untilUs: number
-  /** As short as it can be told from others. */
+  /** The actor's shortest unambiguous name. */
   readonly actor: string
-  /** Behind the actor's name. */
+  /** The phrase that follows the actor's name. */
   readonly text: string
   /** Message ids. Selecting the step highlights the first. */
   readonly ids: readonly number[]
-  /** Whom a watch told of it. */
+  /** The watchers that were notified of the step's writes. */
   readonly heard: readonly string[]
 }
 
 export interface Told {
   readonly steps: readonly Step[]
-  /** How many more there are than are told. */
+  /** The number of steps that were left out. */
   readonly more: number
-  /** Events that were written: they only tell of the rest. */
+  /** The number of Event writes. They get no steps, because they only describe the other changes. */
   readonly events: number
 }
 
 const stepsMax = 200
 const answerUsMax = 50_000
 const aroundMax = 100_000
-const shortMax = 12 // A chain of so few messages is told message by message.
+const shortMax = 12 // A chain with at most this many messages gets one step per message.
 
 export function stepsOf(chronicle: Chronicle, chain: Chain): Told {
   const { messages, chosen } = chain
@@ -84,7 +84,7 @@ interface Write {
   readonly effect: Effect | undefined
 }
 
-/** With the answers and the watches that are no cause of anything in the chain. */
+/** Returns all messages in the chain's time range, including responses and watch events that are not part of the chain. */
 function around(chronicle: Chronicle, messages: readonly MessageRecord[]): MessageRecord[] {
   const first = chronicle.placeOf((messages[0] as MessageRecord).atUs - 1)
   const last = chronicle.placeOf((messages.at(-1) as MessageRecord).atUs + answerUsMax)
@@ -102,14 +102,14 @@ function writesIn(chronicle: Chronicle, messages: readonly MessageRecord[]): Wri
   })
 }
 
-/** What is applied is created, or changed: its path does not say. */
+/** Whether the write created the object. The path of an apply request does not show this. */
 function isFirst(chronicle: Chronicle, { key, revision }: Effect): boolean {
   const versions = chronicle.objectVersions(key)
   const at = versions.findLastIndex(version => version.revision === revision)
   return at >= 0 && (versions[at - 1]?.object ?? undefined) === undefined
 }
 
-/** What one actor did to several objects of a kind. */
+/** Groups the writes by sender, verb, resource and subresource. */
 function alike(writes: readonly Write[]): [Write, ...Write[]][] {
   const groups = new Map<string, [Write, ...Write[]]>()
   for (const write of writes) {
@@ -138,10 +138,10 @@ function asOneStep(chronicle: Chronicle, group: readonly [Write, ...Write[]], na
   }
 }
 
-/** What is created has no name in its path. */
+/** The path of a create request has no name, so the key comes from the store write. */
 const keyOf = ({ call, effect }: Write): string => (call.name === '' && effect !== undefined ? effect.key : keyOfCall(call))
 
-/** What the last of them changed that is worth a word. */
+/** Describes the last notable change made by these writes. */
 function newsIn(chronicle: Chronicle, group: readonly Write[]): string {
   for (const { call, effect } of group.toReversed()) {
     if (effect === undefined || effect.revision === 0) continue
@@ -156,9 +156,12 @@ function newsIn(chronicle: Chronicle, group: readonly Write[]): string {
   return ''
 }
 
-// Beginnings ----------------------------------------------------------------------------------------------------
+// Actor starts
 
-/** Actors that were started on the way: what they say first comes of what was said to whoever started them. */
+/**
+ * Returns a step for each actor that was started during the chain. Such an actor is recognized by its first message,
+ * whose cause is a message to the actor that started it.
+ */
 function beginnings(chronicle: Chronicle, { messages }: Chain, name: ShortName): Step[] {
   const steps = new Map<string, Step>()
   for (const { id, from, cause, sentUs } of messages) {

@@ -8,24 +8,27 @@ import { shortNames } from '../short-names.js'
 import { speakerOf } from './diagram.js'
 
 export interface Wait {
-  /** Who worked on it, or waited for what no message tells, such as its disk; or who had not taken up what was said to it. */
+  /**
+   * Names the actor that was working, or the actor in whose mailbox a message waited. Working time includes waits that
+   * no message shows, such as for a disk.
+   */
   readonly text: string
   readonly us: number
 }
 
 export interface Answered {
   readonly tookUs: number
-  /** The longest first; what is short is left out. */
+  /** The contributions, longest first. Very short ones are left out. */
   readonly waits: readonly Wait[]
 }
 
 const legsMax = 1_000
-const messagesMax = 20_000 // Looked through for each answer.
+const messagesMax = 20_000 // The maximum number of messages to scan for each response.
 const waitsMax = 6
 const shareMin = 0.02
 const askerNumber = / by \S+ \((\d+)\)$/
 
-/** Undefined: it is no request, or has no answer yet. */
+/** Returns undefined if the message is not a request or has no response yet. */
 export function waitsOf(chronicle: Chronicle, request: MessageRecord): Answered | undefined {
   const answer = answerTo(chronicle, request)
   if (answer === undefined) return undefined
@@ -46,14 +49,17 @@ export function waitsOf(chronicle: Chronicle, request: MessageRecord): Answered 
   return { tookUs, waits: waits.slice(0, waitsMax) }
 }
 
-/** What its sender had heard last when it said that; at the latest the request itself. */
+/** Returns the last related message that the sender received before it sent this one. The result is never earlier than `request`. */
 function whyOf(chronicle: Chronicle, message: MessageRecord, request: MessageRecord): MessageRecord {
   const cause = chronicle.message(message.cause)
   if (cause === undefined || cause.atUs < request.atUs) return request
   return message.kind === 'answer' || message.kind === 'failure' ? (lastHeard(chronicle, cause, message) ?? cause) : cause
 }
 
-/** An answer comes of its request: but what came in between, and came of it too, is what was waited for. */
+/**
+ * The recorded cause of a response is its request. This finds what the responder actually waited for, which is the last
+ * message that it received as a consequence of that request.
+ */
 function lastHeard(chronicle: Chronicle, request: MessageRecord, answer: MessageRecord): MessageRecord | undefined {
   const { messages } = chronicle
   const ids = new Set([request.id])

@@ -4,12 +4,12 @@ import type { TracedObject } from '../../../runtime/trace/index.js'
 
 export interface Container {
   readonly name: string
-  /** Its name, and its role unless that is the usual one. */
+  /** The container's name, with a suffix for init and debug containers. */
   readonly title: string
-  /** Differs after each restart, and in another pod of the same name. */
+  /** Identifies this run of the container. It changes on each restart, and when the pod is recreated under the same name. */
   readonly run: string
   readonly isRunning: boolean
-  /** `running`, `waiting (CrashLoopBackOff)`, `exited with code 1 (Error)`. */
+  /** The state as text, such as "running", "waiting (CrashLoopBackOff)" or "exited with code 1 (Error)". */
   readonly state: string
   readonly restarts: number
   readonly hasPrevious: boolean
@@ -27,7 +27,7 @@ interface State {
   readonly terminated?: { readonly exitCode: number; readonly reason?: string }
 }
 
-/** The first is the one that kubectl takes if none is named. */
+/** Returns the pod's containers, starting with the one that kubectl would use by default. */
 export function containersOf({ metadata, spec, status }: TracedObject): Container[] {
   const all = roles.flatMap(role =>
     ((spec?.[role.spec] ?? []) as readonly { readonly name: string }[]).map(({ name }): Container => {
@@ -60,7 +60,7 @@ interface Status {
   readonly details?: { readonly causes?: readonly { readonly reason?: string; readonly message?: string }[] }
 }
 
-/** The API server answers with a Status; kubelets and the page's server answer with a sentence. */
+/** The API server responds with a Status object. Kubelets and the dashboard's server respond with plain text. */
 function statusIn(text: string): Status {
   try {
     return { ...JSON.parse(text) }
@@ -69,10 +69,10 @@ function statusIn(text: string): Status {
   }
 }
 
-/** `text`: the body of an answer that is no log and no shell. */
+/** Returns the message in the body of an error response to a log or terminal request. */
 export const refusalIn = (text: string): string => String(statusIn(text).message ?? text)
 
-/** `text`: what came on the error channel of `pods/exec`. */
+/** `text` is the data from the error channel of `pods/exec`. */
 export function shellEndIn(text: string, { namespace, pod, container }: Record<'namespace' | 'pod' | 'container', string>): string {
   const { status, message = text, details } = statusIn(text)
   const code = status === 'Success' ? '0' : details?.causes?.find(({ reason }) => reason === 'ExitCode')?.message

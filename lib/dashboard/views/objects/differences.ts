@@ -7,9 +7,9 @@ import { getOwn } from '../../../runtime/std/index.js'
 
 export interface Difference {
   readonly path: string
-  /** Empty: it was not there. */
+  /** The old value, or '' if the field was added. */
   readonly before: string
-  /** Empty: it is gone. */
+  /** The new value, or '' if the field was removed. */
   readonly after: string
 }
 
@@ -33,7 +33,7 @@ function compare(path: string, before: unknown, after: unknown, found: Differenc
     if (Array.isArray(before) && Array.isArray(after)) {
       const name = nameOfEntries([...before, ...after])
       if (name !== undefined) return compareEntries(path, name, before, after, found, depth)
-      // Endpoints and the like have no name, and keep their places.
+      // Entries without a merge key, such as endpoints, are compared by position.
       if (before.length === after.length && [...before, ...after].every(isMap))
         return before.forEach((entry, at) => {
           compare(`${path}[${at}]`, entry, after[at], found, depth + 1)
@@ -47,13 +47,13 @@ function compare(path: string, before: unknown, after: unknown, found: Differenc
 function compareFields(path: string, before: Fields, after: Fields, found: Difference[], depth: number): void {
   const isCondition = path.includes('conditions[')
   for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    // Its reason says it shorter.
+    // Skip a condition's message if its reason also changed, because the reason is shorter.
     if (isCondition && name === 'message' && before.reason !== after.reason) continue
     if (!beats.has(name)) compare(path === '' ? name : `${path}.${name}`, getOwn(before, name), getOwn(after, name), found, depth + 1)
   }
 }
 
-/** What all entries have and no two of them share. */
+/** Returns the first known merge key that all entries have. */
 function nameOfEntries(entries: readonly unknown[]): string | undefined {
   if (entries.length === 0 || !entries.every(isMap)) return undefined
   return namesOfEntries.find(name =>
@@ -76,7 +76,7 @@ function compareEntries(
   for (const key of new Set([...old.keys(), ...now.keys()])) compare(`${path}[${key}]`, old.get(key), now.get(key), found, depth + 1)
 }
 
-/** A value in a few words: of an entry with a status that. */
+/** Formats a value briefly. A condition is shown as its status and reason. */
 function textOf(value: unknown): string {
   if (value === undefined || value === null) return ''
   if (isMap(value) && typeof value.status === 'string') return [value.status, value.reason].filter(Boolean).join(', ')

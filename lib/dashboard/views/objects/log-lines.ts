@@ -4,9 +4,12 @@
 // first.
 
 export interface LogLine {
-  /** Counts up. */
+  /** An increasing sequence number. */
   readonly id: number
-  /** RFC 3339 with nine digits of a second, so that texts compare as times. Empty: the line is the page's own. */
+  /**
+   * An RFC 3339 timestamp with nine decimal places, so that string order is time order. It is empty for notes that the
+   * dashboard inserts.
+   */
   readonly time: string
   readonly text: string
 }
@@ -15,7 +18,7 @@ export const logLinesMax = 2_000
 export const logLineLengthMax = 16 << 10
 export const logLengthMax = 1 << 20
 
-/** Colours and bold type. Every other escape sequence stays, and is shown as text. */
+/** Matches the ANSI sequences for colours and bold type. All other escape sequences are kept and shown as text. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for.
 const colours = /\u001b\[[\d;:]*m/g
 
@@ -23,16 +26,19 @@ export class LogLines {
   #lines: LogLine[] = []
   #length = 0
   #idLast = 0
-  /** What came of a line whose end has not. */
+  /** The start of a line whose newline has not arrived yet. */
   #rest = ''
-  /** The run of the container that the pod's status named when this answer began, and when the one of the last line did. It may be behind. */
+  /**
+   * The container runs of the current response and of the last stored line. They come from the pod's status at the
+   * start of each response, which may be stale.
+   */
   #run = ''
   #lastRun = ''
-  /** The last line was the last of its answer: so its container had ended, or its kubelet. */
+  /** Whether the response ended after the last stored line, which means that the container or its kubelet stopped. */
   #hasEnded = false
-  /** No line of this answer was seen yet. */
+  /** Whether the next line is the first of the current response. */
   #isFirst = true
-  /** While an answer repeats what is known: how many lines of each time are kept. */
+  /** The number of stored lines per timestamp. It is set only while a response may still overlap the stored lines. */
   #known: Map<string, number> | undefined
 
   get lines(): readonly LogLine[] {
@@ -56,7 +62,7 @@ export class LogLines {
     this.#lines.splice(0, gone)
   }
 
-  /** The answer is whole. A container's last words need no newline. */
+  /** Finishes the response and flushes the last line, which need not end with a newline. */
   end(): void {
     if (this.#rest !== '') this.take('\n')
     this.#hasEnded = true

@@ -7,10 +7,10 @@ import { nameOf, type Objects, type Part } from './objects.js'
 export type Grouping = 'workloads' | 'services' | 'nodes' | 'kinds'
 
 export interface Row {
-  /** Where it stands in the tree: one object may stand in several places. */
+  /** The row's path in the tree. One object can appear in several rows. */
   readonly id: string
   readonly depth: number
-  /** Empty: a kind, or what is no object. */
+  /** The object's store key. It is empty for rows that are not objects, such as kind headings. */
   readonly key: string
   readonly kind: string
   readonly name: string
@@ -18,38 +18,39 @@ export interface Row {
   readonly level: Level
   readonly text: string
   readonly reason: string
-  /** Since when it is as it is; 0: not known. */
+  /** When the object last changed, or 0 if that is unknown. */
   readonly atUs: number
-  /** How many lines it unfolds to. */
+  /** The number of child rows when this row is expanded. */
   readonly partCount: number
   readonly isOpen: boolean
 }
 
 export interface Wanted {
   readonly grouping: Grouping
-  /** What somebody folded or unfolded, by id. */
+  /** The rows that the user expanded (true) or collapsed (false), by id. */
   readonly folds: ReadonlyMap<string, boolean>
-  /** Words that all must be in what is said of an object. */
+  /** Search terms that must all occur in an object's kind, name, labels or status. */
   readonly search: string
-  /** The name of one namespace, or one of `scopes`; default: all. */
+  /** The name of a namespace, or one of `scopes`. The default is all namespaces. */
   readonly namespace?: string
 }
 
-/** No namespace can have these names. `own` is everything but what is in Kubernetes' own namespaces. */
+/** Special filter values that are not valid namespace names. `own` selects everything outside the Kubernetes system namespaces. */
 export const scopes = { all: '*', own: '+' } as const
 export const systemNamespaces = ['kube-system', 'kube-public', 'kube-node-lease']
 
 type Filter = (item: Item) => boolean
 
-/** What has no namespace is left out when one is named. */
+/** Cluster-scoped objects are left out if a specific namespace is selected. */
 function filterOf(wanted: string = scopes.all): Filter {
   if (wanted === scopes.all) return () => true
   if (wanted === scopes.own) return ({ object }) => !systemNamespaces.includes(object.metadata.namespace ?? '')
   return ({ object }) => object.metadata.namespace === wanted
 }
 
-const openPartsMax = 12 // What has more begins folded.
-const order: Readonly<Record<Level, number>> = { bad: 0, waiting: 1, good: 1, over: 2 } // What starts does not jump when it has.
+const openPartsMax = 12 // A row with more children than this starts collapsed.
+/** Waiting and healthy objects rank equally, so that a row does not move when its object becomes ready. */
+const order: Readonly<Record<Level, number>> = { bad: 0, waiting: 1, good: 1, over: 2 }
 
 export function rowsOf(objects: Objects, wanted: Wanted): Row[] {
   const words = wanted.search.toLowerCase().split(/\s+/).filter(Boolean)
@@ -68,7 +69,7 @@ export function rowsOf(objects: Objects, wanted: Wanted): Row[] {
   return tree.rows
 }
 
-/** Worst first, then by kind and name. */
+/** Sorts the least healthy objects first, and then by kind and name. */
 function sorted(items: readonly Item[]): Item[] {
   const placed = items.map(item => ({ item, level: order[troubleOf(item).level], kind: item.object.kind, name: nameOf(item) }))
   placed.sort((a, b) => a.level - b.level || compared(a.kind, b.kind) || compared(a.name, b.name))
@@ -87,7 +88,7 @@ class Tree {
     this.#folds = folds
   }
 
-  /** With what belongs to them, down to containers. */
+  /** Adds rows for the objects and everything that they own, down to containers. */
   items(items: readonly Item[], above: string, depth: number): void {
     const isFew = items.length <= openPartsMax
     for (const item of sorted(items)) {
@@ -95,7 +96,7 @@ class Tree {
       const partCount = item.owned.length + (item.object.kind === 'Pod' ? specsOf(item).length : 0)
       const isOpen = this.#isOpen(id, partCount, isFew && item.object.kind !== 'Pod' && item.health.level !== 'over')
       const row = rowOf(this.#objects, item, { id, depth, partCount, isOpen })
-      // Unfolded, what is wrong inside stands below it.
+      // An expanded row omits its descendants' problems, because their own rows show them.
       this.rows.push(isOpen ? { ...row, reason: troubleOf(item).item === item ? row.reason : '' } : withTrouble(row, item))
       if (!isOpen) continue
       this.items(item.owned, id, depth + 1)
@@ -111,7 +112,7 @@ class Tree {
       const id = `${above}/${item.key}`
       const isOpen = this.#isOpen(id, partCount, parts.length <= openPartsMax)
       const row = rowOf(this.#objects, item, { id, depth, partCount, isOpen })
-      // Below its node a pod need not say where it is.
+      // A pod that is listed under its node does not repeat the node's name.
       const text = note === '' ? item.health.text : [row.text, note].filter(Boolean).join(', ')
       this.rows.push({ ...row, level: isBad === true ? 'bad' : row.level, text })
       if (isOpen) this.parts(below(), id, depth + 1)
@@ -150,7 +151,7 @@ function rowOf(objects: Objects, item: Item, place: Pick<Row, 'id' | 'depth' | '
   return { id, depth, key, kind: object.kind, name, namespace, level, text, reason: objects.reasonOf(item), atUs, partCount, isOpen }
 }
 
-/** Folded, it says what is wrong inside. */
+/** Adds the problem of an unhealthy descendant to a collapsed row. */
 function withTrouble(row: Row, item: Item): Row {
   const trouble = troubleOf(item)
   if (trouble.item === item || trouble.level !== 'bad' || item.health.level === 'bad') return row

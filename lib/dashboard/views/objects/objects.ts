@@ -10,29 +10,29 @@ import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js
 
 export interface Part {
   readonly item: Item
-  /** What it is to the one above it: `receives traffic`. Empty: nothing to say. */
+  /** The object's relation to its parent, such as "receives traffic". It may be empty. */
   readonly note: string
-  /** That is not as it should be, whatever the object says of itself. */
+  /** Marks the object as unhealthy regardless of its own status. */
   readonly isBad?: boolean
-  /** How many it has, about: exactly they are known when they are asked for. */
+  /** The approximate number of children. The exact list is computed on demand. */
   readonly partCount: number
   readonly parts: () => readonly Part[]
 }
 
 const eventsPrefix = 'events/'
-const lateUs = 1_000_000 // What an event told so long before an object changed is not why it is as it is.
+const lateUs = 1_000_000 // An Event that precedes an object's last change by more than this does not explain its current state.
 const noParts = { partCount: 0, parts: (): readonly Part[] => [] } as const
 
 export class Objects {
   readonly #items: readonly Item[]
-  readonly #told: readonly ObjectRecord[] // Events.
+  readonly #told: readonly ObjectRecord[]
   #toldItems: readonly Item[] | undefined
   readonly #byKey = new Map<string, Item>()
   readonly #byUid: ReadonlyMap<string, Item>
   readonly #byKind = new Map<string, Item[]>()
   readonly #byNode = new Map<string, Item[]>()
-  readonly #slices = new Map<string, Item[]>() // By the Service they are of.
-  readonly #events = new Map<string, Item[]>() // By the uid of what they speak of.
+  readonly #slices = new Map<string, Item[]>() // Keyed by the namespace and name of the Service.
+  readonly #events = new Map<string, Item[]>() // Keyed by the UID of the involved object.
 
   constructor(records: readonly ObjectRecord[]) {
     this.#told = records.filter(({ key }) => key.startsWith(eventsPrefix))
@@ -49,7 +49,7 @@ export class Objects {
     if (object.kind === 'EndpointSlice') addTo(this.#slices, serviceOf(object), item)
   }
 
-  /** Events, which own nothing and have no owner. */
+  /** Indexes the Events on first use. They have neither owners nor dependents. */
   #eventItems(): readonly Item[] {
     this.#toldItems ??= this.#told.flatMap(({ key, object, atUs }) => {
       if (object === null) return []
@@ -84,12 +84,12 @@ export class Objects {
     return this.#byNode.get(node) ?? []
   }
 
-  /** What nobody owns and runs pods, or owns what does. */
+  /** Returns the objects without an owner that run pods, directly or through their dependents. */
   workloads(): readonly Item[] {
     return this.#items.filter(isWorkload)
   }
 
-  /** What was said of an object in events, the last first. */
+  /** Returns the Events about an object, newest first. */
   eventsOf(object: TracedObject): readonly TracedObject[] {
     return this.#toldOf(object).map(event => event.object)
   }
@@ -97,12 +97,15 @@ export class Objects {
   #toldOf({ kind, metadata }: TracedObject): readonly Item[] {
     this.#eventItems()
     const own = this.#events.get(metadata.uid ?? '') ?? []
-    // Kubelets call their node by its name, having no uid of it yet.
+    // A kubelet uses its node's name as the UID in Events, because it may not know the real UID yet.
     const all = kind === 'Node' && metadata.uid !== metadata.name ? [...own, ...(this.#events.get(metadata.name) ?? [])] : own
     return [...all].sort((a, b) => b.atUs - a.atUs)
   }
 
-  /** Why something is not as asked for: its condition's reason, else the last event, unless the object has changed long after it. */
+  /**
+   * Explains why an object is unhealthy. It uses the reason from the object's condition, or else the latest Event
+   * unless that is stale.
+   */
   reasonOf({ object, atUs, health: { level, reason } }: Item): string {
     if (reason !== '' || level === 'good' || level === 'over') return reason
     const [event] = this.#toldOf(object)
@@ -118,7 +121,10 @@ export class Objects {
     })
   }
 
-  /** Services, with the pods that they select: those in their EndpointSlices below these, the others beside them. */
+  /**
+   * Returns each Service with the pods that it selects. A pod appears under its EndpointSlice, or directly under the
+   * Service if it is in none.
+   */
   services(): readonly Part[] {
     return this.ofKind('Service').map(item => {
       const slices = this.#slices.get(nameOf(item)) ?? []

@@ -8,7 +8,7 @@ import { type Difference, differences } from './differences.js'
 export interface Trait {
   readonly name: string
   readonly text: string
-  /** The object it speaks of, by where the store keeps it. */
+  /** The store key of the object that the field refers to. */
   readonly key?: string
 }
 
@@ -16,7 +16,7 @@ export interface Said {
   readonly type: string
   readonly status: string
   readonly text: string
-  /** How long it has been so, in microseconds; undefined: not known. */
+  /** The time since the condition's last transition, or undefined if that is unknown. */
   readonly sinceUs: number | undefined
 }
 
@@ -136,7 +136,7 @@ export function conditionsOf({ status }: TracedObject, clock: ClockRecord | unde
   }))
 }
 
-/** How long ago a time of the cluster's clock was. */
+/** Returns the age of a cluster timestamp at trace time `us`. */
 export function agoUs(time: unknown, clock: ClockRecord | undefined, us: number): number | undefined {
   const thenMs = typeof time === 'string' ? parseTime(time) : undefined
   if (thenMs === undefined || clock === undefined) return undefined
@@ -155,7 +155,10 @@ export interface Change {
 
 const changesMax = 100
 
-/** What became of it until that moment, the last first. `knownSinceUs`: what was there by then was not seen being made. */
+/**
+ * Returns the object's changes up to `us`, newest first. An object that already existed at `knownSinceUs` is reported
+ * as 'first seen' instead of 'created'.
+ */
 export function historyOf(versions: readonly ObjectRecord[], us: number, knownSinceUs = 0): Change[] {
   const changes: Change[] = []
   for (let i = versions.length - 1; i >= 0 && changes.length < changesMax; i--) {
@@ -180,11 +183,11 @@ export function historyOf(versions: readonly ObjectRecord[], us: number, knownSi
 
 const base64 = /^[A-Za-z0-9+/]*={0,2}$/
 
-/** A Secret may be told without its values: who applied that would lose them. */
+/** Returns false for a Secret whose values were redacted. Applying such an object would lose its values. */
 export const isWhole = ({ kind, data }: TracedObject): boolean =>
   kind !== 'Secret' || Object.values(data ?? {}).every(value => typeof value === 'string' && base64.test(value))
 
-/** What somebody would write to ask for it: without what the apiserver and controllers add. */
+/** Returns the manifest that a user would write, without the status and metadata that the apiserver and controllers add. */
 export function statedOf({ status: _status, metadata, apiVersion, kind, ...rest }: TracedObject): Record<string, unknown> {
   const { name, namespace, labels, annotations } = metadata
   return { apiVersion, kind, metadata: { name, namespace, labels, annotations }, ...rest }

@@ -2,7 +2,7 @@
 
 import { isMap } from '../../../kubernetes/object/index.js'
 
-/** Texts that mean themselves without quotes: no number, no truth value, nothing that YAML gives a meaning. */
+/** Matches strings that are neither numbers nor YAML syntax. They need no quotes, unless they are keywords such as `true`. */
 const plain = /^[A-Za-z_/][A-Za-z0-9_./@%+()=-]*(?:[ :][A-Za-z0-9_./@%+()=-]+)*$/
 const meaningful = /^(?:true|false|yes|no|on|off|y|n|null|~)$/i
 
@@ -33,7 +33,7 @@ function field(name: string, value: unknown, indent: string): string[] {
   return [head, ...lines(value, Array.isArray(value) ? indent : `${indent}  `)]
 }
 
-/** Several lines that a block scalar keeps as they are. */
+/** Whether the text has several lines and a block scalar preserves it exactly. */
 const isBlock = (text: string): boolean =>
   text.includes('\n') && /^\S/.test(text) && !/\n\n$| \n| $/.test(text) && !/\p{Cc}/u.test(text.replaceAll('\n', ''))
 

@@ -6,16 +6,19 @@ import type { Chronicle } from '../../cluster-history/index.js'
 export interface Ballot {
   readonly voter: string
   readonly askedUs: number
-  /** When the candidate heard the answer; undefined: never. */
+  /** The time at which the candidate received the response, or undefined if it received none. */
   readonly answeredUs: number | undefined
   readonly verdict: 'yes' | 'no' | 'silent'
   /** The reason for a denied or missing vote. Empty if unknown. */
   readonly why: string
-  /** The message that asked. */
+  /** The ID of the message that requested the vote. */
   readonly id: number
 }
 
-/** First a candidate asks whether there is any use in it (`preVote`), which changes nothing; then for votes. */
+/**
+ * One round of an election. A candidate first checks in a `preVote` round, which changes no state, whether it could
+ * win. It then requests real votes.
+ */
 export interface Round {
   readonly kind: 'preVote' | 'vote'
   readonly ballots: readonly Ballot[]
@@ -27,16 +30,16 @@ export interface Campaign {
   readonly atUs: number
   readonly untilUs: number
   readonly rounds: readonly Round[]
-  /** How often it had asked the same before, in vain. */
+  /** The number of earlier, unsuccessful pre-vote rounds of this candidate for the same term. */
   readonly triesBefore: number
   readonly outcome: 'elected' | 'failed' | 'open'
-  /** Why it failed, if the votes do not say so. */
+  /** The reason why the campaign failed, if the ballots do not explain it. */
   readonly why: string
 }
 
 export const campaignsMax = 50
-const votesMax = 2_000 // Questions and answers.
-const answerUsMax = 2_000_000 // A member that says nothing for so long says nothing.
+const votesMax = 2_000 // The limit counts both requests and responses.
+const answerUsMax = 2_000_000 // A voter that takes longer than this to respond counts as silent.
 
 interface Said {
   readonly message: MessageRecord
@@ -46,11 +49,11 @@ interface Said {
   readonly lastIndex: number
 }
 
-/** Those between two moments, the newest last; of many only the last. */
+/** Returns the last `campaignsMax` campaigns between the two times, oldest first. */
 export function campaignsIn(chronicle: Chronicle, fromUs: number, toUs: number): Campaign[] {
   const votes = chronicle.votesBefore(toUs, votesMax).flatMap(message => (message.atUs < fromUs ? [] : votesIn(message)))
   const asked = votes.filter(({ type }) => type === 'preVote' || type === 'vote').sort((a, b) => a.message.sentUs - b.message.sentUs)
-  const rounds = new Map<string, Said[]>() // What one member asks all others at once.
+  const rounds = new Map<string, Said[]>() // A round consists of the requests that one member sends to all others at the same time.
   for (const said of asked) {
     const { from, sentUs } = said.message
     const key = `${from} ${said.type} ${said.term} ${sentUs}`
@@ -68,7 +71,10 @@ function votesIn(message: MessageRecord): Said[] {
   )
 }
 
-/** A vote follows the pre-vote that allowed it, and may be asked for again; a pre-vote that is repeated is one more try. */
+/**
+ * Adds a round to the candidate's last campaign, or starts a new campaign. A vote joins the campaign of the pre-vote
+ * that allowed it, and a retried vote is merged into the original round. A repeated pre-vote counts as a new attempt.
+ */
 function join(campaigns: Campaign[], round: Round, { message, term }: Said): void {
   const at = campaigns.findLastIndex(({ candidate }) => candidate === message.from)
   const last = campaigns[at]
@@ -89,7 +95,7 @@ function join(campaigns: Campaign[], round: Round, { message, term }: Said): voi
   campaigns.push({ candidate: message.from, term, atUs: message.sentUs, untilUs, rounds: [round], triesBefore, outcome: 'open', why: '' })
 }
 
-/** Who had said nothing may have answered when it was asked again. */
+/** Merges a retry into the original round, because a voter that was silent at first may have responded to the retry. */
 const answered = ({ kind, ballots }: Round, again: Round): Round => ({
   kind,
   ballots: ballots.map(ballot => (ballot.verdict === 'silent' && again.ballots.find(({ voter }) => voter === ballot.voter)) || ballot)
@@ -122,7 +128,8 @@ function whySilent(chronicle: Chronicle, { message }: Said, answer: Said | undef
   if (voter.state === 'paused') return 'it is paused'
   if (message.isLost === true) return 'the request was lost'
   if (answer !== undefined) return answer.message.isLost === true ? 'its response was lost' : ''
-  // Raft §6: who hears a leader does not even answer, so that nobody can disturb it.
+  // A member that is in contact with a leader ignores vote requests, so that candidates cannot disrupt the leader (Raft
+  // paper, section 6).
   const { leader = '' } = voter.facts
   if (leader === message.to) return 'it is the leader'
   return leader === '' ? '' : `it still follows ${leader}`
@@ -140,7 +147,7 @@ function whyNot(chronicle: Chronicle, question: Said, answer: Said, term: number
   return Number(logIndex) > question.lastIndex ? `its log is longer and ends at entry ${logIndex}` : 'its log is newer'
 }
 
-/** It is elected if it says so, before anybody stands in a later term. */
+/** Determines the outcome of a campaign. The candidate counts as elected if it reported being the leader of the campaign's term. */
 function concluded(chronicle: Chronicle, campaign: Campaign, toUs: number, termLast: number): Campaign {
   const { candidate, term, atUs, untilUs } = campaign
   const led = chronicle

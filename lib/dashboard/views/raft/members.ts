@@ -11,17 +11,17 @@ export interface Member {
   readonly state: ActorRecord['state']
   role: 'leader' | 'candidate' | 'follower' | 'learner' | 'recovering'
   term: number
-  /** Empty: it knows of none. */
+  /** The leader's address, or empty if the member knows of no leader. */
   leader: string
-  /** The last entry of its log, and the last that it knows to be decided. */
+  /** The index of the last entry in the member's log. `commitIndex` is the last entry that it knows to be committed. */
   logIndex: number
   commitIndex: number
 }
 
-const recentUs = 1_200_000 // A member shows its indexes each second.
+const recentUs = 1_200_000 // This covers the time since the last report, because a member publishes its indexes once a second.
 const recentMax = 4_000
 
-/** Without those that were removed from the store. */
+/** Returns the state of each member at the given time. Members that were removed from the store are omitted. */
 export function membersAt(chronicle: Chronicle, us: number): Member[] {
   const stores = chronicle.actorsAt(us).filter(({ actor, reason }) => actor === 'store' && !hasLeft(reason))
   const members = new Map(stores.map(store => [store.address, shown(store)]))
@@ -58,7 +58,7 @@ function decided(member: Member, commit: number): void {
   member.commitIndex = Math.max(member.commitIndex, commit)
 }
 
-/** What it said of itself. */
+/** Updates a member's state from a message that it sent. */
 function spoke(member: Member, { text }: MessageRecord): void {
   for (const { type, term, fields } of readRaftText(text)) {
     const last = type === 'append' ? numberIn(fields, 'prevIndex') + numberIn(fields, 'entries') : 0
@@ -77,7 +77,7 @@ function spoke(member: Member, { text }: MessageRecord): void {
   }
 }
 
-/** What it was told by whoever leads. */
+/** Updates a member's state from the appends and heartbeats that it received from a leader. */
 function heard(member: Member, { from, text }: MessageRecord): void {
   for (const { type, term, fields } of readRaftText(text)) {
     if ((type !== 'append' && type !== 'heartbeat') || term < member.term) continue

@@ -10,37 +10,40 @@ import { type Member, membersAt } from './members.js'
 export interface RaftMember {
   readonly address: string
   readonly state: ActorRecord['state']
-  /** A `preCandidate` asks whether the others would vote for it, and is still in the old term. */
+  /** A `preCandidate` is checking whether the other members would vote for it, and has not incremented its term yet. */
   readonly role: 'leader' | 'candidate' | 'preCandidate' | 'follower' | 'learner' | 'recovering'
   readonly term: number
-  /** Empty: it knows of none. */
+  /** The leader's address, or empty if the member knows of no leader. */
   readonly leader: string
-  /** Whom it voted for in its term. Empty: nobody. Undefined: not known. */
+  /** The member that this one voted for in its current term. It is empty if no vote was cast, and undefined if the vote is unknown. */
   readonly vote: string | undefined
-  /** Who said yes to the campaign that it is in, itself too. */
+  /** The members that have granted their vote in this member's current campaign, including itself. */
   readonly votes: readonly string[]
   readonly logIndex: number
   readonly commitIndex: number
-  /** Absent: the source does not tell them. */
+  /** This is absent if the data source does not record these details. */
   readonly details?: {
     /** The terms of the last entries, up to `logIndex`. */
     readonly terms: readonly number[]
-    /** It heard its leader so lately that it answers no candidate. */
+    /** Whether the member heard from its leader so recently that it ignores vote requests. */
     readonly isBound: boolean
     readonly timeout: DetailRecord['timeout']
   }
 }
 
-/** One question or answer of an election. */
+/** A request or response of a vote or pre-vote. */
 export interface Vote extends RaftWords {
   readonly message: MessageRecord
 }
 
 const votesMax = 200 // Only the most recent election messages are read.
 const roundUsMax = 20_000
-const campaignUsMax = 400_000 // A candidate asks again sooner.
+const campaignUsMax = 400_000 // A candidate that is still campaigning repeats its request within this time.
 
-/** `control-2`, since of each machine one store is a member. */
+/**
+ * Returns the display name of a member, such as `control-2`. The machine's name is enough, because each machine runs at
+ * most one member.
+ */
 export const memberName = (address: string): string => (actorIn(address) === 'store' ? machineOf(address) : address)
 
 export const memberNames = (addresses: readonly string[]): string => listed(addresses.map(memberName))
@@ -62,11 +65,11 @@ export function raftMembersAt(chronicle: Chronicle, us: number): RaftMember[] {
 export const raftMemberAt = (chronicle: Chronicle, address: string, us: number): RaftMember | undefined =>
   raftMembersAt(chronicle, us).find(member => member.address === address)
 
-/** Undefined: it has no such entry, or its term is not told. */
+/** Returns the term of a log entry, or undefined if the member has no such entry or its term was not recorded. */
 export const termOfEntry = (member: RaftMember | undefined, index: number): number | undefined =>
   member?.details?.terms[member.details.terms.length - 1 - (member.logIndex - index)]
 
-const parsed = new WeakMap<MessageRecord, readonly Vote[]>() // They are asked for with every picture.
+const parsed = new WeakMap<MessageRecord, readonly Vote[]>() // The votes are cached because every frame needs them.
 
 export function votesIn(message: MessageRecord): readonly Vote[] {
   const votes = parsed.get(message) ?? readRaftText(message.text).flatMap(said => (/vote/i.test(said.type) ? [{ ...said, message }] : []))
@@ -74,26 +77,29 @@ export function votesIn(message: MessageRecord): readonly Vote[] {
   return votes
 }
 
-/** The last that were sent by then, in the order of their arrival. */
+/** Returns the most recent election messages that were sent up to the given time, in order of arrival. */
 export const votesBy = (chronicle: Chronicle, us: number): Vote[] => chronicle.votesBefore(us, votesMax).flatMap(votesIn)
 
 export const isQuestion = ({ type }: RaftWords): boolean => type === 'preVote' || type === 'vote'
 
-/** When the candidate began to ask. In the simulator it asks all at one moment, on threads one after the other. */
+/**
+ * Returns the time at which the candidate sent the first request of this round. In the simulator all requests have the
+ * same time, but on real threads they are sent one after another.
+ */
 export function askedUs(chronicle: Chronicle, { type, term, message: { from, sentUs } }: Vote): number {
   if (chronicle.detailAt(from, sentUs) !== undefined) return sentUs
   const round = votesBy(chronicle, sentUs).filter(said => said.type === type && said.term === term && said.message.from === from)
   return Math.min(sentUs, ...round.map(({ message }) => message.sentUs).filter(us => us > sentUs - roundUsMax))
 }
 
-/** The answers with a yes that had reached the candidate by then. */
+/** Returns the members whose granted votes had reached the candidate by the given time. */
 export const supportersOf = (votes: readonly Vote[], { type, term, message }: Vote, us: number): string[] =>
   votes
     .filter(answer => answer.type === `${type}Response` && answer.term === term && answer.fields.granted === true)
     .filter(({ message: { to, sentUs, atUs, isLost } }) => to === message.from && sentUs >= message.sentUs && atUs <= us && isLost !== true)
     .map(answer => answer.message.from)
 
-/** All members that run are candidates in one term: each has voted for itself, and nobody is left to decide. */
+/** Returns whether all running voters are candidates in the same term. Each has then voted for itself, so none can win. */
 export function isSplit(members: readonly RaftMember[]): boolean {
   const voters = members.filter(({ state, role }) => state === 'running' && role !== 'learner')
   return voters.length > 1 && voters.every(({ role, term }) => role === 'candidate' && term === voters[0]?.term)
@@ -109,7 +115,7 @@ function toldOf({ address, state }: ActorRecord, { facts, timeout }: DetailRecor
     term: Number(term),
     leader: String(leader),
     vote: String(vote),
-    // Raft counts a candidate's own vote once it is on disk; it has been cast before.
+    // Raft counts a candidate's own vote only once it is on disk, but the view shows it as soon as it is cast.
     votes: role === 'candidate' ? [...new Set([address, ...words(votes)])] : words(votes),
     logIndex: Number(logIndex),
     commitIndex: Number(commitIndex),
@@ -121,7 +127,7 @@ function inferred(member: Member, votes: readonly Vote[], us: number): RaftMembe
   const { address, role, term } = member
   const own = votes.filter(({ message }) => message.from === address)
   const cast = own.findLast(said => said.term === term && (said.type === 'vote' || (said.type === 'voteResponse' && said.fields.granted)))
-  // A member shows a campaign only as having no leader.
+  // A member's published facts do not reveal a campaign. They only say that it has no leader.
   const last = member.leader === '' && role !== 'recovering' ? own.findLast(isQuestion) : undefined
   const isOfTerm = last?.term === (last?.type === 'preVote' ? term + 1 : term)
   const asked = last !== undefined && isOfTerm && us - last.message.sentUs < campaignUsMax ? last : undefined

@@ -6,17 +6,18 @@ import type { Chronicle } from '../../cluster-history/index.js'
 import { duration } from '../naming.js'
 import { askedUs, isQuestion, memberName, memberNames, raftMemberAt, supportersOf, votesBy } from './raft-members.js'
 
-/** As a few words on the message, and as the end of a sentence about the member that sent it. */
+/** The reason for a denied vote, both as a short label for the message and as a clause that ends a sentence about the voter. */
 export interface Refusal {
   readonly word: string
   readonly why: string
 }
 
-const handedUsMax = 20_000 // An action waits for the member's disk at most.
-const startUsMax = 400_000 // Sooner than a timer: the first of the members does not wait for one when it starts.
-const hintUsMax = 120_000 // So soon after a closed connection a member stands.
+const handedUsMax = 20_000 // A forced timeout takes effect within this time, because it waits only for the member's disk.
+/** This is shorter than an election timeout. The first member campaigns at startup without waiting for its timer. */
+const startUsMax = 400_000
+const hintUsMax = 120_000 // A member starts an election within this time after its connection to the leader closes.
 
-/** What the question was, and the voter's state when it answered, give the reason. */
+/** Derives the reason for a denied vote from the request and from the voter's state at the time of its response. */
 export function refusalOf(chronicle: Chronicle, { from, to, sentUs }: MessageRecord, answer: RaftWords): Refusal {
   const question = votesBy(chronicle, sentUs).findLast(
     ({ type, message }) => `${type}Response` === answer.type && message.from === to && message.to === from && message.atUs <= sentUs
@@ -44,7 +45,10 @@ export function refusalOf(chronicle: Chronicle, { from, to, sentUs }: MessageRec
   return { word: 'no, your log is shorter', why: `its own log ends at entry ${logIndex}, and the candidate's ends at ${lastIndex}` }
 }
 
-/** Why that member began to ask for pre-votes then: as a sentence without its full stop, and as the reason for which it leads. */
+/**
+ * Explains why the member started a pre-vote at the given time. `text` is a sentence without its full stop. `brief` is
+ * a clause for the explanation of why the member is the leader.
+ */
 export function causeOf(chronicle: Chronicle, address: string, us: number): { readonly text: string; readonly brief: string } {
   const name = memberName(address)
   const isForced = chronicle
@@ -72,7 +76,10 @@ export function causeOf(chronicle: Chronicle, address: string, us: number): { re
   return { text: `${name}'s timer${length} expires with no message from ${old}`, brief: `${old} went silent, its own timer expired` }
 }
 
-/** `control-0 went silent, its own timer expired, and control-1 voted for it`. Empty: the election was not recorded. */
+/**
+ * Explains why the member is the leader, for example "control-0 went silent, its own timer expired, and control-1 voted
+ * for it". Returns an empty string if the election was not recorded.
+ */
 export function whyLeads(chronicle: Chronicle, address: string, term: number, us: number): string {
   const votes = votesBy(chronicle, us)
   const asked = (type: string) => votes.findLast(said => said.type === type && said.term === term && said.message.from === address)

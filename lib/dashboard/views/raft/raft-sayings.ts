@@ -12,7 +12,8 @@ export interface Saying {
 }
 
 export function sayingOf(chronicle: Chronicle, message: MessageRecord): Saying {
-  // Members send in batches. Of an election every part is said, and of the log what matters most.
+  // Members send messages in batches. We describe every election message of a batch or, if there is none, its most
+  // important replication message.
   const votes = votesIn(message).map(said => ofElection(chronicle, message, said))
   const last = votes.at(-1)
   if (last !== undefined) return { ...last, sentence: votes.map(({ sentence }) => sentence).join(' ') }

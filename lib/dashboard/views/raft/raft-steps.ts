@@ -27,27 +27,30 @@ import { droppedUs } from './ring.js'
 export interface RaftStep {
   readonly atUs: number
   readonly text: string
-  /** A heartbeat, or the traffic of the log. */
+  /** Whether the step is a heartbeat or part of ordinary log replication. */
   readonly isRoutine: boolean
-  /** The message that it is about. */
+  /** The ID of the message that the step describes. */
   readonly message?: number
 }
 
-/** `message`: every step. `election`: none that is routine. Answers to heartbeats are never steps: they say nothing new. */
+/**
+ * `message` includes every step, and `election` skips the routine ones. Delivered heartbeat responses are never steps,
+ * because they add no information.
+ */
 export type Grain = 'message' | 'election'
 
-/** What may be a step. Its sentence is made only if it is asked for; an empty one means that it is none. */
+/** An event that may become a step. Its text is computed lazily, and an empty text means that the event is not a step. */
 type Occasion = Omit<RaftStep, 'text'> & { readonly text: () => string }
 
 const firstSpanUs = 20_000
 const wayShare = 0.4 // A message's step is this far into its flight. The last part may be a wait in the mailbox.
 const wayUsMax = 2_000
-const apartUs = 8 // So many messages that are sent together each have a microsecond, and so a step, of their own.
-const saveUsMax = 20_000 // So much later than it happened a member shows that it leads, or answers a question.
+const apartUs = 8 // Messages that are sent together are spread over this many microseconds, so that each one gets its own step.
+const saveUsMax = 20_000 // The longest delay before a member publishes that it is the leader, or responds to a vote request.
 const captionUsMax = 5_000_000
 const votesMax = 2_000
 
-/** The last one by then. */
+/** Returns the last step at or before the given time. */
 export const stepAt = (chronicle: Chronicle, us: number, grain: Grain = 'message'): RaftStep | undefined =>
   stepBeside(chronicle, Math.floor(us) + 1, -1, grain)
 
@@ -59,7 +62,7 @@ export function captionOf(step: RaftStep | undefined, us: number): string {
     : `No member has voted, stopped or started in the last ${duration(Math.floor((us - step.atUs) / 1e6) * 1e6)}.`
 }
 
-/** The first after that moment, or the last before it. */
+/** Returns the first step after the given time if `direction` is 1, or the last step before it if `direction` is -1. */
 export function stepBeside(chronicle: Chronicle, us: number, direction: 1 | -1, grain: Grain = 'message'): RaftStep | undefined {
   const { sinceUs, untilUs } = chronicle
   let nearUs = direction > 0 ? Math.floor(us) + 1 : Math.ceil(us) - 1
@@ -82,7 +85,7 @@ function stepOf(together: readonly Occasion[]): RaftStep {
   }
 }
 
-/** At least those between the two moments. */
+/** Returns all potential steps between the two times. The result may also include some outside that range. */
 function occasionsIn(chronicle: Chronicle, fromUs: number, toUs: number, grain: Grain): Occasion[] {
   const messages =
     grain === 'election'
@@ -116,7 +119,7 @@ function ofMessage(chronicle: Chronicle, message: MessageRecord): Occasion[] {
   return [...occasions, ...votes.flatMap(vote => ofVote(chronicle, vote))]
 }
 
-/** What made its sender send it, and what it does to its receiver if no answer says so. */
+/** Returns steps that explain why an election message was sent and, if no response shows it, how it affects the receiver. */
 function ofVote(chronicle: Chronicle, said: Vote): Occasion[] {
   const { message } = said
   const { from, atUs, isLost } = message
@@ -138,7 +141,10 @@ function fateOf(chronicle: Chronicle, { to, atUs, isLost }: MessageRecord): stri
   return chronicle.actorAt(to, atUs)?.state === 'down' ? ` But ${memberName(to)} is down.` : ' But the network loses it.'
 }
 
-/** Raft thesis §9.6: who hears a leader does not even answer. */
+/**
+ * Explains why a vote request got no response. A member that is in contact with a leader ignores such requests (Raft
+ * thesis, section 9.6).
+ */
 function silenceAfter(chronicle: Chronicle, { from, to, atUs }: MessageRecord, term: number): string {
   const voter = raftMemberAt(chronicle, to, atUs)
   if (voter === undefined || voter.leader === '' || term <= voter.term) return ''
@@ -170,7 +176,7 @@ function ofStates(chronicle: Chronicle, address: string, fromUs: number, toUs: n
     const led = before.facts.role === 'leader'
     if (now.state !== before.state) return [{ isRoutine: false, atUs: now.atUs, text: () => `${name} ${fateIn(before, now)}` }]
     if (led === (now.facts.role === 'leader')) return []
-    // It shows its role once that is on disk; its details say when it changed.
+    // A member publishes its role only after saving to disk, so the exact time of the change comes from its detail records.
     const isAs = ({ facts }: Pick<ActorRecord, 'facts'>): boolean => facts.term === now.facts.term && (facts.role === 'leader') !== led
     const atUs = chronicle.detailsBetween(address, now.atUs - saveUsMax, now.atUs + saveUsMax).find(isAs)?.atUs ?? now.atUs
     const why =

@@ -10,9 +10,9 @@ import { whyLeads } from './raft-reasons.js'
 import { type Saying, sayingOf } from './raft-sayings.js'
 
 export interface Ring {
-  /** Who leads and why, or why nobody does. */
+  /** A sentence that says which member is the leader and why, or why there is no leader. */
   readonly headline: string
-  /** What this source cannot show, in a sentence. Empty: it shows all. */
+  /** A sentence that says what this data source does not record. It is empty if nothing is missing. */
   readonly unknown: string
   readonly members: readonly RingMember[]
   readonly messages: readonly RingMessage[]
@@ -22,26 +22,26 @@ export interface Ring {
 
 export interface RingMember extends Omit<RaftMember, 'details'> {
   readonly name: string
-  /** Its election timeout. Undefined: it leads, does not run, or it is not known. */
+  /** The member's election timer. It is undefined if the member is the leader or is not running, or if the timer was not recorded. */
   readonly timer: { readonly sinceUs: number; readonly untilUs: number } | undefined
-  /** Those near the ring's `lastIndex`. A term that is undefined is not known. */
+  /** The member's log entries near the ring's `lastIndex`. An entry's term is undefined if it is unknown. */
   readonly entries: readonly { readonly index: number; readonly term: number | undefined; readonly isCommitted: boolean }[]
-  /** Undefined: it has no timer that could run out. */
+  /** The action that expires the member's election timer, or undefined if no timer is running. */
   readonly timeOut: Action | undefined
 }
 
 export interface RingMessage extends Pick<MessageRecord, 'id' | 'from' | 'to' | 'sentUs' | 'atUs'>, Pick<Saying, 'kind' | 'word'> {
-  /** One that somebody dropped is lost from then on, and stays where it was. */
+  /** A message that the user dropped counts as lost from that time on, and stops moving. */
   readonly state: 'flying' | 'lost'
-  /** How far it has come, from 0 to 1. */
+  /** The fraction of the distance that the message has travelled, from 0 to 1. */
   readonly progress: number
-  /** Undefined: it is not under way. */
+  /** The action that drops the message, or undefined if the message is not in flight. */
   readonly drop: Action | undefined
 }
 
 const entriesMax = 12
 const messagesMax = 16
-/** A lost message stays in sight for so long: one that is lost at a cut has no way to go. */
+/** A lost message stays visible for this long. Otherwise a message on a cut link, which has no flight time, would never be seen. */
 const lostUs = 400
 
 export function ringAt(chronicle: Chronicle, us: number): Ring {
@@ -84,7 +84,7 @@ function headlineOf(chronicle: Chronicle, members: readonly RaftMember[], us: nu
 
 // Members -----------------------------------------------------------------------------------------------------
 
-/** Entries that are known to be of one term. */
+/** A range of log entries that are known to belong to one term. */
 interface TermSpan {
   readonly term: number
   readonly leader: string
@@ -92,7 +92,10 @@ interface TermSpan {
   readonly commitIndex: number
 }
 
-/** A leader's last entry is always of its own term (Raft §8). So are all that follow it in that leader's log. */
+/**
+ * Infers the terms of entries from the leaders' reports. A leader's last entry always belongs to its own term (Raft
+ * paper, section 8), and so does every entry that it appends later.
+ */
 function termSpans(chronicle: Chronicle, members: readonly RaftMember[], us: number): TermSpan[] {
   const spans = new Map<number, TermSpan>()
   for (const { address: leader, role, term: now, commitIndex } of members) {
@@ -138,7 +141,7 @@ function memberOf(member: RaftMember, firstIndex: number, spans: readonly TermSp
 
 const endOf = ({ atUs, isLost }: MessageRecord): number => (isLost === true ? atUs + lostUs : atUs)
 
-/** When somebody dropped it. */
+/** Returns the time at which the user dropped the message, or undefined if the user did not drop it. */
 export function droppedUs(chronicle: Chronicle, { from, to, sentUs, atUs, isLost }: MessageRecord): number | undefined {
   if (isLost !== true) return undefined
   const isDrop = (targets: readonly string[]): boolean => targets[0] === from && targets[1] === to

@@ -13,31 +13,31 @@ export interface TourStop {
   readonly text: string
   readonly chapter: number
   readonly of: number
-  /** The members that it talks about. */
+  /** The members that the text refers to. */
   readonly about: readonly string[]
-  /** What is before that is skipped. Undefined: nothing is, or it is not known yet. */
+  /** Playback skips ahead to this time. It is undefined if nothing is skipped, or if the time is not known yet. */
   readonly beginUs?: number | undefined
-  /** Time runs up to there and stops. Undefined: that moment is not known yet. */
+  /** Playback pauses at this time. It is undefined if the time is not known yet. */
   readonly holdUs: number | undefined
-  /** Only from `holdUs` on. */
+  /** The button that continues the tour. It is present only once playback has reached `holdUs`. */
   readonly offer?: TourOffer
 }
 
 export interface TourOffer {
   readonly title: string
-  /** The moment is set back to there before anything else. */
+  /** The time to rewind to before the actions are applied. */
   readonly fromUs?: number
   readonly actions: readonly Action[]
   readonly progress: TourProgress
   readonly isLast?: true
 }
 
-/** How far the visitor is. It begins empty. */
+/** The user's position in the tour. The tour starts with an empty object. */
 export interface TourProgress {
   readonly part?: 'silence' | 'again' | 'split' | 'chance' | 'return'
   /** The leader whose power was cut. */
   readonly fallen?: string
-  /** When the visitor began this part. */
+  /** The time at which the user started the current chapter. */
   readonly sinceUs?: number
 }
 
@@ -47,21 +47,21 @@ interface Scene extends Required<Omit<TourProgress, 'part'>> {
   readonly others: readonly string[]
 }
 
-/** What is said while time runs, and what at the stop. */
+/** One chapter of the tour. `text` is displayed during playback, and `stop` replaces it when playback pauses. */
 interface Chapter extends Pick<TourStop, 'text' | 'about' | 'beginUs' | 'holdUs'> {
   readonly stop?: Pick<TourStop, 'text' | 'about'> & { readonly offer: TourOffer }
 }
 
 const parts = [undefined, 'silence', 'again', 'split', 'chance', 'return'] as const
-/** By then the cluster has written what it writes at its start. */
+/** The cluster has finished its startup writes after this time. */
 const calmUs = 120_000
-/** Two heartbeats later. The recording of the opening goes a little further. */
+/** The tour first pauses two heartbeats after startup. The prerecorded opening extends slightly beyond this time. */
 export const firstStopUs = 450_000
-/** By then all that the old leader sent has arrived, and no timer has run out. */
+/** This long after the power cut, all of the old leader's messages have arrived and no election timer has expired yet. */
 const silenceUs = 100_000
-/** After an election: the new leader's first entry has gone round. */
+/** This long after an election, the new leader's first entry has been replicated. */
 const settledUs = 2_500
-/** If what a part waits for has not come by then, the visitor has done something else, and the tour ends. */
+/** If the event that a chapter waits for does not happen within this time, the user has done something else, and the tour ends. */
 const patienceUs = 3_000_000
 
 export function tourAt(chronicle: Chronicle, us: number, { part, fallen = '', sinceUs = 0 }: TourProgress): TourStop {
@@ -98,7 +98,7 @@ function heartbeats({ chronicle, us, others }: Scene): Chapter {
   }
 }
 
-/** The first election that was won after the part began. */
+/** Returns the first election that was won after the current chapter started. */
 function victoryIn({ chronicle, sinceUs, others }: Scene) {
   const [won] = others
     .flatMap(address => chronicle.actorStates(address).filter(({ atUs, facts }) => atUs > sinceUs && facts.role === 'leader'))
@@ -111,7 +111,7 @@ function victoryIn({ chronicle, sinceUs, others }: Scene) {
   return { address, atUs, term: facts.term, first, voters: memberNames(asked === undefined ? [] : supportersOf(votes, asked, atUs)) }
 }
 
-/** What goes on in an election at this moment. Undefined: no timer has run out yet. */
+/** Describes the current phase of the election. Returns undefined if no election timer has expired yet. */
 function campaigning({ chronicle, us, fallen, sinceUs }: Scene): Pick<Chapter, 'text' | 'about'> | undefined {
   const before = raftMembersAt(chronicle, sinceUs)
   const members = raftMembersAt(chronicle, us).filter(
@@ -157,7 +157,7 @@ function split({ chronicle, fallen, sinceUs, others }: Scene): Chapter {
     .map(({ message }) => message)
   const last = refusals[1]
   if (last === undefined || !isSplit(raftMembersAt(chronicle, last.atUs))) return { ...running, holdUs: undefined }
-  const holdUs = Math.floor((last.sentUs + last.atUs) / 2) // While the second no is in sight.
+  const holdUs = Math.floor((last.sentUs + last.atUs) / 2) // Pause while the second rejection is in flight.
   const text = 'The vote is split. Each member voted for itself, so neither has 2 of 3 votes. How is the tie broken?'
   const offer: TourOffer = { title: 'Continue', actions: [], progress: { part: 'chance', fallen, sinceUs: holdUs } }
   return { ...running, holdUs, stop: { text, about: others, offer } }
@@ -189,7 +189,7 @@ function comeback({ chronicle, fallen, sinceUs }: Scene): Chapter {
     .find(({ atUs, state, facts }) => atUs > sinceUs && state === 'running' && (facts.leader ?? '') !== '')
   if (follows === undefined) return { ...running, holdUs: undefined }
   const text = `${name} has learned of term ${follows.facts.term} and has caught up. ${yours}`
-  // Its machine's other components start too, and write much.
+  // Skip ahead, because the machine's other components also start and cause many writes.
   return { ...running, beginUs: follows.atUs + calmUs, holdUs: follows.atUs + calmUs, stop: { text, about: [fallen], offer: done } }
 }
 

@@ -12,14 +12,14 @@ import { listed } from '../naming.js'
 
 export interface PluginRow {
   readonly name: string
-  /** It told these nodes apart. */
+  /** Whether the plugin's results differ between the displayed nodes. */
   readonly decides: boolean
   readonly asks: string
   readonly cells: readonly PluginResult[]
 }
 
 export interface PluginResult {
-  /** Undefined: it cannot turn anybody away. */
+  /** Whether the node passed the plugin's filter. It is undefined if the plugin does not filter. */
   readonly passes: boolean | undefined
   readonly reasons: readonly string[]
   readonly points: number | undefined
@@ -28,13 +28,13 @@ export interface PluginResult {
 export interface Candidate {
   readonly name: string
   readonly isChosen: boolean
-  /** Undefined: out, or nobody to compare it with. */
+  /** The node's total score. It is undefined if the node was filtered out or is the only feasible node. */
   readonly total: number | undefined
   readonly isOut: boolean
 }
 
 export interface Account {
-  /** When it was bound; undefined: it waits. */
+  /** The time at which the pod was bound, or undefined if it is still pending. */
   readonly boundUs: number | undefined
   readonly node: string
   readonly sentences: readonly string[]
@@ -45,7 +45,7 @@ export interface Account {
 }
 
 const candidatesMax = 8
-const stopsAtNodes = 100 // In smaller clusters the scheduler looks at all nodes.
+const stopsAtNodes = 100 // In clusters with fewer nodes than this, the scheduler evaluates every node.
 
 const questions: Readonly<Record<string, string>> = {
   NodeUnschedulable: 'Does the node accept new pods?',
@@ -65,7 +65,7 @@ const questions: Readonly<Record<string, string>> = {
   ImageLocality: 'Does the node already have the image?'
 }
 
-/** Undefined: there is no such pod at that moment. */
+/** Returns undefined if the pod does not exist at the given time. */
 export function accountOf(chronicle: Chronicle, key: string, us: number): Account | undefined {
   const versions = chronicle.objectVersions(key).filter(({ atUs }) => atUs <= us)
   const now = versions.findLast(({ object }) => object !== null)
@@ -94,7 +94,8 @@ export function accountOf(chronicle: Chronicle, key: string, us: number): Accoun
   return account
 }
 
-const known = new WeakMap<ObjectRecord, Account>() // By the binding: what was before it does not change any more.
+/** Results are cached by the record of the binding, because the history before a binding never changes. */
+const known = new WeakMap<ObjectRecord, Account>()
 
 const nodeOf = (object: TracedObject | null): string => object?.spec?.nodeName ?? ''
 
@@ -103,7 +104,10 @@ function otherScheduler({ spec }: TracedObject): string | undefined {
   return name === defaultSchedulerName ? undefined : name
 }
 
-/** Objects of one moment may have come in one message: their revisions say which were first. */
+/**
+ * Returns the objects as they were stored just before the given record. Objects that arrived in one message have the
+ * same time, so their revisions determine the order.
+ */
 function asStoredBefore(chronicle: Chronicle, { atUs, revision }: ObjectRecord): ObjectRecord[] {
   return chronicle.objectRecordsAt(atUs).flatMap(record => {
     if (record.revision < revision) return [record]
@@ -119,11 +123,11 @@ function explained(pod: TracedObject, stored: readonly ObjectRecord[]): { readon
   return { explanation: explain(info, scheduler.cluster), nominated: scheduler.cluster.nominationOf(info.uid) ?? '' }
 }
 
-/** As its informers would. */
+/** Passes an object to the scheduler in the same way as its informers would. */
 const tell = (scheduler: Scheduler, object: TracedObject): void =>
   eventHandlers.find(({ resource }) => resource.kind === object.kind)?.set(scheduler, object as unknown as ApiObject, 0)
 
-// Waiting ---------------------------------------------------------------------------------------------
+// Pending pods ----------------------------------------------------------------------------------------
 
 function waiting(pod: TracedObject, stored: readonly ObjectRecord[]): Account {
   const outline = { boundUs: undefined, node: '', candidates: [], rows: [], others: [] }
@@ -143,7 +147,7 @@ function waiting(pod: TracedObject, stored: readonly ObjectRecord[]): Account {
   }
 }
 
-// Who won -----------------------------------------------------------------------------------------------
+// Explaining the chosen node --------------------------------------------------------------------------
 
 function reasonsOf({ feasible, totals, plugins }: Explanation, node: string, nominated: string): string[] {
   const out = plugins.find(({ rejections }) => rejections.has(node))?.rejections.get(node)
@@ -164,7 +168,10 @@ function reasonsOf({ feasible, totals, plugins }: Explanation, node: string, nom
   return [`${node} won with ${own} points, although ${best.name} would have scored ${best.total}: ${why}.`]
 }
 
-/** The chosen one first, then the best, then who was out. */
+/**
+ * Builds the table of nodes and plugins. The chosen node comes first, then the other feasible nodes by score, then the
+ * nodes that were filtered out.
+ */
 function pictured({ plugins, feasible, totals }: Explanation, chosen: string): Pick<Account, 'candidates' | 'rows' | 'others'> {
   const out = [...new Set(plugins.flatMap(({ rejections }) => [...rejections.keys()]))].sort()
   const fit = [...feasible].sort((a, b) => (totals.get(b) ?? 0) - (totals.get(a) ?? 0) || (a < b ? -1 : 1))
@@ -205,19 +212,19 @@ function othersOf(names: readonly string[], plugins: Explanation['plugins']): st
   return [...counts].sort((a, b) => b[1] - a[1]).map(([reason, count]) => `${count} more: ${reason}`)
 }
 
-// Which pods --------------------------------------------------------------------------------------------
+// The list of pods ------------------------------------------------------------------------------------
 
 export interface Scheduled {
   readonly key: string
   readonly name: string
-  /** When it was bound; undefined: it waits. */
+  /** The time at which the pod was bound, or undefined if it is still pending. */
   readonly boundUs: number | undefined
   readonly node: string
 }
 
 const scheduledMax = 50
 
-/** The pods that one may ask about: those that wait, then those bound last. */
+/** Returns the pods that the user can select. Pending pods come first, followed by the most recently bound ones. */
 export function lastScheduled(chronicle: Chronicle, us: number): Scheduled[] {
   const found: Scheduled[] = []
   for (const { key, object } of chronicle.objectRecordsAt(us, 'pods/')) {

@@ -1,4 +1,4 @@
-// Describes how the state that an actor shows has changed. Of a long value, only the part that changed is kept.
+// Describes how an actor's published facts have changed. A long value is reduced to the part that changed.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { ActorRecord } from '../../../runtime/trace/index.js'

@@ -1,7 +1,8 @@
-// Puts messages, changes of state and faults into one order, with a row for each.
+// Puts messages, state changes and faults into one order, with a row for each.
 //
-// A message stands where it was sent. If it was delayed, or its receiver restarted or resumed meanwhile, a second row shows its arrival.
-// If it was only overtaken by something else that its receiver did, and then changed the receiver's state, a short note does.
+// A message's row is placed at the time it was sent. If it was delayed, or its receiver restarted or resumed meanwhile,
+// a second row shows its arrival. If the receiver only did something else first, and the message then changed its
+// state, a short note marks the arrival.
 
 import { addTo } from '../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../runtime/trace/index.js'
@@ -19,7 +20,7 @@ interface Entry {
   readonly message?: MessageRecord
 }
 
-/** A change follows its message by the time that a save takes. */
+/** A state change is attributed to a message that arrived at most this long before. This allows for the time that a save takes. */
 const effectUsMax = 50_000
 /** A message is delayed if it takes this many times as long as the median message, and at least `delayUsMin`. */
 const delayFactor = 10
@@ -30,7 +31,7 @@ export function orderedRows(chronicle: Chronicle, messages: readonly MessageReco
   for (const message of messages) {
     const row = messageRow(chronicle, message)
     entries.push({ us: message.sentUs, rank: ranks.send, row, message })
-    // An arrival never stands before its own sending.
+    // A message's arrival must never sort before its sending.
     if (message.isLost !== true)
       entries.push({ us: message.atUs, rank: message.atUs > message.sentUs ? ranks.arrival : ranks.send, row, message })
   }
@@ -54,7 +55,10 @@ function messageRow(chronicle: Chronicle, { id, cause, from, to, kind, type, tex
   }
 }
 
-/** Moves each row of an actor behind the messages of its batch of turns (see `turnUsMax`), and a fault to the crash that it causes. */
+/**
+ * Positions each actor row after the messages of the same batch of turns (see `turnUsMax`), and each fault next to the
+ * crash that it causes.
+ */
 function placed(messages: readonly MessageRecord[], rows: readonly (ActorRow | FaultRow)[]): Entry[] {
   const arrivals = new Map<string, number[]>()
   const sends = new Map<string, number[]>()

@@ -35,7 +35,10 @@ export interface Sequence {
 
 const messagesPerRowMax = 50
 const statesPerRowMax = 2
-/** Other kinds are the runtime's own, such as the notice that a machine is gone. */
+/**
+ * The kinds of message that a user's actors send. The other kinds are internal to the runtime, such as the notification
+ * that a machine is down.
+ */
 const userKinds: ReadonlySet<string> = new Set(['tell', 'ask', 'answer', 'failure'])
 
 export function sequenceOf(chronicle: Chronicle, { untilUs, rowsMax, hiddenTypes, showsUnrelated }: SequenceOptions): Sequence {

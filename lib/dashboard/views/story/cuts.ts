@@ -3,7 +3,7 @@
 import { counted } from '../../../runtime/std/index.js'
 import { listed } from '../naming.js'
 
-/** What changed from one set of cut ways (`from>to`) to the next; empty: nothing that one would tell. */
+/** Describes the difference between two sets of cut links, each written as `from>to`. Returns an empty string if nothing changed. */
 export function cutsSentence(before: readonly string[], now: readonly string[], machines: readonly string[]): string {
   const known = new Set(before)
   const left = new Set(now)
@@ -17,7 +17,10 @@ export function cutsSentence(before: readonly string[], now: readonly string[], 
   return isSplitAnew ? splitSentence(parts) : waysSentence(added, 'can no longer reach', '')
 }
 
-/** Machines that can still talk to each other, in one way at least; the largest part first. */
+/**
+ * Groups the machines into partitions, largest first. Two machines are connected if the link between them works in at
+ * least one direction.
+ */
 export function partsOf(cuts: ReadonlySet<string>, machines: readonly string[]): string[][] {
   const parts: string[][] = []
   const rest = new Set(machines)

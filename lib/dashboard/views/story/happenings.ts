@@ -30,7 +30,7 @@ export type Happening =
     }
   | ActorHappening
   | { readonly what: 'leads'; readonly atUs: number; readonly address: string; readonly actor: string; readonly term: number }
-  /** A member of the store no longer knows of a leader; `hasLed`: it was the leader itself. */
+  /** A store member has lost its leader. `hasLed` is true if the member was the leader itself. */
   | { readonly what: 'orphaned'; readonly atUs: number; readonly address: string; readonly hasLed: boolean }
   /** The store acknowledged a write. */
   | { readonly what: 'wrote'; readonly atUs: number; readonly address: string }
@@ -45,7 +45,7 @@ export interface ActorHappening {
   readonly reason: string
 }
 
-/** It cannot run, or its node is not heard of and others take over. */
+/** A pod cannot run (`failing`), or is being evicted from a node that is not ready (`givenUp`). */
 export interface PodHappening {
   readonly what: 'failing' | 'givenUp'
   readonly atUs: number
@@ -53,7 +53,7 @@ export interface PodHappening {
   readonly owner: string
   readonly node: string
   readonly reason: string
-  /** As Kubernetes says it. */
+  /** The message that Kubernetes reported. */
   readonly detail: string
 }
 
@@ -66,11 +66,14 @@ export interface WorkloadHappening {
   readonly name: string
   readonly replicas: number
   readonly ready: number
-  /** How many it asked for before. */
+  /** The desired number of replicas before the change. */
   readonly before: number
 }
 
-/** What is missed when it is down. Our controllers and containers come and go with these. */
+/**
+ * The components whose failures the story reports. Individual controllers and containers are omitted, because they
+ * start and stop with these.
+ */
 const components = new Set([
   'store',
   'apiserver',
@@ -85,7 +88,7 @@ const components = new Set([
 const workloads = new Set(['deployments', 'statefulsets', 'daemonsets', 'replicasets', 'pods', 'jobs'])
 const notes = new Set(['log damaged', 'rejoined', 'membership changed', 'cannot begin'])
 
-/** The chronicle has the record by then. */
+/** Returns the notable events in a record. The record must already have been added to the cluster history. */
 export function happeningsOf(record: TraceRecord, chronicle: Chronicle): Happening[] {
   switch (record.what) {
     case 'deed':
@@ -98,7 +101,7 @@ export function happeningsOf(record: TraceRecord, chronicle: Chronicle): Happeni
       const actors = chronicle.actorsAt(record.atUs)
       const machines = new Set(actors.map(({ address }) => machineOf(address)))
       const stores = actors.filter(({ actor, reason }) => actor === 'store' && !hasLeft(reason)).map(({ address }) => address)
-      machines.delete('root') // From there a cluster is watched and driven; nothing cuts it off.
+      machines.delete('root') // The root machine only observes and controls the cluster, and is never partitioned.
       return [{ what: 'network', atUs: record.atUs, cuts: record.cuts, machines: [...machines], stores }]
     }
     case 'actor':
@@ -164,7 +167,7 @@ const isOwned = (object: TracedObject | undefined): boolean => ownersOf(object).
 const replicasOf = ({ kind, spec, status }: TracedObject): number =>
   kind === 'Pod' ? 1 : kind === 'DaemonSet' ? Number(status?.desiredNumberScheduled ?? 0) : Number(spec?.replicas ?? spec?.completions ?? 1)
 
-/** As many run as it asks for, not more, and of the version it asks for. */
+/** Returns whether the workload runs exactly the desired number of replicas, all at the desired version. */
 const isMet = (object: TracedObject): boolean => {
   const { level } = healthOf(object)
   return (level === 'good' || level === 'over') && Number(object.status?.replicas ?? 0) <= replicasOf(object)
@@ -215,7 +218,10 @@ function ofPod(atUs: number, pod: TracedObject, before: TracedObject | undefined
   return [{ what: 'failing', atUs, name, owner, node, reason: health.text, detail: health.reason }]
 }
 
-/** Who asked for it: of a ReplicaSet's pod its Deployment, if it has one; of a pod of its own itself. */
+/**
+ * Returns the name of the pod's owner. For a ReplicaSet's pod this is the Deployment, if there is one. For a standalone
+ * pod it is the pod's own name.
+ */
 function ownerOf(pod: TracedObject, chronicle: Chronicle, us: number): string {
   const [owner] = ownersOf(pod)
   if (owner === undefined) return pod.metadata.name

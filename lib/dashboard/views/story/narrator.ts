@@ -9,48 +9,53 @@ import type { ActorHappening, Happening } from './happenings.js'
 import { type Lapse, lapse, type Sentence, Sentences } from './sentences.js'
 import { Workloads } from './workload-sentences.js'
 
-const togetherUs = 50_000 // What comes of an action at once, and needs no sentence of its own.
+const togetherUs = 50_000 // Events within this time after an action are its direct effects, and get no sentence of their own.
 const nearUs = 2_000_000
 const cutOff = 'was cut off'
-const calmUs = 1_000_000 // If nothing goes wrong for so long, it is over.
+const calmUs = 1_000_000 // An incident is over once no new problem has appeared for this long.
 
 type Of<What extends Happening['what']> = Extract<Happening, { readonly what: What }>
 
-/** What befell somebody, until it is over. */
+/** An ongoing failure of an actor or a machine. */
 export interface Fate {
   readonly atUs: number
-  /** `died`, `was paused`, `was cut off`. */
+  /** A verb phrase that describes the failure, such as "died", "was paused" or "was cut off". */
   readonly how: string
-  /** When the first of those fell who fell together. */
+  /** If several actors on one machine failed together, this is the time of the first of those failures. */
   readonly fallUs?: number
 }
 
-/** The first moment between two at which nothing is wrong with the cluster, if it is so at one of the two. */
+/**
+ * Returns the first time in the range at which the cluster is healthy. Returns undefined if it is unhealthy at both
+ * ends of the range.
+ */
 export type WellFrom = (fromUs: number, untilUs: number) => number | undefined
 
 export class Narrator {
   readonly #wellFrom: WellFrom
   readonly #sentences = new Sentences()
   readonly #workloads = new Workloads(this.#sentences, address => this.#fateOf(address))
-  readonly #fates = new Map<string, Fate>() // By address; of who is cut off, by machine.
-  readonly #falls = new Map<string, number>() // By machine, when somebody there fell last.
-  readonly #leaders = new Map<string, string>() // By component.
-  readonly #lost = new Map<string, Fate>() // What befell the leader whose successor is awaited.
+  readonly #fates = new Map<string, Fate>() // The key is an actor's address, or the name of a machine that is cut off.
+  readonly #falls = new Map<string, number>() // The time of the latest failure on each machine.
+  readonly #leaders = new Map<string, string>() // The address of each component's leader.
+  readonly #lost = new Map<string, Fate>() // The failure of the old leader, for each component that has no new leader yet.
   readonly #trouble = new Set<string>()
-  #missedUs = Number.NEGATIVE_INFINITY // When a member first missed a leader of the store whom nothing befell.
+  #missedUs = Number.NEGATIVE_INFINITY // The time at which a store member first lost contact with a leader that has no known failure.
   #actions: ActionRecord[] = [] // The actions within the last `togetherUs`.
   #cuts: readonly string[] = []
   #troubleUs = 0
   #consequences = 0
-  #endUs: number | undefined // Since when nothing is wrong that it follows, if something was.
+  /** The time at which the last tracked problem was resolved. It is undefined unless an incident is waiting to be closed. */
+  #endUs: number | undefined
   #awaitsWrite: Fate | 'first' | undefined
-  #reason: string | undefined // Why the last one could not begin, which is told once.
+  /** The reason for the latest failure to start. It is stored so that the actor's exit does not report it again. */
+  #reason: string | undefined
 
   constructor(wellFrom: WellFrom) {
     this.#wellFrom = wellFrom
   }
 
-  /** What it has followed is over, and something else is still wrong. */
+  /** Whether all tracked problems are resolved but the cluster is still unhealthy for another reason. */
   get awaitsHealth(): boolean {
     return this.#endUs !== undefined
   }
@@ -60,7 +65,10 @@ export class Narrator {
     return this.#sentences.all()
   }
 
-  /** In the order of time. `isLast`: nothing else happened to the network at that moment. */
+  /**
+   * Handles the next event. Events must arrive in time order. `isLast` is true for the last of the network changes that
+   * have the same time.
+   */
   hear(happening: Happening, isLast: boolean): void {
     this.#settle(happening.atUs)
     switch (happening.what) {
@@ -106,12 +114,12 @@ export class Narrator {
     this.#sentences.say({ atUs, tone: isLogged ? 'plain' : 'soft', subject: address }, address, () => text)
   }
 
-  // What somebody did ------------------------------------------------------------------------------------
+  // Actions and injected faults -------------------------------------------------------------------------
 
   #action(action: ActionRecord): void {
     if (this.#actions.some(({ atUs }) => action.atUs - atUs > togetherUs)) this.#actions = []
     this.#actions.push(action)
-    if (isWay(action)) return // The network tells of all of them together.
+    if (isWay(action)) return // Changes to single links are reported together when the network record arrives.
     const { atUs, text, targets, isHarm } = action
     const alike = `${atUs} ${targets.reduce((rest, target) => rest.replaceAll(target, '@'), text).replace(/\d+/g, '#')}`
     const said = isHarm ? this.#withLeader(action) : inWords(text, targets)
@@ -121,7 +129,7 @@ export class Narrator {
     )
   }
 
-  /** `the power of control-1, whose store is the leader, is cut` */
+  /** Describes an action and mentions if its target is a leader, as in "the power of control-1, whose store is the leader, is cut". */
   #withLeader({ deed, text, targets }: ActionRecord): string {
     const [target = ''] = targets
     const leader = [...this.#leaders].find(
@@ -157,7 +165,7 @@ export class Narrator {
     if (sentence !== '' && !isTold) this.#say({ atUs }, isWorse ? 'harm' : 'plain', '', sentence)
   }
 
-  /** A member that reaches no majority of the others is cut off as a store, whoever else reaches its machine. */
+  /** Marks a store member as cut off if it is not connected to a majority of the members, even if other machines can still reach it. */
   #partStores(atUs: number, cuts: readonly string[], stores: readonly string[]): void {
     const [largest = []] = partsOf(new Set(cuts), stores.map(machineOf))
     for (const store of stores) {
@@ -167,7 +175,7 @@ export class Narrator {
     }
   }
 
-  // Who is there -----------------------------------------------------------------------------------------
+  // Components, leaders and nodes -----------------------------------------------------------------------
 
   #fateOf(address: string): Fate | undefined {
     return this.#fates.get(address) ?? this.#fates.get(machineOf(address))
@@ -182,7 +190,7 @@ export class Narrator {
   }
 
   #fell({ what, atUs, address, reason }: ActorHappening): void {
-    if (hasLeft(reason)) return // It was asked to go.
+    if (hasLeft(reason)) return // The actor was removed on purpose.
     const machine = machineOf(address)
     const lastUs = this.#falls.get(machine) ?? atUs
     const fallUs = atUs - lastUs > togetherUs ? atUs : lastUs
@@ -219,7 +227,7 @@ export class Narrator {
     this.#goesWrong(`leader ${component}`, fate.atUs, false)
   }
 
-  /** Nobody took its place meanwhile. */
+  /** Records that a leader is available again and was not replaced in the meantime. */
   #leadsOn(component: string, atUs: number): void {
     this.#lost.delete(component)
     this.#isWell(`leader ${component}`, atUs)
@@ -256,7 +264,7 @@ export class Narrator {
     )
   }
 
-  /** Raft §6.2: a leader whom no majority answers leads no longer. */
+  /** Reports that a leader stepped down, which it does when no majority responds to it (Raft thesis, section 6.2). */
   #gaveUp(atUs: number, address: string): void {
     const fate = this.#fateOf(address)
     const lapsed = fate === undefined ? {} : lapse(atUs, fate.atUs, `it ${fate.how}`)
@@ -296,12 +304,12 @@ export class Narrator {
     ]
     if (event !== 'membership changed' || verb === undefined) return
     const after = `${counted(String(fields.voters ?? '').split(' ').length, 'voting member')}`
-    // Each member tells of it when it hears of it; one that was down, much later.
+    // Every member logs the change when it applies it. A member that was down does so much later, so the merge window is unlimited.
     const saying = { atUs, tone: 'plain', subject: String(fields.member), after, alike: `member ${fields.index}`, withinUs: 1e15 } as const
     this.#sentences.say(saying, member, () => `${member} ${verb}`)
   }
 
-  // When all is well again -------------------------------------------------------------------------------
+  // Incidents and recovery ------------------------------------------------------------------------------
 
   #goesWrong(what: string, atUs: number, isConsequence: boolean): void {
     if (this.#trouble.size === 0 && this.#endUs === undefined) {
@@ -317,12 +325,12 @@ export class Narrator {
     if (this.#trouble.delete(what) && this.#trouble.size === 0) this.#endUs = atUs
   }
 
-  /** It was over a little later. */
+  /** Moves the end of the incident to the given time, because recovery was still in progress. */
   #recovers(atUs: number): void {
     if (this.#endUs !== undefined) this.#endUs = atUs
   }
 
-  /** What only passed, and nobody noticed, is not told of. */
+  /** Closes the incident once the cluster is healthy. The recovery is reported only if the incident had consequences. */
   #settle(us: number): void {
     if (this.#endUs === undefined || us - this.#endUs < calmUs) return
     const wellUs = this.#consequences === 0 ? this.#endUs : this.#wellFrom(this.#endUs, us - 1)
@@ -338,16 +346,16 @@ export class Narrator {
 
 const partOf = (address: string): string => address.slice(address.indexOf('/') + 1)
 
-/** An actor, or the machine where it runs. */
+/** Returns whether the target is the given actor or the machine that it runs on. */
 export const covers = (target: string, address: string): boolean => target === address || target === machineOf(address)
 
-/** `You cut worker-1 off from all others`, `You heal everything` */
+/** Returns whether the action changes the network, as in "You cut worker-1 off from all others" or "You heal everything". */
 export const isOfNetwork = ({ deed }: ActionRecord): boolean => /^(partition|cut|slow|heal)$/.test(deed)
 
-/** One way of the network of many. */
+/** Returns whether the action cuts or heals one direction of a single link. */
 const isWay = ({ deed }: ActionRecord): boolean => deed === 'cutWay' || deed === 'healWay'
 
-/** `control-0/store` is `control-0's store`. */
+/** Rewrites the actor addresses in a text for display. For example, "control-0/store" becomes "control-0's store". */
 function inWords(text: string, targets: readonly string[]): string {
   return targets.reduce(
     (words, target) =>

@@ -1,11 +1,11 @@
-// Describes the actors of a user's system (`kabuki/actors`), using only the state that they show and the lines that they log.
+// Describes the actors of a user's system (`kabuki/actors`), using only the facts that they publish and the lines that they log.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { ActorRecord, NoteRecord, TraceRecord, VerdictRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../cluster-history/index.js'
 import { machineOf, spoken } from '../naming.js'
 
-/** What a user's actor logged, or what it shows from now on. */
+/** A line that a user's actor logged, or a change in its published facts. */
 export interface Remark {
   readonly what: 'remark'
   readonly atUs: number
@@ -14,30 +14,39 @@ export interface Remark {
   readonly isLogged: boolean
 }
 
-/** By its kind, so that a user's `store` is not taken for ours. */
+/** Checks the actor's kind instead of its name, so that a user's actor named "store" is not mistaken for kabuki's store. */
 export const isOwn = (record: { readonly actor: string } | undefined): boolean => record?.actor.startsWith('own:') === true
 
-/** What supervisors and disks say is the runtime's business, and would stand between a user's messages. */
+/**
+ * Returns whether the record is a message to or from a supervisor or a disk. These are internal to the runtime and
+ * would clutter the user's messages.
+ */
 export const isOfRuntime = (record: TraceRecord): boolean =>
   record.what === 'message' && [record.from, record.to].some(address => machineOf(address) === 'root' || address.includes(':'))
 
-/** Its other notes are the runtime's: operations for the checker, and the reason of a death. */
+/**
+ * Reports only the lines that the actor logged itself. Its other log records come from the runtime, such as operations
+ * for the checker and exit reasons.
+ */
 export const remarksOfNote = ({ atUs, address, event, fields }: NoteRecord): Remark[] =>
   event === 'log' ? [{ what: 'remark', atUs, address, text: `${spoken(address)}: ${fields.text}`, isLogged: true }] : []
 
-/** Numbers mostly count, and change too often to be told. The stage has them. */
+/**
+ * Reports the actor's facts if a non-numeric one changed. Numbers are usually counters, which change too often to
+ * report. The machine list displays them.
+ */
 export function remarksOfFacts({ atUs, address, facts }: ActorRecord, before: ActorRecord | undefined): Remark[] {
   const isNew = ([name, value]: [string, unknown]): boolean => typeof value !== 'number' && value !== getOwn(before?.facts, name)
   if (!Object.entries(facts).some(isNew)) return []
   return [{ what: 'remark', atUs, address, text: `${spoken(address)} reports ${factsInWords(facts)}`, isLogged: false }]
 }
 
-/** `role primary, holder –` */
+/** Formats facts as a list, for example "role primary, holder –". */
 export const factsInWords = (facts: ActorRecord['facts']): string =>
   Object.entries(facts)
     .map(([name, value]) => `${name} ${value === '' ? '–' : value}`)
     .join(', ')
 
-/** The first promise or rule that was broken by then. */
+/** Returns the first violation of a guarantee or rule up to the given time. */
 export const verdictAt = ({ events }: Chronicle, us: number): VerdictRecord | undefined =>
   events.find((event): event is VerdictRecord => event.what === 'verdict' && event.atUs <= us)

@@ -6,7 +6,8 @@ import type { Chronicle } from '../../cluster-history/index.js'
 import { hasLeft } from '../leaders.js'
 import { isOutside, machineOf } from '../naming.js'
 
-// Re-exported from here: an index that names another index is bundled whole, scheduler included (build/dashboard/doors.ts).
+// These are re-exported here because an index file that refers to another index makes the bundler include all of it,
+// even the scheduler (see build/dashboard/doors.ts).
 export { healthOf, quorum, troubleOf }
 
 export function problemsAt(chronicle: Chronicle, us: number): Problem[] {

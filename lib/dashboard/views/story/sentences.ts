@@ -5,13 +5,16 @@ import { duration } from '../naming.js'
 export interface Sentence {
   readonly atUs: number
   readonly text: string
-  /** How long it took: `6 ms after its predecessor died`. Often empty. */
+  /** Extra detail, usually an elapsed time such as "6 ms after its predecessor died". It is often empty. */
   readonly after: string
-  /** When that began; undefined: it took no time. Whoever looks at all of it looks from there. */
+  /** The start of the period that the sentence describes, from which a replay starts. It is undefined for an instantaneous event. */
   readonly sinceUs: number | undefined
-  /** `harm`: somebody did it on purpose. `wrong`: it came of that. `broken`: a promise was. `soft`: a step on the way. */
+  /**
+   * The category of the sentence. `harm` is an injected fault, `wrong` is a resulting failure, `broken` is a violated
+   * guarantee, and `soft` is a minor intermediate step.
+   */
   readonly tone: 'harm' | 'wrong' | 'broken' | 'lead' | 'good' | 'plain' | 'soft'
-  /** What it tells of: a machine, an actor's address or an object's key. */
+  /** The machine name, actor address or object key that the sentence is about. */
   readonly subject: string
 }
 
@@ -20,7 +23,10 @@ export interface Lapse {
   readonly sinceUs: number
 }
 
-/** `6 ms after it died`. Of what was before somebody looked, times are known to the second: two that are the same say nothing. */
+/**
+ * Describes an elapsed time, such as "6 ms after it died". The text is empty if the two times are equal, because times
+ * from before the recording started are only accurate to a second.
+ */
 export const lapse = (atUs: number, sinceUs: number, what: string): Lapse => ({
   sinceUs,
   after: atUs > sinceUs ? `${duration(atUs - sinceUs)} after ${what}` : ''
@@ -30,7 +36,7 @@ export interface Saying extends Partial<Lapse> {
   readonly atUs: number
   readonly tone: Sentence['tone']
   readonly subject: string
-  /** Sayings alike, each within that time after the last, become one sentence. */
+  /** Events with the same key are merged into one sentence, as long as each follows the previous one within `withinUs`. */
   readonly alike?: string
   readonly withinUs?: number
 }
@@ -39,7 +45,7 @@ interface Draft extends Saying {
   lastUs: number
   count: number
   readonly names: Set<string>
-  /** Taken from the last merged event, which has the most information. */
+  /** Formats the sentence. The function comes from the last merged event, which has the most information. */
   text: (names: readonly string[], count: number) => string
 }
 
@@ -47,7 +53,7 @@ export class Sentences {
   readonly #drafts: Draft[] = []
   readonly #open = new Map<string, Draft>()
 
-  /** `name` is who it is told of; `text` is asked when it is known who else. */
+  /** Adds an event about the subject `name`. `text` is called later, with the names from all the events that were merged. */
   say(saying: Saying, name: string, text: Draft['text']): void {
     const { alike, atUs, withinUs = 0 } = saying
     const open = alike === undefined ? undefined : this.#open.get(alike)

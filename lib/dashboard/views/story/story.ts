@@ -1,6 +1,7 @@
 // A story lists what happened in a cluster as timestamped sentences.
 //
-// It reads each record once and keeps only notable changes, so its cost depends on their number and not on the size of the chronicle.
+// It reads each record once and keeps only notable events, so its cost depends on their number and not on the size of
+// the cluster history.
 
 import type { ActionRecord, MessageRecord, TraceRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../cluster-history/index.js'
@@ -10,9 +11,9 @@ import { problemsAt } from './problems.js'
 import type { Sentence } from './sentences.js'
 
 const happeningsMax = 20_000
-const forgottenShare = 0.25 // At a time.
+const forgottenShare = 0.25 // The fraction of the events that is dropped when the limit is exceeded.
 const togetherUs = 50_000
-const lateUs = 300_000 // A cluster that runs tells what somebody did when it is done.
+const lateUs = 300_000 // A running cluster records an action only when it completes, which can be this long after its first effects.
 const settledUs = 1_000_000 // Records may still arrive for this much of the recent past.
 const finestUs = 512
 
@@ -23,17 +24,18 @@ export class Story {
   #told: readonly Sentence[] | undefined
   #toldSinceUs = 0
   #awaitsHealth = false
-  readonly #verdicts = new Map<number, boolean>() // Whether all was well, by moment: a story is told again and again.
-  /** Since when a leader of the store has acknowledged nothing; undefined: it has. */
+  /** Caches whether the cluster was healthy at a given time, because the sentences are regenerated often. */
+  readonly #verdicts = new Map<number, boolean>()
+  /** The time at which the store's leader was elected, or undefined once it has acknowledged a write. */
   #quietUs: number | undefined
-  /** When an object was first written after that. */
+  /** The time of the first object change after that election. */
   #writtenUs: number | undefined
 
   constructor(chronicle: Chronicle) {
     this.#chronicle = chronicle
   }
 
-  /** Which the chronicle has by then. */
+  /** Adds records to the story. They must already have been added to the cluster history. */
   add(records: readonly TraceRecord[]): void {
     for (const record of records) {
       if (record.what === 'message' && this.#quietUs === undefined) continue
@@ -44,7 +46,7 @@ export class Story {
     if (this.#happenings.length > happeningsMax) this.#happenings.splice(0, happeningsMax * forgottenShare)
   }
 
-  /** What happened after that did not. */
+  /** Discards all events after the given time. */
   truncate(us: number): void {
     this.#happenings = this.#happenings.filter(({ atUs }) => atUs <= us)
     this.#ordered = undefined
@@ -54,7 +56,7 @@ export class Story {
     this.#awaitWrite(last?.what === 'leads' && last.actor === 'store' ? last.atUs : undefined)
   }
 
-  /** Replaces its contents, and those of its chronicle, with those of a story that was built aside. */
+  /** Replaces the contents of this story and its cluster history with those of a story that was built in the background. */
   adopt(other: Story): void {
     this.#chronicle.adopt(other.#chronicle)
     this.#happenings = other.#happenings
@@ -65,7 +67,7 @@ export class Story {
     this.#verdicts.clear()
   }
 
-  /** All of it, the oldest first, as far back as one can look. */
+  /** Returns the sentences for the whole retained history, oldest first. */
   sentences(): readonly Sentence[] {
     const { sinceUs } = this.#chronicle
     if (this.#told !== undefined && this.#toldSinceUs === sinceUs) return this.#told
@@ -76,18 +78,22 @@ export class Story {
     return this.#told
   }
 
-  /** What it tells of, in the order of time. What somebody did stands before what came of it. */
+  /** Returns the events in time order, with each action before its effects. */
   happenings(): readonly Happening[] {
     this.#ordered ??= causesFirst(this.#happenings)
     return this.#ordered
   }
 
-  /** By halving: to judge a moment costs as much as the cluster is large. */
+  /**
+   * Finds the time at which the cluster became healthy. It uses binary search, because each health check costs time
+   * proportional to the cluster's size.
+   */
   #wellFrom(fromUs: number, untilUs: number): number | undefined {
-    if (fromUs < this.#chronicle.sinceUs || this.#isWell(fromUs)) return fromUs // What is forgotten is not told.
+    // Times before the retained history need no check, because their sentences are dropped.
+    if (fromUs < this.#chronicle.sinceUs || this.#isWell(fromUs)) return fromUs
     let [illUs, wellUs] = [fromUs, Math.min(untilUs, this.#chronicle.untilUs)]
     if (wellUs <= illUs || !this.#isWell(wellUs)) return undefined
-    // Steps of whole powers of two meet the same moments at each telling.
+    // Steps that are powers of two probe the same times in every search, so the cached results are reused.
     for (let stepUs = 2 ** Math.floor(Math.log2(wellUs - illUs)); stepUs >= finestUs; stepUs /= 2) {
       if (illUs + stepUs >= wellUs) continue
       if (this.#isWell(illUs + stepUs)) wellUs = illUs + stepUs
@@ -124,7 +130,8 @@ export class Story {
     if (!isWrite(message) || this.#quietUs === undefined || sentUs < this.#quietUs) return []
     const beganUs = this.#writtenUs ?? atUs
     this.#awaitWrite(undefined)
-    // While nobody looks, a cluster does not keep what its messages say: then others were acknowledged before this one.
+    // A cluster does not record message contents while no dashboard is open. If an object changed much earlier, this
+    // was not the first acknowledgement.
     return atUs - beganUs > togetherUs ? [] : [{ what: 'wrote', atUs, address: from }]
   }
 }
@@ -140,7 +147,7 @@ function narratorOf(happenings: readonly Happening[], wellFrom: WellFrom): Narra
   return narrator
 }
 
-/** What somebody did stands before what came of it, and at its time. */
+/** Moves each action in front of its first effect, and gives it the time of that effect. */
 function causesFirst(heard: readonly Happening[]): readonly Happening[] {
   const happenings = [...heard]
   for (const [place, action] of heard.entries()) {
@@ -155,7 +162,7 @@ function causesFirst(heard: readonly Happening[]): readonly Happening[] {
   return happenings
 }
 
-/** It came of an action before it. */
+/** Returns whether an earlier action caused the event at the given position. */
 function isExplained(happenings: readonly Happening[], place: number): boolean {
   const happening = happenings[place] as Happening
   for (let at = place - 1; at >= 0; at--) {

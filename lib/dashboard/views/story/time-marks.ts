@@ -19,9 +19,9 @@ export function windowWith(lengthUs: number, momentUs: number, known: TimeWindow
 export type Mark = 'broken' | 'harm' | 'wrong' | 'lead' | 'good'
 
 const heights: Readonly<Record<Mark, number>> = { broken: 1, harm: 1, lead: 0.75, wrong: 0.5, good: 0.5 }
-const marksMax = 600 // For each kind: as many as a screen has room for.
+const marksMax = 600 // The limit for each kind of mark, which is about as many as fit on a screen.
 
-/** For each kind of mark a path in a picture that is 1 wide and 1 high. */
+/** Returns an SVG path for each kind of mark, in a 1 by 1 coordinate space. */
 export function marksIn(sentences: readonly Sentence[], { fromUs, toUs }: TimeWindow): Readonly<Record<Mark, string>> {
   const paths: Record<Mark, string> = { good: '', wrong: '', harm: '', lead: '', broken: '' }
   const last: Partial<Record<Mark, number>> = {}
@@ -37,7 +37,10 @@ export function marksIn(sentences: readonly Sentence[], { fromUs, toUs }: TimeWi
 
 const isMarked = ({ tone }: Sentence): boolean => tone !== 'plain' && tone !== 'soft'
 
-/** The marked moment that is nearest, if one is so near: a pointer hits no microsecond. */
+/**
+ * Returns the time of the nearest mark within `withinUs`, or `us` if there is none. A pointer is too imprecise to
+ * select an exact microsecond.
+ */
 export function snapped(sentences: readonly Sentence[], us: number, withinUs: number): number {
   const near = sentences.filter(sentence => isMarked(sentence) && Math.abs(sentence.atUs - us) <= withinUs)
   return (
@@ -48,15 +51,15 @@ export function snapped(sentences: readonly Sentence[], us: number, withinUs: nu
   )
 }
 
-/** A run that stops at a sentence is known up to the end of that turn, which is less than this later. */
+/** A simulation that stops at a sentence finishes the current turn first, which takes less than this time. */
 const turnUsMax = 200
 
-/** What happened next after that moment, or last before it. Who stands just behind a sentence is at it. */
+/** Returns the next or previous sentence. A time just after a sentence counts as being at that sentence, so stepping back skips it. */
 export function sentenceBeside(sentences: readonly Sentence[], us: number, direction: 1 | -1): Sentence | undefined {
   if (direction > 0) return sentences.find(({ atUs }) => atUs > us)
   const fromUs = sentences.findLast(({ atUs }) => atUs <= us && us - atUs < turnUsMax)?.atUs ?? us
   return sentences.findLast(({ atUs }) => atUs < fromUs)
 }
 
-/** The last of them that had happened by then; -1: none. */
+/** Returns the index of the last sentence at or before the given time, or -1 if there is none. */
 export const currentAt = (sentences: readonly Sentence[], us: number): number => sentences.findLastIndex(({ atUs }) => atUs <= us)

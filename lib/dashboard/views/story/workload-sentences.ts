@@ -7,13 +7,13 @@ import type { Fate } from './narrator.js'
 import { type Lapse, lapse, type Sentences } from './sentences.js'
 
 const nearUs = 2_000_000
-const longUs = 10_000_000 // What fails fails again and again.
+const longUs = 10_000_000 // Failures are merged over a longer time, because a failing pod usually fails repeatedly.
 
 const detailMax = 120
 
 interface Wish {
   readonly atUs: number
-  /** `it was created`, `it lost a pod`. */
+  /** A clause that names the cause, such as "it was created" or "it lost a pod". */
   readonly since: string
   readonly isLack: boolean
 }
@@ -29,7 +29,7 @@ export class Workloads {
     this.#fateOf = fateOf
   }
 
-  /** It was asked for something else, and is on its way there: then some of its pods may be missing. */
+  /** Returns whether the workload is still converging to a new spec. Missing pods are expected during that time. */
   isOnItsWay(key: string): boolean {
     return this.#wishes.get(key)?.isLack === false
   }
@@ -95,7 +95,8 @@ export class Workloads {
       const saying = { atUs, tone: 'wrong', subject: node, alike: `given up ${node}`, withinUs: nearUs } as const
       return this.#sentences.say(saying, node, (_, count) => `${counted(count, 'pod')} on ${node} ${count === 1 ? 'is' : 'are'} evicted`)
     }
-    // As kubelets say it, with names that stand beside it: `back-off 10s restarting failed container=web pod=web-1_default(…)`.
+    // Shortens the kubelet's message, which repeats names that the sentence already has: `back-off 10s restarting
+    // failed container=web pod=web-1_default(…)`.
     const [first = ''] = detail
       .replace(/ pod=\S+/, '')
       .replace(/container=/, 'container ')

@@ -6,20 +6,20 @@ import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js
 import type { Chronicle } from '../../cluster-history/index.js'
 import { systemNamespaces } from '../objects/object-rows.js'
 
-/** Which objects a watcher asked for. */
+/** Describes which objects a watch selects. */
 export interface Question {
   readonly resource: string
   readonly namespace: string
   readonly labels: Selector | undefined
-  /** Undefined: of any. */
+  /** The node that the watch is limited to, or undefined for all nodes. */
   readonly node: string | undefined
   readonly name: string | undefined
-  /** All that its field selector says. */
+  /** All terms of the watch's field selector. */
   readonly fields?: readonly FieldTerm[]
-  /** It hears of few changes, but of every deletion. */
+  /** Whether the watch only tracks owners and deletions. It then receives few updates, but every deletion. */
   readonly isTied?: boolean
   readonly which: string
-  /** It was asked before anything is known here, or the end of it was not kept: perhaps for fewer. */
+  /** Whether the request predates the recording or was truncated. The watch may then select fewer objects than this query does. */
   readonly isGuessed?: boolean
 }
 
@@ -33,14 +33,15 @@ interface Change {
   readonly isDeletion: boolean
   readonly revision: number
   readonly atUs: number
-  /** As it was last, if it is gone. */
+  /** For a deletion, this is the last version of the object. */
   readonly object: TracedObject
 }
 
 export class Changes {
   revision = 0
   readonly #byResource = new Map<string, Change[]>()
-  readonly #byNode = new Map<string, Change[]>() // Pod changes, because each kubelet watches only its own node.
+  /** Pod changes are also indexed by node, because each kubelet watches only its own pods. */
+  readonly #byNode = new Map<string, Change[]>()
 
   constructor(chronicle: Chronicle, us: number) {
     for (const record of chronicle.objectRecordsAt(us)) {
@@ -106,7 +107,7 @@ function isAsked({ namespace, labels, name, node, fields = [] }: Question, objec
 const resourcesMax = 10_000
 const resources = new Map<string, string>()
 
-/** The resource of a kind, by English plurals, as all of Kubernetes' are. */
+/** Returns the resource name of a kind by forming its English plural, as all built-in resources do. */
 export function resourceOf(kind: string): string {
   let resource = resources.get(kind)
   if (resource !== undefined) return resource

@@ -10,20 +10,20 @@ import type { Chronicle } from '../../cluster-history/index.js'
 import { Changes, type FieldTerm, type Question, resourceOf } from './changes.js'
 
 export interface Watcher {
-  /** Its address, or what it calls itself over HTTP; and the address of the apiserver that tells it. */
+  /** The watcher's actor address, or its user agent if it watches over HTTP. `from` is the address of the apiserver that serves it. */
   readonly actor: string
-  /** It asks over HTTP: it was sent what it is said to know, and nobody knows what it has read. */
+  /** Whether the watcher is an HTTP client. Its revision is then the last one sent to it, which it may not have read yet. */
   readonly isOutside: boolean
   readonly from: string
-  /** `pods`. */
+  /** The plural resource name, such as "pods". */
   readonly resource: string
-  /** Which of them, in words; empty: all. */
+  /** A description of the watch's namespace and selectors. It is empty if the watch selects all objects. */
   readonly which: string
-  /** 0: not known. */
+  /** The last revision that the watcher received, or 0 if it is unknown. */
   readonly revision: number
-  /** How many objects have changed of which it has not heard. */
+  /** The number of changed objects that the watcher has not received yet. */
   readonly behind: number
-  /** Since when; undefined: it has heard of everything. */
+  /** The time of the oldest change that the watcher has not received, or undefined if it is up to date. */
   readonly behindSinceUs: number | undefined
 }
 
@@ -34,7 +34,7 @@ export interface Watched {
   readonly atUs: number
   /** Only Kubernetes itself has objects of this kind and watches it, and no watcher is stuck. */
   readonly isSystem: boolean
-  /** Those that are behind first. */
+  /** The watchers that are furthest behind come first. */
   readonly watchers: readonly Watcher[]
 }
 
@@ -44,17 +44,17 @@ export interface ServerProgress {
 }
 
 export interface Watches {
-  /** The newest that anybody was told. */
+  /** The revision of the newest recorded change. */
   readonly revision: number
   readonly servers: readonly ServerProgress[]
   readonly watched: readonly Watched[]
 }
 
 const httpTypes = new Set(['httpRequest', 'httpClosed', 'write', 'end', 'abort'])
-const silentUsMax = 150_000_000 // Bookmarks come each minute.
+const silentUsMax = 150_000_000 // A watch that is silent for this long counts as closed, because bookmarks are sent every minute.
 const stuckUs = 1_000_000
 
-/** A change is on its way to every watcher for a moment; nothing is wrong with that. */
+/** Returns whether the watcher has been behind for too long. A brief lag is normal while a change is being delivered. */
 export const isStuck = ({ behindSinceUs }: Watcher, us: number): boolean => us - (behindSinceUs ?? us) > stuckUs
 
 export function watchesAt(chronicle: Chronicle, us: number): Watches {
@@ -63,7 +63,7 @@ export function watchesAt(chronicle: Chronicle, us: number): Watches {
   let next = 0
   for (const message of lastOfEach(chronicle.streamMessages(us))) {
     for (; (known[next]?.atUs ?? Number.POSITIVE_INFINITY) < message.atUs; next++) found.meet(known[next] as WatchRecord)
-    // Over HTTP nobody need be told anything for long: what was opened is open until it is closed.
+    // An HTTP watch can be silent for a long time, so it counts as open until it is explicitly closed.
     if (message.isLost !== true && (message.atUs > us - silentUsMax || httpTypes.has(message.type))) found.take(message)
   }
   for (; next < known.length; next++) found.meet(known[next] as WatchRecord)
@@ -94,7 +94,7 @@ export function watchesAt(chronicle: Chronicle, us: number): Watches {
 
 /** Keeps only the last batch of each stream, which shows how far the watcher has got. */
 function lastOfEach(messages: readonly MessageRecord[]): MessageRecord[] {
-  const last = new Map<string, Map<number, MessageRecord>>() // By watcher, and by the number of its stream.
+  const last = new Map<string, Map<number, MessageRecord>>() // The keys are the watcher's address and then the stream number.
   for (const message of messages) {
     const { kind, to, stream, isLost } = message
     if (kind !== 'items' || stream === undefined || isLost === true) continue
@@ -108,7 +108,7 @@ function lastOfEach(messages: readonly MessageRecord[]): MessageRecord[] {
   })
 }
 
-/** What each apiserver last said of who watches: that is all of them. */
+/** Returns each apiserver's latest report of its watchers. Every report is a complete list. */
 function metBy(chronicle: Chronicle, us: number): WatchRecord[] {
   const met: WatchRecord[] = []
   const lastUs = new Map<string, number>()
@@ -120,7 +120,7 @@ function metBy(chronicle: Chronicle, us: number): WatchRecord[] {
   return met.reverse()
 }
 
-/** Since when that actor runs as it does now; infinity: it is down. Of one that is not known nothing else is. */
+/** Returns the time of the actor's last restart, or infinity if it is down. Returns 0 if the actor never restarted or is unknown. */
 function runsSince(chronicle: Chronicle, address: string, us: number): number {
   const states = chronicle.actorStates(address)
   let sinceUs = 0
@@ -132,7 +132,7 @@ function runsSince(chronicle: Chronicle, address: string, us: number): number {
   return sinceUs
 }
 
-/** Where somebody is stuck stands first; what passes in a moment moves nothing. */
+/** Groups the watchers by resource. Resources with a stuck watcher come first, and a brief lag does not change the order. */
 function byResource(watchers: readonly Watcher[], changes: Changes, us: number): Watched[] {
   const hasStuck = ({ watchers }: Watched): boolean => watchers.some(watcher => isStuck(watcher, us))
   const groups = new Map<string, Watcher[]>()
@@ -147,7 +147,7 @@ function byResource(watchers: readonly Watcher[], changes: Changes, us: number):
     .sort((a, b) => Number(hasStuck(b)) - Number(hasStuck(a)) || (a.resource < b.resource ? -1 : 1))
 }
 
-// What was opened and told -----------------------------------------------------------------------------------
+// Tracking watch streams ------------------------------------------------------------------------------
 
 interface Stream {
   readonly actor: string
@@ -165,11 +165,11 @@ const asker = / by (\S+) \((\d+)\)$/
 const lastNumber = /\d+$/
 
 class Streams {
-  /** The revision that each apiserver was told last. */
+  /** The last revision that each apiserver received from the store. */
   readonly servers = new Map<string, number>()
-  /** By watcher, by resource, and by which of them: who asks again goes on where it was. */
+  /** The streams by watcher, resource and filter. A watcher that repeats a request continues from its previous revision. */
   readonly #streams = new Map<string, Map<string, Map<string, Stream>>>()
-  /** Between actors: by the message that asks for them, and then by watcher and number. */
+  /** A stream between actors is indexed by the ID of its request until it opens, and then by watcher and stream number. */
   readonly #asked = new Map<number, Stream>()
   readonly #numbered = new Map<string, Stream>()
 
@@ -177,14 +177,14 @@ class Streams {
     return [...this.#streams.values()].flatMap(kinds => [...kinds.values()].flatMap(streams => [...streams.values()]))
   }
 
-  /** It has watched for longer than anybody has looked. */
+  /** Adds a watch that an apiserver reported because it was opened before the recording started. */
   meet({ from, to, text, atUs, revision, stream: number }: WatchRecord): void {
     const [, agent = '', id = ''] = asker.exec(text) ?? []
     const key = id === '' ? from : `${from} ${id}`
     const question = questionIn(text)
     if (question === undefined) return
     this.#dropGuess(key, question.resource)
-    // One that is known already goes on.
+    // Reuse the stream if it is already tracked.
     const known = this.#of(key, question.resource).get(question.which)
     const stream = known?.from === to ? known : this.#opened(agent || from, key, to, { text, atUs })
     if (stream === undefined) return
@@ -232,7 +232,7 @@ class Streams {
     const stream = this.#numbered.get(name)
     if (stream === undefined) return
     this.#numbered.delete(name)
-    // It may have been asked for anew meanwhile.
+    // A newer stream with the same filter may have replaced this one.
     const { actor, question } = stream
     const streams = this.#of(actor, question.resource)
     if (streams.get(question.which) === stream) streams.delete(question.which)
@@ -257,7 +257,7 @@ class Streams {
     const known = this.#numbered.get(`${actor} ${number}`)
     if (known !== undefined) return hear(known, told.revision, atUs)
     const streams = this.#of(actor, resource)
-    // It was opened before anything is known here.
+    // The watch was opened before the recording started, so its query has to be guessed.
     if (streams.size === 0) {
       const question = { resource, namespace: '', labels: undefined, node: undefined, name: undefined, which: '', isGuessed: true }
       const stream = { actor, isOutside: false, from, question, openedUs: atUs, heardUs: atUs, revision: 0 }
@@ -267,7 +267,10 @@ class Streams {
     for (const stream of streams.values()) if (stream.from === from) hear(stream, told.revision, atUs)
   }
 
-  /** Over HTTP, to all whom it concerns, in one turn: who is not among them has nothing to hear of. */
+  /**
+   * Advances all of an apiserver's HTTP watches on the resource. The apiserver sends an event to all matching watches
+   * in one turn, so the others have missed nothing.
+   */
   #sent(told: ToldEvents | undefined, from: string, atUs: number): void {
     if (told === undefined) return
     const resource = resourceOf(told.kind)
@@ -296,13 +299,14 @@ function hear(stream: Stream, revision: number, atUs: number): void {
   stream.heardUs = atUs
 }
 
-/** It was told something, and what that was is not kept while nobody looks: how far it is, is not known. */
+/** Marks a stream's revision as unknown after a message whose content was not recorded, which happens while no dashboard is open. */
 function forget(stream: Stream, atUs: number): void {
   stream.revision = 0
   stream.heardUs = atUs
 }
 
-const questions = new Map<string, Question | undefined>() // Their texts are few, but for revisions and times.
+/** Parsed queries are cached. There are few distinct ones once revisions and timeouts are ignored. */
+const questions = new Map<string, Question | undefined>()
 const questionsMax = 10_000
 
 function questionIn(text: string): Question | undefined {
@@ -343,5 +347,6 @@ const termsOf = (selector: string): FieldTerm[] =>
 
 function parameterOf(query: string, name: string): string {
   const text = query.split('&').find(part => part.startsWith(`${name}=`))
-  return percentDecoded(text?.slice(name.length + 1) ?? '') ?? '' // It may be cut off in the middle of a letter.
+  // The text may be truncated in the middle of a percent-encoded character.
+  return percentDecoded(text?.slice(name.length + 1) ?? '') ?? ''
 }

@@ -13,11 +13,11 @@ const whyNone = {
   file: 'A trace does not include logs or a terminal. Use the dashboard of a running cluster to get both.'
 }
 
-/** The key of the pod that each shows, and the button that opened it. */
+/** For each open console, the key of its pod and the button that opened it. */
 const opened = signal<Partial<Record<ConsoleKind, { readonly name: string; readonly opener: HTMLElement } | undefined>>>({})
 const loaded = signal<typeof Pane | undefined>(undefined)
 
-/** `name`: where the store keeps the pod. */
+/** The buttons that open a pod's logs or terminal. `name` is the pod's key in the store. */
 export function ConsoleButtons({ play, name }: { readonly play: Play; readonly name: string }) {
   const refusal = useSignal('')
   const open = async (kind: ConsoleKind, opener: HTMLElement): Promise<void> => {
@@ -26,7 +26,8 @@ export function ConsoleButtons({ play, name }: { readonly play: Play; readonly n
     try {
       loaded.value ??= (await Promise.all([import('./pane.js'), loadStyle('console.css')]))[0].Pane
       opened.value = { ...opened.value, [kind]: { name, opener } }
-      document.querySelector<HTMLElement>(kind === 'logs' ? '.console-log' : '.console textarea')?.focus() // It may be open already.
+      // Focus the pane in case it was already open.
+      document.querySelector<HTMLElement>(kind === 'logs' ? '.console-log' : '.console textarea')?.focus()
     } catch {
       refusal.value = 'The console could not be loaded. Reload the page.'
     }
@@ -55,7 +56,7 @@ export function Consoles({ play }: { readonly play: Play }) {
     if (one === undefined) return []
     const close = (): void => {
       opened.value = { ...opened.value, [kind]: undefined }
-      requestAnimationFrame(() => one.opener.focus()) // It may be hidden until the pane is gone.
+      requestAnimationFrame(() => one.opener.focus()) // Wait a frame, because the button may be hidden until the pane has closed.
     }
     return [<Loaded key={`${kind} ${one.name}`} play={play} kind={kind} title={titles[kind]} name={one.name} close={close} />]
   })

@@ -10,7 +10,10 @@ const showMs = 100
 
 export class LogFollower {
   readonly lines = signal<readonly LogLine[]>([])
-  /** Why the last request brought no log, or not all of it. Empty: it brought one. Undefined: nothing is known of the log. */
+  /**
+   * The reason why the last request failed or was interrupted. It is empty after a success, and undefined while the
+   * state of the log is unknown.
+   */
   readonly problem = signal<string | undefined>(undefined)
   readonly #kept = new LogLines()
   readonly #url: string
@@ -29,7 +32,7 @@ export class LogFollower {
     void this.#follow()
   }
 
-  /** What the pod's status says by now. */
+  /** Updates the container from the pod's latest status. */
   update(container: Container): void {
     if (container.run === this.#container.run && container.state === this.#container.state) return
     this.#container = container
@@ -50,7 +53,7 @@ export class LogFollower {
       const asked = this.#container
       const isFinal = !document.hidden && (await this.#read(asked.run))
       if (asked !== this.#container || this.#isStopped) continue
-      // The log of a container that runs has no end: its kubelet went away, or its status is behind.
+      // The log of a running container should not end. If it does, the kubelet is gone or the status is stale, so we retry.
       const isOpen = !isFinal || (asked.isRunning && !this.#isPrevious)
       await new Promise<void>(resolve => {
         this.#wake = resolve
@@ -59,7 +62,7 @@ export class LogFollower {
     }
   }
 
-  /** False: the same request may have a better answer later. */
+  /** Reads the log until the response ends. Returns false if the request is worth retrying. */
   async #read(run: string): Promise<boolean> {
     this.#ending = new AbortController()
     const { signal } = this.#ending
@@ -83,7 +86,7 @@ export class LogFollower {
 
   async #problemOf(answer: Response): Promise<string | undefined> {
     const reason = refusalIn(await answer.text()) || `the cluster rejected the request (${answer.status})`
-    if (answer.status === 404) return undefined // The pod is gone, or not at its node yet: its status says which.
+    if (answer.status === 404) return undefined // The pod was deleted or has not reached its node yet, which its status already shows.
     return `${this.lines.value.length === 0 ? 'Cannot read the log' : 'The log was interrupted'}: ${reason}.`
   }
 

@@ -7,7 +7,7 @@ import type { LogLine } from '../../views/index.js'
 import { LogFollower } from './log-follower.js'
 import type { ConsoleProps } from './pane.js'
 
-const endPixels = 4 // So near the end is at the end.
+const endPixels = 4 // A scroll position within this distance of the end counts as the end.
 
 export function Logs({ target, container }: ConsoleProps) {
   const isPrevious = useSignal(false)
@@ -39,10 +39,10 @@ function Lines({ lines, empty, resetBy }: { readonly lines: readonly LogLine[]; 
   const isFollowing = useSignal(true)
   const shown = useRef(lines)
   const followedTop = useRef(0)
-  // A scroll event comes a frame late, and new lines may come before it.
+  // Check the position directly, because a scroll event fires a frame late and new lines may arrive before it.
   const hasLeft = (): boolean => box.current !== null && box.current.scrollTop < followedTop.current && !isAtEnd(box.current)
   const follows = isFollowing.value && !hasLeft()
-  // Lines that go from the top would move those that are read.
+  // While the user is scrolled up, skip updates that drop lines from the top, because they would shift the text being read.
   if (follows || lines.length === 0 || lines[0] === shown.current[0]) shown.current = lines
   const toEnd = (): void => {
     if (box.current === null) return

@@ -11,7 +11,7 @@ import { Terminal } from './terminal.js'
 export type ConsoleKind = 'logs' | 'terminal'
 
 export interface ConsoleProps {
-  /** As the routes of the page's server name a container. */
+  /** The query parameters that identify the container to the dashboard's server. */
   readonly target: Record<'namespace' | 'pod' | 'container', string>
   readonly container: Container
 }
@@ -20,7 +20,7 @@ interface PaneProps {
   readonly play: Play
   readonly kind: ConsoleKind
   readonly title: string
-  /** Where the store keeps the pod. */
+  /** The pod's key in the store. */
   readonly name: string
   readonly close: () => void
 }
@@ -62,7 +62,7 @@ export function Pane({ play, kind, title, name, close }: PaneProps) {
   )
 }
 
-/** As it is now, or as it was when it was deleted. */
+/** Returns the current version of the pod, or its last version if it was deleted. */
 function usePod(play: Play, name: string): { readonly pod: TracedObject | undefined; readonly containers: readonly Container[] } {
   const versions = (_changes?: number) => play.chronicle.objectVersions(name)
   const now = useComputed(() => versions(play.changes.value).at(-1)?.object).value

@@ -14,11 +14,11 @@ export interface ScreenListener {
 }
 
 const scrollbackLinesMax = 5_000
-/** A WebSocket cannot be made to wait. Beyond this the oldest output goes, so that the effect of Ctrl-C is seen soon. */
+/** A WebSocket has no backpressure. Beyond this limit the oldest output is dropped, so that Ctrl-C visibly takes effect soon. */
 const waitingBytesMax = 1 << 20
 /** Operating System Commands for titles, links and the clipboard. */
 const ignoredCommands = [0, 1, 2, 8, 52]
-const contrastMin = 4.5 // WCAG AA: programs choose their colours for a black screen.
+const contrastMin = 4.5 // Enforce the WCAG AA contrast ratio, because programs choose their colours for a black background.
 const encoder = new TextEncoder()
 
 export class Screen {
@@ -51,7 +51,7 @@ export class Screen {
     terminal.focus()
   }
 
-  /** Undefined: nobody listens, and keys are the browser's again. */
+  /** Sets the listener for input and resizing. Passing undefined disconnects it and gives the Tab key back to the browser. */
   connect(listener: ScreenListener | undefined): void {
     this.#listener = listener
     listener?.resized(this.#terminal.cols, this.#terminal.rows)
@@ -74,7 +74,7 @@ export class Screen {
     this.#terminal.focus()
   }
 
-  /** For screen readers. It is not the default, since on-screen keyboards do not work with it. */
+  /** Screen reader mode is off by default, because on-screen keyboards do not work with it. */
   setHeard(isHeard: boolean): void {
     this.#terminal.options.screenReaderMode = isHeard
   }
@@ -92,16 +92,17 @@ export class Screen {
     for (const [at, piece] of pieces.entries()) this.#terminal.write(piece, at === pieces.length - 1 ? () => this.#drain() : undefined)
   }
 
-  /** False: the browser does what it usually does with that key. */
+  /** Returns whether the terminal handles the key. Otherwise the browser's default action applies. */
   #takes({ type, key, shiftKey, ctrlKey }: KeyboardEvent): boolean {
     if (key === 'Tab') return !shiftKey && this.#listener !== undefined
     if (!(ctrlKey && key === 'c' && this.#terminal.hasSelection())) return true
-    if (type === 'keydown') setTimeout(() => this.#terminal.clearSelection()) // It is copied; the next Ctrl-C interrupts.
+    // Clear the selection once it is copied, so that the next Ctrl-C interrupts the program.
+    if (type === 'keydown') setTimeout(() => this.#terminal.clearSelection())
     return false
   }
 
   #colour(box: HTMLElement, _colouring: string): void {
-    // A frame later: the theme is applied after its signal has changed.
+    // Wait a frame, because the theme is applied to the document only after its signal changes.
     requestAnimationFrame(() => {
       if (!box.isConnected) return
       const { color: foreground, backgroundColor: background } = getComputedStyle(box)

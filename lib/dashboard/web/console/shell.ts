@@ -6,11 +6,14 @@ import type { Screen } from './screen.js'
 
 const channels = { stdin: 0, stdout: 1, error: 3, resize: 4 } as const
 const protocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io']
-/** Typed or pasted, and not sent yet: a program that reads nothing may ask the terminal questions without end. */
+/**
+ * Limits the input that waits to be sent. A program that never reads its input could otherwise grow the buffer forever
+ * by querying the terminal.
+ */
 const unsentBytesMax = 1 << 20
 const encoder = new TextEncoder()
 
-/** `ended` gets a sentence, once. Returns what hangs up. */
+/** Opens a shell and returns a function that disconnects it. If the shell ends by itself, `ended` is called once with the reason. */
 export function openShell(target: ConsoleProps['target'], screen: Screen, ended: (text: string) => void): () => void {
   const url = new URL(`terminal?${new URLSearchParams(target)}`, location.href)
   const socket = new WebSocket(url.href.replace(/^http/, 'ws'), protocols)
@@ -52,7 +55,10 @@ export function openShell(target: ConsoleProps['target'], screen: Screen, ended:
   }
 }
 
-/** Browsers do not tell why a WebSocket was refused. The same request without an upgrade does, and starts nothing. */
+/**
+ * Browsers do not reveal why a WebSocket was rejected. The same request without an upgrade returns the reason, and does
+ * not start a shell.
+ */
 async function whyRefused(url: URL): Promise<string> {
   try {
     const answer = await fetch(url)

@@ -10,7 +10,7 @@ export function Terminal({ target, container }: ConsoleProps) {
   const box = useRef<HTMLDivElement>(null)
   const screen = useSignal<Screen | undefined>(undefined)
   const note = useSignal('')
-  /** Why the shell is over. */
+  /** The reason why the shell ended, or empty if it has not ended. */
   const end = useSignal('')
   const attempts = useSignal(0)
   const isHeard = useSignal(false)
@@ -24,7 +24,8 @@ export function Terminal({ target, container }: ConsoleProps) {
     )
     return () => void made.then(one => one?.dispose())
   }, [])
-  // A shell waits for its container. One that is open finds out by itself that the container has ended.
+  // The shell opens once the container is running. This flag then stays set, because an open shell detects the
+  // container's exit by itself.
   const hasRun = useRef(false)
   hasRun.current ||= container.isRunning
   useEffect(() => {

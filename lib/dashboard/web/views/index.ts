@@ -17,5 +17,5 @@ const views: readonly View[] = [
   later('experiments', 'Experiments', async () => (await import('./experiments/experiments.js')).experiments, false)
 ]
 
-/** The others are of Kubernetes. */
+/** A user's system has only the Messages view, because the other views are specific to Kubernetes. */
 export const viewsOf = ({ isSystem }: Source): readonly View[] => (isSystem === true ? [messages] : views)

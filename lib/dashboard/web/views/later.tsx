@@ -6,7 +6,7 @@ import type { View } from './view.js'
 
 const soonMs = 3000
 
-/** Under the name and the title that the view itself has. */
+/** Creates a view that loads its code on demand. `name` and `title` must match those of the loaded view. */
 export function later(name: string, title: string, load: () => Promise<View>, isPreloaded = true): View {
   const loaded: Signal<View | string | undefined> = signal(undefined)
   let isAsked = false

@@ -4,7 +4,7 @@ import { useEffect } from 'preact/hooks'
 
 const restMs = 500
 
-/** One question at a time, and none while nobody sees the tab. `ask` must not reject. */
+/** Polls with one request at a time, and skips requests while the tab is hidden. `ask` must not reject. */
 export function usePolling(ask: (() => Promise<void>) | undefined): void {
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined

@@ -4,9 +4,9 @@ import type { ComponentType } from 'preact'
 import type { Play } from '../play.js'
 
 export interface View {
-  /** In the page's address. */
+  /** The name of the view in the URL. */
   readonly name: string
-  /** On the tab: one word. */
+  /** The tab's label, which is a single word. */
   readonly title: string
   readonly Component: ComponentType<{ readonly play: Play }>
 }

@@ -1,4 +1,5 @@
-// Lists the edits of a sample that its schema suggests. Each edit sets, changes or removes one field. The likeliest to find a bug come first.
+// Generates edits of a sample custom object from its schema. Each edit sets, changes or removes one field. The edits
+// most likely to find a bug come first.
 
 import { type ApiObject, deepEqual, isMap } from '../../../kubernetes/object/index.js'
 import { isContainer, knownValuesOf, triedProperties } from './known-values.js'
@@ -11,9 +12,9 @@ export interface Edit {
   readonly how: 'set' | 'change' | 'remove' | 'empty' | 'zero' | 'break'
   /** The values to choose from, best first. Undefined removes the field. */
   readonly values: readonly unknown[]
-  /** The edit starts from another of `values` instead of from the sample. */
+  /** If set, the field starts with one of `values` instead of the sample's value, and changes to another. */
   readonly isBetweenValues?: true
-  /** The value is arbitrary text, which may mean nothing to the operator. */
+  /** Set if the value is arbitrary text, which may mean nothing to the operator. */
   readonly isGuess?: true
   readonly rank: number
 }
@@ -21,10 +22,10 @@ export interface Edit {
 interface Field {
   readonly path: Path
   readonly schema: FieldSchema
-  /** The sample's value. */
+  /** The field's value in the sample object. */
   readonly value: unknown
   readonly isRequired: boolean
-  /** How many of its parents the sample lacks. */
+  /** The number of the field's ancestors that are missing from the sample object. */
   readonly absentParents: number
 }
 
@@ -87,12 +88,12 @@ const valueSchemaOf = ({ items, additionalProperties }: FieldSchema): FieldSchem
 
 const isText = (schema: FieldSchema): boolean => (valueSchemaOf(schema) ?? schema).type === 'string' && schema.enum === undefined
 
-/** The first item stands for all items of a list. */
+/** Returns the children of a field that are edited. In a list, only the first item is edited. */
 function partsOf({ schema }: Field): Path {
   return schema.items?.properties === undefined ? triedProperties(schema) : [0]
 }
 
-/** A list or a map gets one more entry. */
+/** Returns the values to try for a field. For a list or a map, each is the current value with one more entry. */
 function valuesOf({ path, schema, value }: Field): readonly unknown[] {
   const name = nameOf(path)
   const current = value ?? schema.default
@@ -104,7 +105,10 @@ function valuesOf({ path, schema, value }: Field): readonly unknown[] {
   return entries.filter(entry => !items.some(item => deepEqual(item, entry))).map(entry => [...items, entry])
 }
 
-/** A copy of an item under another name is more likely to work than an item that is made up. */
+/**
+ * Creates a new entry for a list or map. A renamed copy of an existing entry is preferred, because it is more likely to
+ * work than a generated one.
+ */
 function anotherOf(name: string, schema: FieldSchema, items: unknown): unknown {
   const last = typeof items === 'object' && items !== null ? Object.values(items).at(-1) : undefined
   if (!isMap(last) || isContainer(schema)) return leastOf(name, schema)

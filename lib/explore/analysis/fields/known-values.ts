@@ -6,7 +6,7 @@ import { isMap } from '../../../kubernetes/object/index.js'
 import { type FieldSchema, hasProperties } from './schema.js'
 
 export interface KnownValues {
-  /** Different values that work. */
+  /** Distinct values with which pods can run. */
   readonly good: readonly unknown[]
   /** A value that the API accepts, but with which no pod can run. */
   readonly broken?: unknown
@@ -30,7 +30,7 @@ const missingTag = 'does-not-exist'
 const linux = { 'kubernetes.io/os': 'linux' }
 const hostname = 'kubernetes.io/hostname'
 
-/** Increases the last number, so that a version stays a version. */
+/** Increases the last number in the text by `count`, so that a version string remains valid. */
 export const bumped = (text: string, count: number): string =>
   /\d/.test(text) ? text.replace(/\d+(?=\D*$)/, digits => String(Number(digits) + count)) : `${text}-${count + 1}`
 
@@ -113,11 +113,14 @@ const knownTypes: readonly KnownType[] = [
   }
 ]
 
-/** `current` is the sample's value, or the schema's default. */
+/** Returns the values to try if the field has a known Kubernetes type. `current` is the sample's value, or the schema's default. */
 export const knownValuesOf = (name: string, schema: FieldSchema, current: unknown): KnownValues | undefined =>
   knownTypes.find(type => type.is(name, schema))?.values(current)
 
-/** Operators pass these large types on as a whole, so a few of their fields stand for the hundreds of others. */
+/**
+ * Large Kubernetes types, recognized by the properties in `has`. Operators copy these as a whole, so it is enough to
+ * edit the few fields in `tried`.
+ */
 const embeddedTypes: readonly { readonly has: readonly string[]; readonly tried: readonly string[] }[] = [
   {
     has: ['containers', 'restartPolicy', 'hostNetwork', 'dnsPolicy'],
@@ -137,5 +140,5 @@ export const triedProperties = (schema: FieldSchema): readonly string[] =>
   embeddedTypes.find(({ has }) => hasProperties(schema, ...has))?.tried.filter(name => hasProperties(schema, name)) ??
   Object.keys(schema.properties ?? {})
 
-/** A container needs an image, although its schema does not say so. */
+/** Recognizes the schema of a container. A container needs an image, although its schema does not mark the field as required. */
 export const isContainer = (schema: FieldSchema): boolean => hasProperties(schema, 'name', 'image', 'terminationMessagePath')

@@ -1,11 +1,14 @@
-// Lists what can be cut from two versions of an object without touching the difference between them.
+// Shrinks two versions of an object by removing fields, without changing the difference between the versions.
 
 import { type ApiObject, deepEqual, isMap } from '../../../kubernetes/object/index.js'
 import { childOf, type FieldSchema, type Path, schemaOf, withValue } from './schema.js'
 
 export type Versions = readonly [first: ApiObject, second: ApiObject]
 
-/** Returns the optional fields and further list items that both versions have alike, largest first. */
+/**
+ * Returns the paths of the optional fields and list items that are equal in both versions, largest first. The first
+ * item of a list is never removed.
+ */
 export function cutsOf([first, second]: Versions, schema: FieldSchema | undefined): Path[] {
   const cuts: { readonly path: Path; readonly size: number }[] = []
   const walk = (a: unknown, b: unknown, path: Path, its: FieldSchema | undefined): void => {
@@ -23,7 +26,7 @@ export function cutsOf([first, second]: Versions, schema: FieldSchema | undefine
 }
 
 export function withoutCuts(versions: Versions, cuts: readonly Path[]): Versions {
-  // Removing an item shifts those behind it, so the last goes first.
+  // Remove list items from last to first, because a removal shifts the indexes of later items.
   const index = (path: Path): number => (typeof path.at(-1) === 'number' ? (path.at(-1) as number) : 0)
   const ordered = cuts.toSorted((a, b) => b.length - a.length || index(b) - index(a))
   const cut = (object: ApiObject): ApiObject => ordered.reduce((rest, path) => withValue(rest, path, undefined), object)

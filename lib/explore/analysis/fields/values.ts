@@ -24,7 +24,7 @@ const byName: readonly (readonly [RegExp, readonly string[]])[] = [
   [/level$/i, ['debug', 'info']]
 ]
 const words = ['kabuki-a', 'kabuki-b']
-/** These are tried if a pattern rejects the words. */
+/** Strings in various formats, which are tried in case the schema's `pattern` rejects the default strings. */
 const shapes = ['kabuki', '2', '10s', '1Gi', '50%', '1.2.3', 'v1.2.3', '/kabuki', 'https://example.com', '192.0.2.0/24']
 
 /** Returns the values to try, best first. It is empty for objects, arrays and fields without a type. */
@@ -43,7 +43,7 @@ function numbersOf(name: string, { minimum, maximum = Number.POSITIVE_INFINITY }
   const from = current ?? (/port$/i.test(name) ? 30_100 : notCounts.test(name) ? Math.min(30, maximum - 2) : 1)
   const first = Math.max(from + 1, minimum ?? 0)
   const limit = notCounts.test(name) ? maximum : Math.min(maximum, Math.max(countMax, (current ?? 0) + 2))
-  // Some systems accept only an odd number of members.
+  // Offer two consecutive numbers, because some systems accept only an odd number of members.
   return [first, first + 1, from - 1, from].filter(value => value >= (minimum ?? 0) && value <= limit)
 }
 

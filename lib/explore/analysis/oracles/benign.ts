@@ -5,25 +5,29 @@ import { time } from '../names.js'
 import type { Difference, StepContext } from '../oracle.js'
 import { isVital } from '../state.js'
 
-/** These are kept as a record of earlier specs, or of work that is done. */
+/** Objects of these kinds are retained as a record of earlier specs or of finished work. */
 const records = /^(ControllerRevision|Job|PersistentVolumeClaim) /
 const workloads = /^(Pod|Deployment|StatefulSet|DaemonSet|ReplicaSet) /
 const tallies = /^\.status\..*(retr(y|ies)|attempt|failure|error|reconcil)[^.]*$/i
 
-/** Whether it is dropped without even a note. */
+/** Returns whether a difference is harmless enough to be dropped without a note. */
 export function isBenign(context: StepContext, difference: Difference): boolean {
   const { key, path, expected, actual } = difference
   if (context.fault === 'drift' && isClaimOfPassingPod(context, difference)) return true
   if (path === undefined) return isMissing(difference) && isRecordOfWhatWasSpared(context, key)
   if (path === '.metadata.deletionTimestamp') return false
-  // When something was last tried, or failed. A time that is missing is another matter: it is how operators mark what is still to do.
+  // An extra timestamp only records a past attempt or failure. A missing timestamp usually matters, because operators
+  // leave one unset to mark pending work.
   if (actual === time && expected === undefined) return true
   if (expected === time && actual === undefined) return context.unseen !== undefined || context.fault === 'drift'
   if (tallies.test(path) && /^\d+$/.test(actual ?? '')) return true
   return (path.endsWith('.observedGeneration') && actual === 'current' && expected === 'behind') || isOfPassedCondition(context, key, path)
 }
 
-/** `Degraded: False` or `Progressing: False` is only there if the operator ever saw it true. */
+/**
+ * Returns whether the path belongs to a condition that is `False` in one run and absent in the other. An operator may
+ * add `Degraded` or `Progressing` only once it has been true.
+ */
 function isOfPassedCondition({ differences, reading, phase }: StepContext, key: string, path: string): boolean {
   const [, condition, list] = /^((.*[cC]onditions\[)[^\]]*\])\./.exec(path) ?? []
   const status = differences.find(one => one.key === key && one.path === `${condition}.status`)
@@ -49,21 +53,24 @@ export function excuseOf(context: StepContext, difference: Difference): string |
 
 function isOfShorterWay(context: StepContext, { key, path, actual }: Difference, isSoftStatus: boolean): boolean {
   const { shorter, unseen, reading } = context
-  // A recreated object is not the old one, even if it looks the same.
+  // Missing a deletion does not justify a difference, because a recreated object is a new object even if it looks the same.
   if (shorter === undefined || unseen === undefined || unseen.role === 'delete') return false
   const other = shorter.get(key)
   if (path === undefined ? actual !== String(other?.objects.length ?? 0) : other === undefined || actual !== other.fields.get(path))
     return false
-  // For all that it can know, the user's object was made as the next step has it.
+  // If the unseen step only created objects, the operator cannot tell that they were not created by the next step.
   if (!unseen.changes.some(({ object }) => reading.lifeOf(object) !== undefined && reading.lifeOf(object)?.born?.phase !== unseen))
     return true
-  // What runs, and how it is set up, must follow from the last spec alone.
+  // Running workloads and their configuration must depend only on the latest spec, so they may not differ.
   return path === undefined
     ? !workloads.test(key) || isOfJob(context, key)
     : isSoftStatus || /\.metadata\.(annotations|labels)\./.test(path)
 }
 
-/** Kubernetes made it for a pod that only the fault called for. */
+/**
+ * Returns whether the difference is an extra PersistentVolumeClaim that Kubernetes created for a pod that existed only
+ * because of the fault.
+ */
 function isClaimOfPassingPod({ reading, phase, step, fault }: StepContext, difference: Difference): boolean {
   if (!isExtra(difference) || !difference.key.startsWith('PersistentVolumeClaim ')) return false
   const lives =
@@ -75,7 +82,10 @@ function isClaimOfPassingPod({ reading, phase, step, fault }: StepContext, diffe
   return isSince && (fault === 'old-list' || fault === 'drift' || ((fault === 'late' || fault === 'lose-late') && step.role === 'delete'))
 }
 
-/** The reference made it in a step that this run did not see, or it was deleted behind the operator's back when it had served. */
+/**
+ * Returns whether a missing object is only a record of past work, such as a Job. Either the reference created it in a
+ * step that this operator never saw, or a `drift` fault deleted it after use.
+ */
 function isRecordOfWhatWasSpared(context: StepContext, key: string): boolean {
   if (!records.test(key) && !isOfJob(context, key)) return false
   if (context.fault === 'drift') return !key.startsWith('PersistentVolumeClaim ')

@@ -4,9 +4,9 @@ import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import type { Executions } from '../reading.js'
 
 const never: Executions = { pods: 0, times: 0 }
-/** A command that runs more often than this in one step is a poll, which may not be needed at all. */
+/** A command that runs more often than this in one reference step is treated as polling, and is not checked. */
 const timesMax = 2
-/** In a step that lasts so much longer than the reference's, timers fire that the reference has never met. */
+/** If a step lasts this much longer than in the reference, operator timers may fire that never fired in the reference. */
 const overtimeMs = 30_000
 
 export const commands: Oracle = context => {
@@ -29,7 +29,10 @@ export const commands: Oracle = context => {
   })
 }
 
-/** Without any fault it is already run again and again, or now and then. So it is a question, or is meant to be repeated. */
+/**
+ * Returns whether the command runs repeatedly or irregularly even without a fault. Such a command is a query, or is
+ * meant to be repeated.
+ */
 function isRoutine({ reference }: StepContext, command: string): boolean {
   return [...reference.steps.values()]
     .map(({ samples }) => samples.map(({ reading, step }) => reading.commands(step).get(command)?.times ?? 0))

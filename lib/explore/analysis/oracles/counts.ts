@@ -11,7 +11,8 @@ const collected =
 
 export const counts: Oracle = context => {
   const { reading, phase, step, fault, isStepOfFault, isAfterUnseen } = context
-  // Whatever is deleted or edited behind its back takes its dependents along, and an operator that missed a step has other counts.
+  // The counts are not comparable after a `drift` fault, which also affects the dependents of its target, or after the
+  // operator missed a step.
   if ((fault === 'drift' && isStepOfFault) || isAfterUnseen) return []
   const usual = phase === step ? context.expected.samples.map(sample => endsOf(sample.reading, sample.step)) : [[]]
   const ends = endsOf(reading, phase)
@@ -25,7 +26,7 @@ export const counts: Oracle = context => {
 
 interface End {
   readonly life: Life
-  /** The object was created in the same phase. */
+  /** True if the object was created and deleted in the same phase. */
   readonly isBrief: boolean
 }
 
@@ -70,7 +71,7 @@ function tooMany(context: StepContext, key: string, ends: readonly End[], usual:
     const isReplacedAnyway = usual.some(its => older(its).length > 0)
     return lost.length > 0 ? lost : symptom('surplus', briefTitle, beyond(brief), excuseOfBrief(context, beyond(brief), isReplacedAnyway))
   }
-  // The step was at rest when the fault began, so all that ends later is too much.
+  // The cluster had settled before the fault began, so every later deletion is an extra one.
   const since = reading.run.fired?.revision ?? 0
   const later = ends.map(({ life }) => life).filter(({ ended }) => (ended?.revision ?? 0) > since)
   const lost = later.filter(({ born }) => (born?.revision ?? 0) <= since)
@@ -81,7 +82,10 @@ function tooMany(context: StepContext, key: string, ends: readonly End[], usual:
   return symptom('deleted', lostTitle, lost, isHarm ? undefined : isCollected ? collected : rolledBack)
 }
 
-/** How many more the run began the step with than the reference. They were judged then, and it is no loss if they go. */
+/**
+ * Returns how many more objects with this key the run had than the reference at the start of the step. They were
+ * checked in the previous step, and deleting them is not a loss.
+ */
 function spareAtStart({ reading, step, expected }: StepContext, key: string): number {
   const countBefore = (its: Reading, now: RecordedStep): number => its.stateBefore(now)?.get(key)?.objects.length ?? 0
   const [usual] = expected.samples

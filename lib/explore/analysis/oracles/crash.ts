@@ -20,16 +20,16 @@ export const crash: Oracle = ({ reference, reading, step, phase, fault }) => {
   return crashIn(reference, reading, step, plan !== undefined).map(symptom => ({ ...symptom, excuse }))
 }
 
-/** `isProvoked` means that the run had a fault or steps of its own. */
+/** Returns the crash or panic of a step, if any. `isProvoked` means that the run had a fault, or different steps than the reference. */
 export function crashIn(reference: Reference, { run, names }: Reading, step: RecordedStep, isProvoked: boolean): Symptom[] {
   const symptom = (title: string, said: string | undefined): Symptom[] => {
     const line = said && names.withoutSecrets(said).slice(0, lineLengthMax)
-    // Numbers and what is quoted differ from one time to the next.
+    // Leave numbers and quoted text out of the id, because they vary between runs.
     const cause = (line ?? 'exit').replace(/^panic: |\[recovered.*|["'{].*|0x\w+|\d+|:/g, '')
     const id = idOf('crash', cause.toLowerCase().slice(0, idLengthMax))
     return [{ oracle: 'crash', id, rank: 'process', title, line: line ?? title, mayHeal: false }]
   }
-  // Over HTTP/2 a leader renews its Lease on the connection that went silent, so it is right to exit.
+  // With HTTP/2, a `silent` fault also blocks Lease renewals, which share the watch connection. A leader is then right to exit.
   const isCutOff = (exit: OperatorExit): boolean => run.plan?.kind === 'silent' && exit.step === run.fired?.step && !panic.test(exit.output)
   const exits = run.exits.filter(exit => exit.user !== run.deposed?.user && !isCutOff(exit))
   const exit = exits.find(one => one.step === step.name)
@@ -38,14 +38,17 @@ export function crashIn(reference: Reference, { run, names }: Reading, step: Rec
       `The operator crashes (${exit.signal ?? `exit code ${exit.code}`})`,
       panicIn(exit.output) ?? exit.output.match(uncaught)?.at(-1)
     )
-  // The log does not tell in which step it was, nor which process wrote it.
+  // The log does not identify the step or the process, so it is checked only at the last step of a run without exits.
   if (run.exits.length > 0 || step !== run.steps.at(-1)) return []
   const panics = ({ log }: Run): boolean => panic.test(log)
-  // What the reference does too is not the fault's doing.
+  // A panic that also occurs in every reference run was not caused by the fault.
   return panics(run) && (!isProvoked || !reference.runs.every(panics)) ? symptom('The operator panics', panicIn(run.log)) : []
 }
 
-/** A structured log has the message in a field, among others that differ each time. */
+/**
+ * Returns the first panic in the log. From a structured log line it takes only the message field, because the other
+ * fields vary between runs.
+ */
 function panicIn(log: string): string | undefined {
   const line = panic.exec(log)?.[0]
   const message = line && /\bpanic"?[:=] ?"([^"]+)/.exec(line)?.[1]

@@ -11,7 +11,7 @@ export const deaf: Oracle = context => {
       : []
   if (fault !== 'break' && fault !== 'gap' && fault !== 'late') return []
   const lost = step.unwatched ?? []
-  // An operator can miss the events in a gap and still have working watches.
+  // If the fault withheld this step's events, the operator may be inactive even though its watches still work.
   const wasTold = fault === 'break' || !(isStepOfFault || isAfterUnseen)
   const isSilent = wasTold && phase.requests.length === 0 && expected.samples.every(one => one.step.requests.some(({ changed }) => changed))
   if ((lost.length === 0 && !isSilent) || state(context).every(({ excuse }) => excuse !== undefined)) return []

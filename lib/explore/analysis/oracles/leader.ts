@@ -12,7 +12,7 @@ export const leader: Oracle = ({ reading, step, phase }) => {
       /^(create|update|patch|delete)/.test(verb) &&
       !/^(leases|events)$/.test(resource)
   )
-  // A write that changed nothing has no revision. Only its time tells whether it came before the loss.
+  // A no-op write has no revision, so only its timestamp shows whether it was sent before the lease was lost.
   const lostAtMs = reading.run.history.findLast(({ revision = Number.POSITIVE_INFINITY }) => revision <= deposed.revision)?.atMs ?? 0
   const late = writes.filter(({ atMs, tookMs }) => atMs - tookMs >= lostAtMs)
   const write = late.find(({ changed }) => changed) ?? late[0]

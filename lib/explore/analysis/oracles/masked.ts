@@ -3,7 +3,7 @@
 import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import type { State } from '../state.js'
 
-/** Shorter values are equal by chance too often. */
+/** Shorter values are not checked, because they are too often equal by chance. */
 const lengthMin = 8
 
 interface Place {
@@ -18,7 +18,7 @@ export const masked: Oracle = context => {
   const places = [...state].flatMap(([key, { objects, fields }]) =>
     [...fields]
       .filter(([path, value]) => objects.length === 1 && value.length >= lengthMin && reference.anyValue.has(`${key} ${path}`))
-      // What a process writes as it starts, such as the certificate of its webhooks, is that process's own.
+      // Skip fields that the operator writes at startup, such as a webhook certificate. Each new process may replace them.
       .filter(([path]) => !reference.steps.values().next().value?.samples[0].state.get(key)?.fields.has(path))
       .map(([path]): Place => ({ key, path }))
   )
@@ -28,7 +28,7 @@ export const masked: Oracle = context => {
 const valueAt = (state: State | undefined, { key, path }: Place): string | undefined => state?.get(key)?.fields.get(path)
 
 function changed({ reading, step, phase, expected }: StepContext, place: Place): Symptom[] {
-  // An object that is made again is for the counts to judge.
+  // Recreated objects are skipped here, because the oracle in `counts.ts` reports them.
   const isNew = reading
     .state(phase)
     .get(place.key)
@@ -43,7 +43,7 @@ function changed({ reading, step, phase, expected }: StepContext, place: Place):
 }
 
 function apart({ reading, phase, expected }: StepContext, source: Place, places: readonly Place[]): Symptom[] {
-  // Labels and annotations may name the process or the pass that wrote them.
+  // Skip labels and annotations, which may identify the process or the reconcile that wrote them.
   if (source.path.startsWith('.metadata.')) return []
   const has = (state: State, copy: Place): boolean => valueAt(state, copy)?.includes(valueAt(state, source) ?? '\0') === true
   return places

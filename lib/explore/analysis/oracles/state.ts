@@ -27,7 +27,8 @@ function ofObject(context: StepContext, difference: Difference): Told {
     const line = Number(expected) + Number(actual) === 1 ? title : `${key}: found ${actual}, expected ${expected}`
     return { oracle, id: idOf(what, key), rank, title, line }
   }
-  // A state has what was there before the run only once it is written.
+  // An object that existed before the run appears in the state only after a write. So "missing" means unchanged here,
+  // and "extra" means changed.
   const lives = [context.reading, context.expected.samples[0].reading].flatMap(({ lives }) =>
     [...lives.values()].filter(life => life.key === key)
   )
@@ -37,7 +38,7 @@ function ofObject(context: StepContext, difference: Difference): Told {
   const { reading, phase, step } = context
   const objects = reading.state(phase).get(key)?.objects ?? []
   const stuck = objects.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? [] : (metadata.finalizers ?? [])))
-  // Built-in finalizers only wait for other objects.
+  // Ignore built-in finalizers, which only wait for other objects.
   const own = stuck.filter(name => !/^(kubernetes\.io\/|foregroundDeletion$|orphan$)/.test(name))
   if (own.length > 0) return { ...told('finalizer', 'stuck', `${key} is never deleted: finalizer ${own[0]} is stuck`), rank: 'finalizer' }
   if (reading.revivedIn(phase).some(life => life.key === key))
@@ -56,7 +57,7 @@ function ofField(context: StepContext, difference: Difference, path: string): To
       .get(key)
       ?.objects.map(object => context.reading.lifeOf(object)?.deletion)[0]
     const title = `${key} is being deleted`
-    // It is the same mistake as a deletion that went through.
+    // Use the same id as for a completed deletion, because it is the same bug.
     return { oracle: 'state', id: idOf('deleted', key), rank: deletion === undefined ? rank : 'object', title, line: title }
   }
   const title = fieldTitle(difference)
@@ -84,7 +85,10 @@ function shown(value: string | undefined, other = ''): string {
   return `${from > 0 ? '...' : ''}${JSON.stringify(value.slice(from, from + valueLengthMax))}${from + valueLengthMax < value.length ? '...' : ''}`
 }
 
-/** It only follows another object: Kubernetes made it for its owner, or its owner is itself missing or extra. */
+/**
+ * Returns whether a difference in this object is only a consequence of its owner. That is so if Kubernetes created it
+ * for the owner, or if the owner is itself missing or extra.
+ */
 function isDependent({ reading, phase, expected, differences }: StepContext, key: string): boolean {
   const [usual] = expected.samples
   const own = reading.state(phase).get(key)?.objects[0]

@@ -1,6 +1,7 @@
-// Detects what an operator must not do while time passes and nobody changes anything: write in a loop, restart a pod or delete an object.
+// Detects an operator that writes in a loop, restarts a pod or deletes an object while the cluster is otherwise idle.
 //
-// The reference does not cover that time, so the state is not compared with it. Occasional work, such as a nightly backup, is fine.
+// The reference does not cover the idle period, so the state is not compared with it. Occasional work, such as a
+// nightly backup, is allowed.
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
@@ -10,7 +11,7 @@ import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import type { Change } from '../run.js'
 
 const dayMs = 86_400_000
-/** controller-runtime resyncs two or three times a day. */
+/** The writes allowed per object and day. This leaves room for controller-runtime, which resyncs two or three times a day. */
 const dailyWritesMax = 10
 const heartbeat = 'Only the status changes. That costs a write each time, but harms nothing.'
 
@@ -20,7 +21,7 @@ export const atRest: Oracle = context => {
   return [...loops(context, changes), ...losses(context, changes, since)]
 }
 
-/** Jobs are meant to come and go. */
+/** Jobs and their pods are ignored, because they are meant to be short-lived. */
 const isOfJob = ({ kind, metadata }: ApiObject): boolean =>
   kind === 'Job' || (metadata.ownerReferences ?? []).some(owner => owner.kind === 'Job')
 
@@ -55,7 +56,7 @@ function losses({ reading, phase }: StepContext, changes: readonly Change[], sin
       return []
     const what = !reading.state(phase).has(life.key) ? 'disappears' : life.kind === 'Pod' ? 'restarts' : 'is recreated'
     const title = `${life.key} ${what} while nothing changes`
-    // Kubernetes deletes a pod because of an earlier write, such as one to its template.
+    // If Kubernetes deleted the object, the cause is an earlier write by the operator, such as a change to the pod template.
     const harm = () => didIt(reading, life.deletion ?? changes.map(({ revision }) => reading.writerOf(revision)).find(Boolean))
     const rank = life.deletion === undefined ? 'dependent' : 'object'
     return [{ oracle: 'rest', id: idOf('lost-at-rest', life.key), rank, title, line: title, mayHeal: false, harm }]

@@ -29,7 +29,10 @@ export const upgrade: Oracle = context => {
   })
 }
 
-/** Addresses and uids are compared by their object, so what remains is what the new version changed. */
+/**
+ * Returns the paths of the fields that the new operator version changed. New addresses and uids do not count, because
+ * they are normalized to the key of their object.
+ */
 function changedPaths({ reading, step, phase }: StepContext, key: string): string[] {
   const [before, after] = [step, phase].map(one => reading.state(one).get(key)?.fields)
   return [...new Set([...(before?.keys() ?? []), ...(after?.keys() ?? [])])].filter(path => before?.get(path) !== after?.get(path))

@@ -21,7 +21,8 @@ export const brokenWatches: Planner = outline =>
   appliedSteps(outline)
     .filter(({ role, applied }) => role !== 'again' && applied.length > 0)
     .flatMap(({ name: step }, at) =>
-      // What an operator does about a broken watch hardly depends on the step, but where it resumes does.
+      // Try every ending in the first step, and only two in later steps. The handling of a broken watch hardly depends
+      // on the step, but the point where the watch resumes does.
       ways
         .filter(({ how }) => at === 0 || how === 'end' || how === 'silence')
         .map(way => ({ ...way, kind: 'break', step, words: [way.how], rank: at === 0 ? 1 : 3 }))

@@ -7,7 +7,7 @@ import { objectName, shortResource } from '../requests.js'
 export type Planner = (outline: Outline) => Draft[]
 
 export interface Draft extends Omit<Plan, 'id'> {
-  /** What follows the kind and the step in its id. */
+  /** The parts of the plan's id that follow the kind and the step. */
   readonly words: readonly (string | number)[]
   /** Rank 1 runs first. */
   readonly rank: 1 | 2 | 3
@@ -15,13 +15,16 @@ export interface Draft extends Omit<Plan, 'id'> {
 
 export interface PlannedWrite extends Pick<Draft, 'step' | 'words'> {
   readonly write: WriteName
-  /** `its 2nd update of configmaps default/web`. */
+  /** Describes the write, for example `its 2nd update of configmaps default/web`. */
   readonly phrase: string
-  /** It writes a status, or is one of many to the same object. Few bugs depend on these. */
+  /** True for a repeated status write, or one of many writes to the same object. Few bugs depend on such writes. */
   readonly isRoutine: boolean
 }
 
-/** Recreating the objects mostly repeats the writes of their first creation, and those are not planned twice. */
+/**
+ * Returns the writes to inject faults into. The step that recreates the objects mostly repeats earlier writes, and
+ * those repeats are left out.
+ */
 export function plannedWrites({ steps }: Outline): PlannedWrite[] {
   const earlier = new Set(steps.flatMap(({ role, writes }) => (role === 'user' ? writes.map(writeKey) : [])))
   return steps.flatMap(({ name: step, role, writes }) =>
@@ -44,9 +47,9 @@ export function phraseOf({ verb, resource, namespace, name, nth }: WriteName): s
 
 export interface Watches extends Pick<Draft, 'words'> {
   readonly resource: string
-  /** `its watch of pods`. */
+  /** Describes the watch, for example `the operator's watch on pods`. */
   readonly phrase: string
-  /** The step or the operator writes it. */
+  /** True if the step or the operator writes this resource. */
   readonly isWritten: boolean
 }
 
@@ -71,8 +74,9 @@ const othersAloneMax = 3
 export const appliedSteps = ({ steps }: Outline): StepOutline[] => steps.filter(({ role }) => role !== 'start')
 
 /**
- * Returns the steps that an operator can miss entirely, each with its successor. Missing the first would make a different workload, and a
- * finalizer holds a deletion until the operator has seen it.
+ * Returns the steps that an operator can miss entirely, each paired with the next step. The first step is excluded,
+ * because missing it would be a different workload. A deletion with a finalizer is excluded, because it waits until the
+ * operator has seen it.
  */
 export function missableSteps({ steps }: Outline): (readonly [StepOutline, StepOutline])[] {
   const first = steps.findIndex(({ writes, role }) => role === 'user' && writes.length > 0)
@@ -83,7 +87,10 @@ export function missableSteps({ steps }: Outline): (readonly [StepOutline, StepO
   })
 }
 
-/** A variant of the plan in which the cache catches up in the middle of a reconcile, which then acts on two views. */
+/**
+ * Returns a variant of the plan in which the cache catches up in the middle of a reconcile, so that the reconcile sees
+ * both stale and current state.
+ */
 export const waking = (draft: Draft): Draft => ({
   ...draft,
   wakes: true,

@@ -28,7 +28,7 @@ export const drifts: Planner = ({ steps }) => {
   })
 }
 
-/** A field that the operator has set, and that any value is valid for. */
+/** Returns the path of a field that the operator has set and that accepts any value. */
 function editableField({ resource, object }: Made): readonly string[] | undefined {
   const { spec, data = {}, immutable } = object as { spec?: { replicas?: unknown }; data?: object; immutable?: boolean }
   if (resource.endsWith('.apps') && typeof spec?.replicas === 'number') return ['spec', 'replicas']

@@ -11,7 +11,7 @@ export const lateWatches: Planner = outline =>
     return watchesOf(step, role === 'again' ? applied : changed).flatMap(({ resource, words, phrase, isWritten }): Draft[] => {
       const draft = { kind: 'late', step: name, resource, words, rank: role === 'again' ? 3 : isWritten ? 1 : 2, why } as const
       if (!applied.includes(resource)) return [{ ...draft, text: `${phrase} is delayed` }]
-      // An operator does nothing until it sees the step, so this watch is delayed only after that.
+      // The operator does nothing until this watch delivers the step's change, so the delay starts only at one of its writes.
       const from = (write: WriteName): Draft => ({ ...draft, write, text: `${phrase} is delayed, starting at ${phraseOf(write)}` })
       const release = role === 'delete' ? writes.findLast(write => write.resource === resource) : undefined
       return [...writes.slice(0, 1).map(from), ...(release === undefined ? [] : [waking(from(release))])]

@@ -1,5 +1,5 @@
-// `lose-late` plans lose the answer to a write while the watch of its kind lags. Neither the answer nor the cache then shows the write, so
-// they find operators that remember only the writes that succeeded.
+// `lose-late` plans drop the response to a write while the watch of its kind lags. The operator then sees the write in
+// neither the response nor its cache. These plans find operators that track only the writes that were acknowledged.
 
 import { type Draft, type Planner, plannedWrites } from './draft.js'
 

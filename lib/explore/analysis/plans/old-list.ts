@@ -22,10 +22,13 @@ export const oldLists: Planner = outline => {
   )
 }
 
-/** For a kind that the steps write, the damage comes from seeing an old spec or an old deletion. */
+/**
+ * Returns the plans for a resource that the steps write. They show the operator an old spec or an old deletion, since
+ * those cause the damage.
+ */
 function viewsOf(step: StepOutline, resource: string, then: StepOutline): Draft[] {
   const before = draftOf(step, resource, then, 'before', then === step && step.role === 'user' ? 1 : 2)
-  // Without a finalizer the deleted object is gone at once, as it is before the next step.
+  // Without a finalizer the object disappears at once, so the list right after the deletion equals the list before the next step.
   if (then.role === 'delete' && !then.waitsForFinalizer) return [before]
   const applied = draftOf(step, resource, then, 'applied', then.role === 'delete' ? 1 : 3)
   return [applied, ...(then.role === 'delete' ? [waking(applied)] : []), before]

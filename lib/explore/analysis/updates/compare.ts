@@ -15,23 +15,23 @@ import { isImmutable, whyKept } from './limits.js'
 
 export interface Comparison {
   readonly updated: Sample
-  /** Runs that started with the same spec. Values in which they differ are masked. */
+  /** The results of runs that started directly with the new spec. Values that differ between them are masked. */
   readonly fresh: readonly [Sample, ...Sample[]]
   /** The state for the spec before the update. */
   readonly previous: Sample
-  /** The spec before the update could not work. */
+  /** True if the spec before the update could not work, so that the update should repair the state. */
   readonly isRecovery: boolean
 }
 
 export interface UpdateSymptom {
   readonly oracle: 'update' | 'recovery' | 'crash' | 'restless'
   readonly id: string
-  /** Symptoms with the same cause make one finding. */
+  /** Identifies the underlying bug. Symptoms with the same cause are merged into one finding. */
   readonly cause: string
   readonly title: string
   readonly line: string
   readonly harm?: string | undefined
-  /** If set, the reason why this is only a note. */
+  /** If set, the symptom is reported as a note instead of a finding, and this text explains why. */
   readonly excuse?: string | undefined
   readonly difference?: Difference
 }
@@ -45,7 +45,7 @@ export function symptomsOf(reference: Reference, comparison: Comparison): Update
   const all = differencesFrom(reference, fresh, updated).filter(difference => !isHistory(comparison, difference))
   const levels = all.map(difference => levelOf(comparison, difference))
   const level = Math.min(...levels)
-  // A pod follows its template, and a status follows both.
+  // Report only the differences closest to the spec. Pods derive from their template, and statuses derive from both.
   const differences = all.filter((_, at) => levels[at] === level).sort((a, b) => placeOf(a) - placeOf(b))
   const complaint = complaintOf(updated, fresh[0], previous)
   const isBlocked = rejectedIn(updated) !== undefined && differences.some(one => isImmutable(objectOf(comparison, one), one))
@@ -96,7 +96,7 @@ function levelOf(comparison: Comparison, difference: Difference): number {
   return isDerived || path?.startsWith('.status') ? 2 : 1
 }
 
-/** Whole objects come first, and workloads before their pods. */
+/** Sorts missing or extra objects before field differences, and workloads before their pods. */
 const placeOf = ({ key, path }: Difference): number =>
   (key.startsWith('Pod ') ? 4 : 0) + (path === undefined ? 0 : inMetadata.test(path) ? 2 : 1)
 
@@ -110,7 +110,7 @@ function excuseOf(comparison: Comparison, difference: Difference): string | unde
   }
   const isStuck = comparison.isRecovery && object.kind === 'Pod'
   if (!isStuck && isImmutable(object, difference)) return 'Kubernetes does not allow this change to an existing object.'
-  // If one fresh start has an annotation and the other lacks it, the spec causes it.
+  // If a fresh start with the old spec has the annotation and one with the new spec does not, the annotation depends on the spec.
   const isOfFreshStart = expected === undefined && comparison.previous.reading !== comparison.updated.reading
   if (!inAnnotations.test(path) || isOfFreshStart) return undefined
   const specs = JSON.stringify([comparison.updated, comparison.previous].flatMap(usersIn).map(one => ({ ...one, status: undefined })))
@@ -121,7 +121,7 @@ function excuseOf(comparison: Comparison, difference: Difference): string | unde
 function symptomOf(comparison: Comparison, difference: Difference): UpdateSymptom {
   const { updated, fresh, previous } = comparison
   const { key, path, expected, actual } = difference
-  // A generation that is not observed is one mistake, whatever the update was.
+  // A stale `observedGeneration` is reported as the same bug for every kind of update.
   const isUnobserved = path?.endsWith('.observedGeneration') === true
   const isRecovery = comparison.isRecovery && !isUnobserved
   const isStale = isUnobserved || actual === valueIn(previous, difference)
@@ -144,7 +144,7 @@ function symptomOf(comparison: Comparison, difference: Difference): UpdateSympto
   return {
     oracle: isRecovery ? 'recovery' : 'update',
     id,
-    // An operator that does not write an object at all has one mistake, however many fields show it.
+    // If the operator never writes the object, that is a single bug, regardless of how many fields differ.
     cause: isRecovery || writes.length === 0 ? idOf(what, key) : id,
     title: titles[what],
     line:

@@ -8,13 +8,13 @@ import { isReal, type UpdateVerdict } from './verdict.js'
 
 export type Change = NonNullable<Finding['change']>
 
-/** The plans whose symptoms have one cause. */
+/** A group of update plans whose symptoms have the same cause. */
 export interface UpdateCase {
   readonly change: Change
   readonly verdict: UpdateVerdict
   readonly status: Finding['verdict']
   readonly repeats: Repeats
-  /** The ids of the other plans, and of their leading symptoms. */
+  /** Maps the id of each other plan in the group to the id of its leading symptom. */
   readonly others: ReadonlyMap<string, string>
   readonly manifests?: Finding['manifests']
 }
@@ -40,7 +40,7 @@ export function findingOfCase({ change, verdict, status, repeats, others, manife
   }
 }
 
-/** `fields` are those for which no value had any effect. */
+/** Creates a note that lists the fields for which no tried value had any effect. */
 export function noEffectNote(fields: readonly string[], { run, step }: UpdateVerdict): Finding {
   const none = { times: 0, of: 0 }
   return {

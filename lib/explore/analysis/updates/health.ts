@@ -1,4 +1,4 @@
-// Tells whether a spec works, and whether the operator explains in a status why it does not apply one.
+// Determines whether a spec works, and whether the operator reports in a status why it does not apply a spec.
 
 import { type ApiObject, isCustom, isMap } from '../../../kubernetes/object/index.js'
 import type { Reading } from '../reading.js'
@@ -51,17 +51,20 @@ function isUnready({ apiVersion, kind, spec, status }: Workload): boolean {
 const childrenIn = ({ reading, state }: Sample): string[] =>
   [...state].filter(([, { objects }]) => objects.some(object => reading.lifeOf(object)?.creation !== undefined)).map(([key]) => key)
 
-/** Conflicts and missing objects are part of normal work. */
+/** Returns the step's last request that was invalid or forbidden. Conflict and NotFound errors are ignored, because they are normal. */
 export const rejectedIn = ({ step }: Sample) => step.requests.findLast(({ code }) => code === 400 || code === 403 || code === 422)
 
-/** Whether `sample` shows a spec that does not work. `usual` shows another spec. */
+/** Returns whether the spec in `sample` does not work, by comparing it with `usual`, which is the result of a different spec. */
 export function isBroken(sample: Sample, usual: Sample): boolean {
   const unready = ({ step }: Sample): number => step.objects.filter(isUnready).length
   const isRejected = rejectedIn(sample) !== undefined && rejectedIn(usual) === undefined
   return isRejected || unready(sample) > unready(usual) || complaintOf(sample, usual) !== undefined
 }
 
-/** Whether the operator may have given up. One that cannot parse a value may stop halfway and only log an error. */
+/**
+ * Returns whether the operator may have stopped before creating all children. An operator that cannot parse a value may
+ * stop halfway and only log an error.
+ */
 export function isCutShort(fresh: Sample, usual: Sample, isGuess: boolean): boolean {
   const [has, had] = [childrenIn(fresh), childrenIn(usual)]
   return has.length < had.length && (has.length === 0 || (isGuess && has.every(key => had.includes(key))))

@@ -1,4 +1,5 @@
-// Knows what Kubernetes cannot change or shrink. An operator could apply such a change only by deleting the object.
+// Lists the fields that Kubernetes does not allow to change, and the objects that are usually retained. An operator
+// could apply such a change only by deleting the object.
 
 import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -18,7 +19,7 @@ const immutable: Readonly<Record<string, RegExp>> = {
 }
 
 export function isImmutable(object: ApiObject, { path = '', expected, actual }: Difference): boolean {
-  // A pod's container can get another image, but none can be added or removed.
+  // The image of a pod's container can change, but containers cannot be added or removed.
   if (object.kind === 'Pod' && /ontainers\[[^\]]*\]\.image$/.test(path)) return expected === undefined || actual === undefined
   if ((object as { immutable?: unknown }).immutable === true) return /^\.(data|binaryData|immutable)/.test(path)
   return getOwn(immutable, object.kind)?.test(path) === true

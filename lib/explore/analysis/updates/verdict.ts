@@ -1,4 +1,4 @@
-// Judges the runs of an update plan. One run reaches a spec by an update, and another starts with that spec.
+// Evaluates the runs of an update plan. One run reaches a spec through an update, and another starts directly with that spec.
 
 import { idOf } from '../oracle.js'
 import { crashIn } from '../oracles/crash.js'
@@ -16,7 +16,7 @@ export interface UpdateSteps {
   /** The last step of the fresh run. */
   readonly fresh: string
   readonly isGuess?: boolean
-  /** The new spec tells the operator to stop working, so it may keep what a fresh start lacks. */
+  /** True if the new spec pauses the operator. The updated run may then keep objects that a fresh start never creates. */
   readonly isPausing?: boolean
 }
 
@@ -26,15 +26,15 @@ export interface UpdateRuns {
 }
 
 export interface UpdateVerdict {
-  /** The symptoms of the first step that has a real one, or else all excused symptoms. */
+  /** The symptoms of the first step that shows a bug. If no step does, these are the symptoms that are only notes. */
   readonly symptoms: readonly UpdateSymptom[]
-  /** The run and the step that show them. */
+  /** The run in which the symptoms occur, at `step`. */
   readonly run: Run
   readonly step: string
-  /** Why the plan proves nothing. */
+  /** If set, the plan was inconclusive, and this text explains why. */
   readonly skipped?: string
   readonly hasNoEffect?: boolean
-  /** The step's state was not compared with anything. */
+  /** True if the step's state was not compared with a fresh start. */
   readonly isUnchecked?: boolean
 }
 
@@ -43,7 +43,7 @@ const panicking = /^panic\(.*\n\t.*\n(?:runtime\..*\n\t.*\n)*(\S+)\(/m
 
 export const isReal = ({ excuse }: UpdateSymptom): boolean => excuse === undefined
 
-/** Without `updated`, only the fresh runs are judged. A run that is still in progress can be judged too. */
+/** Evaluates the runs, which may still be in progress. Without `updated`, only the fresh runs are checked. */
 export function verdictOf(reference: Reference, steps: UpdateSteps, { fresh, updated }: UpdateRuns): UpdateVerdict {
   const latest = fresh.at(-1) as Run
   const failure = failureIn(reference, latest) ?? (updated && failureIn(reference, updated))
@@ -88,7 +88,7 @@ function failureIn(reference: Reference, run: Run): UpdateVerdict | undefined {
   if (symptom === undefined) return undefined
   const { id, title, line } = symptom
   const oracle = symptom.oracle === 'crash' ? 'crash' : 'restless'
-  // Every nil pointer gives the same message, so the function tells two such bugs apart.
+  // Every nil pointer dereference has the same message, so the name of the panicking function is used to distinguish bugs.
   const place = oracle === 'crash' ? panicking.exec(run.log.replaceAll('\\n', '\n').replaceAll('\\t', '\t'))?.[1] : undefined
   const cause = place === undefined ? id : idOf(id, place.replace(/.*\//, ''))
   return { symptoms: [{ oracle, id: cause, cause, title, line, harm: place && `panic in ${place}` }], run, step: step.name }
@@ -101,7 +101,7 @@ function skippedIn(reference: Reference, run: Run): UpdateVerdict {
   return { symptoms: [], run, step: name, skipped: `step ${name} ${why}` }
 }
 
-/** The change to the user's own spec is no effect. */
+/** Returns whether the update changed anything other than the spec or metadata of the user's own objects. */
 const hasEffect = (reference: Reference, before: Sample, after: Sample): boolean =>
   differencesFrom(reference, [before], after).some(
     ({ key, path }) => path?.startsWith('.status') || !after.state.get(key)?.objects.some(object => isUsers(after.reading, object))

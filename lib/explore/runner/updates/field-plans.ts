@@ -22,7 +22,7 @@ interface Subject {
   readonly schema: FieldSchema
   /** The object's URL path. */
   readonly path: string
-  /** Its spec as the server stores it, with defaults. */
+  /** The object's spec as the server stores it, with defaults. */
   readonly stored: object
 }
 
@@ -111,7 +111,10 @@ function candidatesOf(subjects: readonly Subject[]): Candidate[] {
   )
 }
 
-/** Returns as many values as the edit needs, or fewer. A value that the server turns into what it already stores changes nothing. */
+/**
+ * Returns the values that the API accepts, up to the number that the edit needs. A value is skipped if the server
+ * normalizes it to the one already stored.
+ */
 async function acceptedValues(client: Client, { subject, edit }: Candidate, rejections: string[]): Promise<unknown[]> {
   const { object, schema, path, stored } = subject
   const accepted: unknown[] = []

@@ -1,4 +1,5 @@
-// Builds update plans. Such a plan injects no fault: it reaches one spec in two ways, by an update and from a fresh start.
+// Builds update plans. Such a plan injects no fault. It reaches the same spec by two routes, an update and a fresh
+// start, so that the results can be compared.
 
 import { type ApiObject, deepEqual, isCustom } from '../../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../../../testing/index.js'
@@ -32,7 +33,7 @@ export interface Sample {
   routesFor(versions: Versions): Routes
 }
 
-/** The user's steps cannot have these names, because theirs have no spaces. */
+/** These step names cannot collide with the user's, which contain no spaces. */
 const update = 'with the change'
 export const undo = 'without the change'
 
@@ -70,7 +71,10 @@ export function routesBetween(steps: readonly Step[], [first, second]: Versions,
   }
 }
 
-/** Returns a plan for each step that changes an object of an earlier step. What a `run` step does to the specs is unknown. */
+/**
+ * Returns a plan for each step that changes an object of an earlier step. There are no plans from the first `run` step
+ * on, because its effect on the specs is unknown.
+ */
 export function updatePlansOf(steps: readonly Step[]): UpdatePlan[] {
   return steps.flatMap(({ name }, at): UpdatePlan | [] => {
     const updated = steps.slice(0, at + 1)

@@ -1,4 +1,4 @@
-// Runs update plans, confirms their alarms with full patience, and shrinks the manifests of each finding.
+// Runs update plans, confirms their anomalies with the full timeout, and shrinks the manifests of each finding.
 //
 // Only one plan is confirmed for each cause. Other plans with that cause wait for its result.
 
@@ -54,9 +54,9 @@ export class UpdateTrials {
   confirming = 0
   readonly #runner: UpdateRunner
   readonly #userSteps: readonly Step[]
-  /** By cause. */
+  /** The cases found so far, keyed by cause. */
   readonly #cases = new Map<string, OpenCase>()
-  /** By the id of a symptom. */
+  /** Maps the id of each symptom to its cause. */
   readonly #causes = new Map<string, string>()
   /** For each field that was tried, whether any value had an effect. */
   readonly #effects = new Map<string, boolean>()
@@ -134,7 +134,10 @@ export class UpdateTrials {
     return filed
   }
 
-  /** Both runs wait long this time, because the fresh one may have been cut short too. Resolves to the case if it is a new finding. */
+  /**
+   * Repeats both runs with a long timeout, because the fresh run may also have ended too early. Resolves to the case if
+   * it is a new finding.
+   */
   async #confirm(plan: UpdatePlan, first: Attempt, cause: string, open: OpenCase): Promise<OpenCase | undefined> {
     const routes = plan.routes()
     const patienceMs = this.#runner.patienceFor(first.verdict.run)
@@ -162,7 +165,10 @@ export class UpdateTrials {
     return undefined
   }
 
-  /** Cuts as many fields at once as it can, and halves a group of cuts that hides the finding. */
+  /**
+   * Shrinks the manifests by removing as many fields at once as possible. If a group of removals makes the finding
+   * disappear, its halves are tried separately.
+   */
   async #shrink(sample: Sample, found: OpenCase): Promise<void> {
     const versions = sample.versions()
     const made: Path[] = []
@@ -210,7 +216,7 @@ export class UpdateTrials {
     })
   }
 
-  /** As long as a route follows the user's steps, the reference tells when each is over. `isDone` decides for the others. */
+  /** While the steps match the user's, the reference determines when each is finished. `isDone` decides for the remaining steps. */
   #run(steps: readonly Step[], urgency: Urgency, patienceMs: number, isDone: (run: Run, quietMs: number) => boolean): Promise<Run> {
     const differsAt = steps.findIndex((step, at) => step !== this.#userSteps[at])
     const own = steps.slice(differsAt).map(({ name }) => name)

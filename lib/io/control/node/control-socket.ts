@@ -1,5 +1,6 @@
-// Control socket: how commands reach a running cluster: newline-delimited JSON over a local socket in the data
-// directory, readable by its owner only. It is the main thread's own, and works while the apiserver is down.
+// The control socket, through which commands reach a running cluster. It carries newline-delimited JSON, lives in the
+// data directory and is accessible only to its owner. The main thread serves it, so it works while the apiserver is
+// down.
 
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -14,7 +15,7 @@ export interface ControlRequest {
 export type ControlReply = { readonly result: unknown } | { readonly error: string }
 
 const requestBytesMax = 1 << 20
-const connectionsMax = 640 // Each unfinished call of a probe holds one.
+const connectionsMax = 640 // Each pending call of a probe holds a connection.
 const socketPathMax = 100 // The system's own limit is about 107 bytes.
 const idleTimeoutMs = 10 * 60_000
 const folderPrefix = 'kabuki-control-'
@@ -24,8 +25,9 @@ const fits = (socket: string): boolean => Buffer.byteLength(socket) <= socketPat
 const inTemporary = (name: string): string => path.join(fits(path.join(os.tmpdir(), name)) ? os.tmpdir() : '/tmp', name)
 
 /**
- * The socket is in the data directory. If that path is too long for a socket, a link is there while the cluster runs, and this returns its
- * target. Without the link, it returns the name that earlier releases used, unless another user has put something there.
+ * Returns the path of the socket, which is normally in the data directory. If that path is too long for a socket, a
+ * running cluster puts a symlink there, and its target is returned. Without the symlink, this returns the path that
+ * earlier releases used, unless another user owns that file.
  */
 export function controlSocketPath(dataDir: string): string {
   const beside = besideOf(dataDir)
@@ -37,21 +39,24 @@ export function controlSocketPath(dataDir: string): string {
   return owner === undefined || owner === process.getuid?.() ? named : path.join(os.devNull, 'control.sock')
 }
 
-/** Whether it was made for the socket of a long path, and holds nothing else. */
+/** Returns whether this is a temporary folder that was created only to hold a control socket. */
 export const isControlFolder = (folder: string): boolean => path.basename(folder).startsWith(folderPrefix)
 
 function linkedFrom(beside: string): string | undefined {
   try {
     const target = fs.readlinkSync(beside)
     const folder = path.dirname(target)
-    // After a restart of the machine the folder is gone, and anybody may have made one of its name.
+    // Check the owner, because a reboot removes the folder and any user could then create one with the same name.
     return isControlFolder(folder) && fs.lstatSync(folder).uid === fs.lstatSync(beside).uid ? target : undefined
   } catch {
     return undefined
   }
 }
 
-/** As `serveControl`, at the socket of a data directory. One that cannot be beside the data gets a folder that nobody else can foresee. */
+/**
+ * Like `serveControl`, but for the socket of a data directory. If that path is too long, the socket goes in a temporary
+ * folder with an unpredictable name.
+ */
 export async function serveControlOf(dataDir: string, handle: Parameters<typeof serveControl>[1]): Promise<() => Promise<void>> {
   const beside = besideOf(dataDir)
   if (fits(beside)) return serveControl(beside, handle)
@@ -60,12 +65,12 @@ export async function serveControlOf(dataDir: string, handle: Parameters<typeof 
   fs.symlinkSync(socket, beside)
   const close = await serveControl(socket, handle)
   return () => {
-    if (linkedFrom(beside) === socket) removeControlSocket(dataDir) // From then on the directory is the next one's.
+    if (linkedFrom(beside) === socket) removeControlSocket(dataDir) // After this, another cluster may take over the data directory.
     return close()
   }
 }
 
-/** With its link and its folder, if it has them. */
+/** Removes the socket, along with its symlink and temporary folder if it has them. */
 export function removeControlSocket(dataDir: string): void {
   const [beside, socket] = [besideOf(dataDir), controlSocketPath(dataDir)]
   const linked = linkedFrom(beside)
@@ -110,8 +115,8 @@ export async function serveControl(
   fs.chmodSync(socketPath, 0o600)
   return () =>
     new Promise(resolve => {
-      server.close(() => resolve()) // The file goes with it, at once.
-      // Who still waits for an answer is told by the end of the connection, after what was answered.
+      server.close(() => resolve()) // This removes the socket file immediately.
+      // Flush the responses that were already written. Clients that are still waiting see the connection close.
       for (const connection of connections) connection.destroySoon()
     })
 }

@@ -1,4 +1,4 @@
-// control/node: the socket by which commands, and the real control port (port.ts), reach a running cluster.
+// The socket through which commands and the control port (port.ts) reach a running cluster.
 
 export {
   type ControlRequest,

@@ -1,4 +1,4 @@
-// control: the real control port. It speaks to the control socket as commands do: the cluster answers both alike.
+// The Node.js implementation of the control port. It uses the control socket as CLI commands do, so the cluster treats both alike.
 
 import { type Later, type PortFactory, portOf, refuse } from '../../../runtime/actor/index.js'
 import type { ControlProtocol } from '../index.js'

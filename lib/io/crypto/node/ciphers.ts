@@ -1,5 +1,6 @@
-// Ciphers: bytes encrypted as a kube-apiserver stores them, in the forms of its providers aescbc, aesgcm, secretbox and kms
-// (apiserver, pkg/storage/value/encrypt): chance first, then the text. Faults have its words, since people look for them.
+// Encrypts and decrypts values in the storage formats of kube-apiserver's providers aescbc, aesgcm, secretbox and kms
+// (apiserver, pkg/storage/value/encrypt). Each value is a random prefix followed by the ciphertext. Error messages
+// match upstream's, because people search for them.
 
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto'
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js'
@@ -15,14 +16,14 @@ const tooShort = 'the stored data was shorter than the required size'
 
 export const newKey = (): string => randomBytes(newKeyBytes).toString('base64')
 
-/** Throws if the secret is no key for that cipher. */
+/** Throws if the secret is not a valid key for the cipher. */
 export const seal = ({ cipher, secret, pieces }: SealOrder) => pieces.map(piece => forms[cipher].seal(Buffer.from(secret, 'base64'), piece))
 export const unseal = ({ cipher, secret, pieces }: SealOrder) =>
   pieces.map(piece => forms[cipher].unseal(Buffer.from(secret, 'base64'), piece))
 
 interface Form {
   seal(key: Buffer, piece: SealPiece): Uint8Array
-  /** A text says why not. */
+  /** Returns the plaintext, or an error message. */
   unseal(key: Buffer, piece: SealPiece): Uint8Array | string
 }
 
@@ -44,7 +45,7 @@ const aesgcm: Form = {
   }
 }
 
-/** HKDF's second half (RFC 5869) for 32 bytes: its one block. */
+/** Derives a 32-byte key with HKDF-Expand (RFC 5869), which needs only one block for that length. */
 const derived = (seed: Buffer, info: Uint8Array): Buffer => createHmac('sha256', seed).update(info).update(Uint8Array.of(1)).digest()
 
 const forms: Readonly<Record<Cipher, Form>> = {

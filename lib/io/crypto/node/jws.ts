@@ -1,4 +1,4 @@
-// JWS: signs texts and checks signatures as JSON Web Signatures have them (RFC 7518), with keys in PEM or JSON Web Keys.
+// Creates and verifies JSON Web Signatures (RFC 7518), with PEM keys or JSON Web Keys.
 
 import { constants, createHash, createPrivateKey, createPublicKey, type JsonWebKey, type KeyObject, sign, verify } from 'node:crypto'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -31,7 +31,7 @@ interface Keys {
 const keysMax = 16
 const keys = new Map<string, Keys>()
 
-/** To read a key from its text takes ten times as long as to sign with it. */
+/** Parsed keys are cached, because parsing a key takes ten times as long as signing with it. */
 function keysOf(pem: string): Keys {
   const known = keys.get(pem)
   if (known !== undefined) return known
@@ -44,7 +44,7 @@ function keysOf(pem: string): Keys {
 
 const curves: Readonly<Record<string, string>> = { '256': 'prime256v1', '384': 'secp384r1', '512': 'secp521r1' }
 
-/** A key is good for the algorithms of its own kind alone. */
+/** Verifies a signature with a JSON Web Key. Returns false if the algorithm does not match the type of the key. */
 export function isSignedBy({ jwk, algorithm, text, signature }: SignedOrder): boolean {
   const [, family, bits = ''] = /^(ES|RS|PS)(256|384|512)$/.exec(algorithm) ?? []
   if (family === undefined || (jwk.alg !== undefined && jwk.alg !== algorithm)) return false
@@ -59,7 +59,7 @@ export function isSignedBy({ jwk, algorithm, text, signature }: SignedOrder): bo
           : { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST }
     return verify(`sha${bits}`, Buffer.from(text), how, Buffer.from(signature, 'base64url'))
   } catch {
-    return false // It is no key.
+    return false // The JSON Web Key is malformed.
   }
 }
 

@@ -1,13 +1,13 @@
-// Passwords: hashed by scrypt, in libuv's threads. Tokens come from the system's random source.
+// Hashes passwords with scrypt in libuv's thread pool, and generates tokens from the system's random source.
 
 import { randomBytes, randomInt, scrypt, timingSafeEqual } from 'node:crypto'
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { tokenLength, tokenLetters } from '../index.js'
 
-/** As node's defaults, named: 16 MiB and some 50 ms. What a hash says of itself decides how it is compared. */
+/** These are Node's defaults, which take 16 MiB and about 50 ms. Verification uses the parameters stored in the hash instead. */
 const cost = { N: 16_384, r: 8, p: 1 }
 const costMax = { N: 1 << 17, r: 16, p: 4 }
-const memoryBytesMax = 512 << 20 // 128 * N * r at the most, and a little.
+const memoryBytesMax = 512 << 20 // scrypt needs slightly more than 128 * N * r bytes.
 const saltBytes = 16
 const keyBytes = 32
 const form = /^scrypt\$(\d{1,6})\$(\d{1,2})\$(\d)\$([\w+/=]{1,64})\$([\w+/=]{1,128})$/
@@ -28,7 +28,7 @@ export function hash(password: string, done: Done): void {
 export function compare({ password, hash: known }: { readonly password: string; readonly hash: string }, done: Done): void {
   const [, N, r, p, salt = '', key = ''] = form.exec(known) ?? []
   const how = { N: Number(N), r: Number(r), p: Number(p) }
-  // A snapshot of somebody else's may say anything.
+  // Limit the cost, because the hash may come from an untrusted snapshot.
   if (!(how.N <= costMax.N && how.r <= costMax.r && how.p <= costMax.p)) return done(false)
   const expected = Buffer.from(key, 'base64')
   scrypt(password, Buffer.from(salt, 'base64'), expected.length, { ...how, maxmem: memoryBytesMax }, (error, found) => {

@@ -1,4 +1,4 @@
-// The real crypto port, on node:crypto.
+// Implements the crypto port with node:crypto.
 
 import { attempt, type Later, type PortFactory, portOf, refuse } from '../../../runtime/actor/index.js'
 import { type CryptoProtocol, cryptoPort, hashesMax } from '../index.js'
@@ -14,7 +14,7 @@ interface CryptoEvents {
 export const secrets = (): PortFactory => (_owner, post) => {
   let making = 0
 
-  /** Begins work that goes on in libuv's threads, unless there is too much of it. */
+  /** Starts a job in libuv's thread pool, or rejects it if too many are in progress. */
   function make<V>(later: Later<V>, begin: (done: (outcome: unknown) => void) => void): Later<V> {
     const done = (outcome: unknown): void => post('made', { later, outcome })
     if (++making > hashesMax) done(refuse('overloaded', `${hashesMax} hashes or keys are being made`))

@@ -1,11 +1,11 @@
-// disk: the real implementation of lib/io/disk/protocol.ts, over the journal of the owner.
+// Implements the disk port (lib/io/disk/protocol.ts) on the real file system, through the owner's journal.
 
 import { type Actor, type AnyActor, type Flow, type PortFactory, type Refusal, refuse, sleep } from '../../../runtime/actor/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
 import { isFull, type Journal } from '../../../runtime/threads/index.js'
 import { type DiskProtocol, invalid, ioError, noSpace } from '../index.js'
 
-/** Turns what the file system says into the refusals of the protocol. */
+/** Converts file system errors into the protocol's rejections. */
 function outcomeOf<T>(body: () => T): T | Refusal {
   try {
     return body()
@@ -21,7 +21,10 @@ function* late<T>(delayMs: number, answer: T): Flow<T> {
   return answer
 }
 
-/** A slow disk does the work at once and answers late, so that requests keep their order when it heals. */
+/**
+ * Under a slow-disk fault, the operation runs immediately and only the reply is delayed. This keeps requests in order
+ * when the fault heals.
+ */
 function attempt<T>(journal: Journal, body: () => T): T | Refusal | Flow<T | Refusal> {
   const delayMs = journal.condition()?.delayMs
   return delayMs === undefined ? outcomeOf(body) : late(delayMs, outcomeOf(body))

@@ -1,4 +1,4 @@
-// Forwarding: asks another name server what the cluster does not know.
+// Forwards queries for names outside the cluster to another name server.
 
 import * as dgram from 'node:dgram'
 import { getServers, Resolver } from 'node:dns/promises'
@@ -6,13 +6,16 @@ import * as net from 'node:net'
 import type { Transport } from '../../sockets/index.js'
 import type { DnsAnswer, DnsQuestion } from '../index.js'
 
-const forwardMs = 4_000 // Resolvers ask again after 5 s.
+const forwardMs = 4_000 // Resolvers retry after 5 s.
 const namesPort = 53
 
-/** The first of this machine's that has an IPv4 address and the usual port. */
+/** Returns the host's first name server that has an IPv4 address and uses the standard port. */
 export const hostNameserver = (): string | undefined => getServers().find(server => net.isIPv4(server))
 
-/** The response to that very message. `unreachable`: no route leads to the server. */
+/**
+ * Sends the query unchanged and returns the response. Returns `unreachable` if there is no route to the server, and
+ * `silent` on any other failure.
+ */
 export function forward(message: Buffer, transport: Transport, server: string): Promise<Buffer | 'unreachable' | 'silent'> {
   return new Promise(resolve => {
     const socket = transport === 'UDP' ? dgram.createSocket('udp4') : new net.Socket()
@@ -43,10 +46,10 @@ export function forward(message: Buffer, transport: Transport, server: string): 
   })
 }
 
-/** Over TCP a message has its length before it (RFC 1035, 4.2.2). */
+/** Over TCP, each message is prefixed with its length (RFC 1035, 4.2.2). */
 export const framed = (message: Buffer): Buffer => Buffer.concat([Buffer.of(message.length >> 8, message.length & 255), message])
 
-/** Adds the addresses of an alias that leaves the cluster: the resolver of a C library does not follow it by itself. */
+/** Adds the addresses of a CNAME target outside the cluster, because the resolvers of C libraries do not follow a CNAME themselves. */
 export async function withAddresses(answer: DnsAnswer, { type }: DnsQuestion, server: string): Promise<DnsAnswer> {
   const last = answer.records.at(-1)
   if (last?.type !== 'CNAME' || (type !== 'A' && type !== 'AAAA')) return answer

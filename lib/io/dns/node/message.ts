@@ -1,7 +1,7 @@
-// DnsMessage: reads a query and writes its response (RFC 1035, 4; EDNS: RFC 6891). It is our own because dns-packet compresses no names: a
-// datagram would hold a third of the addresses.
+// Parses a DNS query and encodes its response (RFC 1035, 4; EDNS: RFC 6891). We do not use the dns-packet package
+// because it does not compress names, so a datagram would hold only a third as many addresses.
 //
-// Bounds: a query is read once from its start to its end, and no pointer in it is followed.
+// To bound the work, a query is read in a single pass and its compression pointers are never followed.
 
 import { parseIp } from '../../../runtime/std/index.js'
 import { type DnsAnswer, type DnsQuestion, type DnsRecord, dnsPriority, dnsSoaTimes, dnsTtlSeconds, dnsTypes } from '../index.js'
@@ -9,10 +9,10 @@ import { type DnsAnswer, type DnsQuestion, type DnsRecord, dnsPriority, dnsSoaTi
 export interface Query {
   readonly id: number
   readonly flags: number
-  /** As it came, since a resolver compares it byte by byte. Empty: it could not be read. */
+  /** The question section exactly as received, because resolvers compare it byte by byte. This is empty if the query is malformed. */
   readonly questionBytes: Buffer
   readonly edns: { readonly datagramBytes: number; readonly flags: number } | undefined
-  /** What the owner is asked, or the code with which the query is refused. */
+  /** The question to send to the port's owner, or the response code that rejects the query. */
   readonly asked: DnsQuestion | Code
 }
 
@@ -33,13 +33,13 @@ const typeNames = new Map<number, string>(Object.entries(types).map(([name, numb
 const classes = { internet: 1, any: 255 } as const
 const none = Buffer.alloc(0)
 
-/** Undefined: it gets no answer, since it has no header, or is an answer itself. */
+/** Returns undefined if the message must be ignored, because it has no header or is itself a response. */
 export function readQuery(bytes: Buffer): Query | undefined {
   if (bytes.length < headerBytes || (bytes.readUInt16BE(2) & flags.response) !== 0) return undefined
   const head = { id: bytes.readUInt16BE(0), flags: bytes.readUInt16BE(2) }
   const isQuery = (head.flags & flags.opcode) === 0
   try {
-    if (bytes.readUInt16BE(4) !== 1) throw new RangeError('not one question') // RFC 9619
+    if (bytes.readUInt16BE(4) !== 1) throw new RangeError('not one question') // RFC 9619 allows only one question.
     const { name, end } = nameOfQuestion(bytes)
     const [type, itsClass] = [bytes.readUInt16BE(end), bytes.readUInt16BE(end + 2)]
     const edns = ednsOf(bytes, end + 4)
@@ -48,11 +48,15 @@ export function readQuery(bytes: Buffer): Query | undefined {
     const asked = (edns?.version ?? 0) > 0 ? 'BADVERS' : !isQuery ? 'NOTIMP' : isServed ? question : 'REFUSED'
     return { ...head, questionBytes: Buffer.from(bytes.subarray(headerBytes, end + 4)), edns, asked }
   } catch {
-    return { ...head, questionBytes: none, edns: undefined, asked: isQuery ? 'FORMERR' : 'NOTIMP' } // Also where it ends too soon.
+    // A truncated query also ends up here.
+    return { ...head, questionBytes: none, edns: undefined, asked: isQuery ? 'FORMERR' : 'NOTIMP' }
   }
 }
 
-/** A byte that no host name has is written as in zone files, `\046`, so that a label with a dot is not taken for two. */
+/**
+ * Bytes that are invalid in a host name are escaped as in zone files (`\046`), so that a label with a dot is not
+ * mistaken for two labels.
+ */
 function nameOfQuestion(bytes: Buffer): { readonly name: string; readonly end: number } {
   const labels: string[] = []
   let at = headerBytes
@@ -65,7 +69,7 @@ function nameOfQuestion(bytes: Buffer): { readonly name: string; readonly end: n
   return { name: labels.join('.'), end: at + 1 }
 }
 
-/** Looks through the records behind the question. */
+/** Searches the records after the question section for the EDNS OPT record. */
 function ednsOf(bytes: Buffer, from: number): (Query['edns'] & { readonly version: number }) | undefined {
   const before = bytes.readUInt16BE(6) + bytes.readUInt16BE(8)
   let edns: ReturnType<typeof ednsOf>
@@ -74,7 +78,7 @@ function ednsOf(bytes: Buffer, from: number): (Query['edns'] & { readonly versio
     while (bytes.readUInt8(at) > 0 && bytes.readUInt8(at) <= labelBytesMax) at += 1 + bytes.readUInt8(at)
     at += bytes[at] === 0 ? 1 : 2
     if (bytes.readUInt16BE(at) === types.OPT) {
-      if (edns !== undefined || !isRoot || index < before) throw new RangeError('a misplaced OPT') // RFC 6891, 6.1.1
+      if (edns !== undefined || !isRoot || index < before) throw new RangeError('a misplaced OPT') // See RFC 6891, 6.1.1.
       edns = { datagramBytes: bytes.readUInt16BE(at + 2), version: bytes.readUInt8(at + 5), flags: bytes.readUInt16BE(at + 6) }
     }
     at += 10 + bytes.readUInt16BE(at + 8)
@@ -83,11 +87,14 @@ function ednsOf(bytes: Buffer, from: number): (Query['edns'] & { readonly versio
   return edns
 }
 
-/** The largest datagram that its client takes (RFC 6891, 6.2.3). */
+/** Returns the size of the largest datagram that the client accepts (RFC 6891, 6.2.3). */
 export const datagramBytesOf = ({ edns }: Query): number =>
   Math.min(datagramBytesMax, Math.max(plainDatagramBytes, edns?.datagramBytes ?? 0))
 
-/** With as many whole records as fit. It is marked as truncated unless all that is missing is additional (RFC 2181, 9). */
+/**
+ * Encodes a response with as many whole records as fit. If records are left out, it is marked as truncated, unless they
+ * all belong to the additional section (RFC 2181, 9).
+ */
 export function responseTo(query: Query, answer: DnsAnswer | Code, bytesMax: number): Buffer {
   const {
     status,
@@ -100,7 +107,7 @@ export function responseTo(query: Query, answer: DnsAnswer | Code, bytesMax: num
   try {
     counts = [records, authority, additional].map(section => writer.add(section))
   } catch {
-    return responseTo(query, 'SERVFAIL', bytesMax) // An ExternalName may have a label that no message can hold.
+    return responseTo(query, 'SERVFAIL', bytesMax) // An ExternalName Service may have a label that cannot be encoded.
   }
   const [answers = 0, authorities = 0, additionals = 0] = counts
   const isCut = answers < records.length || authorities < authority.length
@@ -124,7 +131,7 @@ const doubleWords = (...values: readonly number[]): Buffer => words(...values.fl
 class RecordWriter {
   readonly parts: Buffer[] = []
   readonly #bytesMax: number
-  /** Where the names stand that were written, and their endings (4.1.4). */
+  /** The offset of each name and name suffix written so far, for compression (RFC 1035, 4.1.4). */
   readonly #places = new Map<string, number>()
   #length: number
   #isFull = false
@@ -137,7 +144,7 @@ class RecordWriter {
       this.#places.set(labels.slice(index).join('.'), headerBytes + at)
   }
 
-  /** Answers how many of them fit. After one that does not, none is written. */
+  /** Writes records and returns how many fit. Once a record does not fit, no more are written. */
   add(records: readonly DnsRecord[]): number {
     let count = 0
     for (const record of records) {
@@ -162,7 +169,7 @@ class RecordWriter {
       case 'TXT':
         return counted(record.text, nameBytesMax)
       case 'SRV':
-        // RFC 2782: its target is written in full.
+        // The target of an SRV record must not be compressed (RFC 2782).
         return Buffer.concat([words(dnsPriority, record.weight, record.port), this.#name(record.target, at + 6, false)])
       case 'SOA': {
         const server = this.#name(record.target, at)

@@ -1,4 +1,4 @@
-// dns: the real DNS port, on node:dgram and node:net. See lib/io/dns/protocol.ts.
+// Implements the DNS port (lib/io/dns/protocol.ts) with node:dgram and node:net.
 
 import type * as dgram from 'node:dgram'
 import type * as net from 'node:net'
@@ -11,19 +11,19 @@ import { type DnsAnswer, type DnsOwner, type DnsProtocol, type DnsQuestion, worl
 import { forward, framed, hostNameserver, withAddresses } from './forwarding.js'
 import { datagramBytesOf, messageBytesMax, readQuery, responseTo } from './message.js'
 
-const answerMs = 2_000 // Resolvers ask again after 5 s.
-const waitingMax = 4_096 // Questions of one owner; over it they are dropped, and asked again.
-const forwardedMax = 512 // Questions of one owner that wait for the world, each with a socket; over it they fail.
+const answerMs = 2_000 // Resolvers retry after 5 s.
+const waitingMax = 4_096 // The limit is per owner. Further queries are dropped, and their clients retry.
+const forwardedMax = 512 // The limit on forwarded queries in flight per owner, each of which holds a socket. Further queries fail.
 const connectionsMax = 256
 const idleMs = 10_000 // Idle timeout for a TCP connection.
-const pipelinedMax = 16 // Questions of one connection that wait for their answers; the next is read after them.
+const pipelinedMax = 16 // The limit on pending queries per TCP connection. Reading pauses at the limit.
 
 interface Asked {
   readonly question: DnsQuestion
   reply(answer: DnsAnswer | 'SERVFAIL'): void
 }
 
-/** Sends the response to a query, at once or later. False: there will be none. */
+/** Sends the response to a query, immediately or later. Returns false if the query is dropped. */
 type Answering = (message: Buffer, transport: Transport, client: string, send: (response: Buffer) => void) => boolean
 
 interface DnsEvents {
@@ -87,20 +87,20 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
   })
 }
 
-/** Who is asked for other names. Only real pods reach the world, and so does whoever is on another machine. */
+/** Returns the name server for names outside the cluster. Only real pods and clients on other machines can resolve such names. */
 function worldServerFor(addresses: AddressTable, client: string): string | undefined {
   if (addresses.isRouted) return worldNameserver
   return addresses.isGuest(addresses.nameOf(client)) ? hostNameserver() : undefined
 }
 
-/** A cluster without a way out keeps to its own answer. */
+/** Falls back to the cluster's own response if there is no route to the external server. */
 async function askWorld(message: Buffer, transport: Transport, question: DnsQuestion, own: DnsAnswer, server: string) {
   if (own.records.length > 0) return withAddresses(own, question, server)
   const response = await forward(message, transport, server)
   return response === 'unreachable' ? own : response === 'silent' ? 'SERVFAIL' : response
 }
 
-/** UDP and TCP at one place: that of the first holds for the second. */
+/** Listens on both UDP and TCP. The TCP listener uses the same port as the UDP socket. */
 async function open(addresses: AddressTable, at: SocketAddress, servers: Set<{ close(): unknown }>, answering: Answering) {
   const { socket, ...place } = await bind(addresses, { ...at, transport: 'UDP' }, openUdp)
   servers.add(closing(socket, () => addresses.note('UDP', at.address, at.port, null)))
@@ -131,7 +131,10 @@ function datagram(bytes: Buffer, client: dgram.RemoteInfo, socket: dgram.Socket,
     answering(bytes, 'UDP', client.address, response => socket.send(response, client.port, client.address, () => undefined))
 }
 
-/** Messages with their length before them (RFC 1035, 4.2.2). A client that has said all still gets its answers, and one that reads none waits. */
+/**
+ * Serves length-prefixed messages (RFC 1035, 4.2.2). A client that half-closes the connection still gets its responses.
+ * A client that does not read its responses is blocked.
+ */
 function connection(socket: net.Socket, answering: Answering): void {
   let length: number | undefined // The length of the next message.
   let unanswered = 0
@@ -145,7 +148,7 @@ function connection(socket: net.Socket, answering: Answering): void {
     while (unanswered < pipelinedMax && !socket.destroyed) {
       const bytes: Buffer | null = socket.read(length ?? 2)
       if (bytes === null) break
-      const isWhole = bytes.length === (length ?? 2) // At the end Node gives what there is.
+      const isWhole = bytes.length === (length ?? 2) // At the end of the stream, Node may return fewer bytes than requested.
       if (isWhole && length === undefined && bytes.readUInt16BE(0) > 0) length = bytes.readUInt16BE(0)
       else if (isWhole && length !== undefined && answering(bytes, 'TCP', socket.remoteAddress ?? '', send)) {
         length = undefined

@@ -1,10 +1,10 @@
-// folders: the real implementation of lib/io/folders/protocol.ts.
+// Implements the folders port (lib/io/folders/protocol.ts) on the real file system.
 
 import * as fs from 'node:fs'
 import { attempt, type PortFactory, portOf } from '../../../runtime/actor/index.js'
 import type { FoldersProtocol } from '../index.js'
 
-const mode = 0o750 // As a kubelet's.
+const mode = 0o750 // The upstream kubelet uses the same mode.
 
 export const folders = (): PortFactory => () =>
   portOf<FoldersProtocol>({

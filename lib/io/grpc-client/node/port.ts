@@ -1,4 +1,5 @@
-// grpc-client: the real implementation, with a channel for each endpoint. Failures have the names and texts that gRPC's clients give them.
+// Implements the gRPC client port, with one channel per endpoint. Failures have the same codes and messages as in the
+// standard gRPC clients.
 
 import { connect, isIP } from 'node:net'
 import { connect as connectSecurely, createSecureContext } from 'node:tls'
@@ -18,13 +19,16 @@ interface State {
   calls: number
 }
 
-const answerBytesMax = 2 ** 31 - 1 // Answers of any size, as etcd's own client takes them.
+const answerBytesMax = 2 ** 31 - 1 // Like etcd's own client, we accept responses of any size.
 
-/** The server said that it declined. `UNAVAILABLE`, `ABORTED` and the like it may say of what it had begun. */
+/**
+ * Matches the codes that mean the server did not execute the call. It may return others, such as `UNAVAILABLE` or
+ * `ABORTED`, for a call that it had started.
+ */
 const declined =
   /^(?:INVALID_ARGUMENT|NOT_FOUND|ALREADY_EXISTS|PERMISSION_DENIED|UNAUTHENTICATED|RESOURCE_EXHAUSTED|FAILED_PRECONDITION|OUT_OF_RANGE|UNIMPLEMENTED)$/
 
-/** What an answer means that has only a status of HTTP, as a proxy's (grpc, doc/http-grpc-status-mapping.md). */
+/** The gRPC code for a response that has only an HTTP status, such as one from a proxy (grpc, doc/http-grpc-status-mapping.md). */
 const ofHttp: Readonly<Record<number, string>> = {
   ...{ 400: 'INTERNAL', 401: 'UNAUTHENTICATED', 403: 'PERMISSION_DENIED', 404: 'UNIMPLEMENTED' },
   ...{ 429: 'UNAVAILABLE', 502: 'UNAVAILABLE', 503: 'UNAVAILABLE', 504: 'UNAVAILABLE' }
@@ -39,7 +43,7 @@ export const grpcClient = (): PortFactory => (_owner, post) => {
   const port: Actor<GrpcClientProtocol & Notices, undefined, State> = {
     name: 'grpc-client',
     guarded: true,
-    mailboxMax: 1 << 18, // What comes is bounded by calls and streams; none of it may be lost.
+    mailboxMax: 1 << 18, // No event may be dropped. The limits on calls and streams already bound their number.
     init: () => ({ channels: new Map(), metadata: {}, calls: 0 }),
     on: {
       connect(_ctx, state, options) {
@@ -80,7 +84,7 @@ export const grpcClient = (): PortFactory => (_owner, post) => {
   return port as unknown as AnyActor
 }
 
-/** A text says what is wrong with the options. */
+/** Returns an error message if the options are invalid. */
 export function channelsOf({
   endpoints,
   tls: { caPem: ca, certPem: cert, keyPem: key } = {}
@@ -93,7 +97,7 @@ export function channelsOf({
       const dial = () => (hasOwnNetwork() ? dialHost(host, Number(port || 80)) : connect({ host, port: Number(port || 80) }))
       return new Channel(origin, dial, { pings: true })
     }
-    const name = isIP(host) === 0 && { servername: host } // An address is no server name (RFC 6066 §3).
+    const name = isIP(host) === 0 && { servername: host } // An IP address is not allowed as a server name (RFC 6066 §3).
     const options = {
       host,
       port: Number(port || 443),

@@ -1,4 +1,4 @@
-// grpc-health: the real implementation: a connection for each check, dialled as the cluster's sockets are.
+// Implements the gRPC health port. Each check opens its own connection through the cluster's network.
 
 import type { Socket } from 'node:net'
 import { type Actor, type AnyActor, type Later, machineOf, type Refusal, refuse } from '../../../runtime/actor/index.js'
@@ -9,7 +9,7 @@ import { grpcCodes } from '../../grpc/index.js'
 import { Network } from '../../network/index.js'
 import { type GrpcHealthAnswer, type GrpcHealthProtocol, type GrpcHealthQuery, grpcChecksMax } from '../index.js'
 
-/** What checks bring back, as a message of the port to itself. */
+/** The messages that the port sends to itself when a check completes. */
 interface Notices {
   checked(check: { readonly later: Later<GrpcHealthAnswer>; readonly outcome: GrpcHealthAnswer | Refusal }): void
 }
@@ -32,7 +32,7 @@ export const loadGrpcHealth: PortLoader = async () => services => (owner, post) 
         const deadlineMs = performance.now() + timeoutMs
         const socket = network.connect(query, from, machineOf(owner), timeoutMs, error => {
           const done = (outcome: GrpcHealthAnswer | Refusal): void => {
-            if (!sockets.delete(socket)) return // The port was closed, or an answer is on its way.
+            if (!sockets.delete(socket)) return // The port was closed, or a result was already posted.
             socket.destroy()
             post('checked', { later, outcome })
           }
@@ -64,7 +64,7 @@ function check(socket: Socket, query: GrpcHealthQuery, timeoutMs: number, done: 
   channel.unary(request, (ending, answer) => done(outcomeOf(ending, answer)))
 }
 
-/** HealthCheckRequest: `string service = 1`. */
+/** Encodes a protobuf HealthCheckRequest, whose only field is `string service = 1`. */
 function requestOf(service: string): Uint8Array {
   const name = Buffer.from(service)
   const length: number[] = []
@@ -72,12 +72,12 @@ function requestOf(service: string): Uint8Array {
   return name.length === 0 ? name : Buffer.concat([Buffer.of(10, ...length), name])
 }
 
-/** `answer` is a HealthCheckResponse: `ServingStatus status = 1`. What is not there is 0. */
+/** Decodes `answer` as a protobuf HealthCheckResponse, whose only field is `ServingStatus status = 1`. A missing status is 0. */
 function outcomeOf({ by, code, text, httpStatus }: Ending, answer: Uint8Array | undefined): GrpcHealthAnswer | Refusal {
   if (by === 'server') return { code, text, status: answer?.[0] === 8 ? (answer[1] ?? 0) : 0 }
   if (code === grpcCodes.deadlineExceeded) return refuse('timeout', 'no answer')
   if (httpStatus === undefined) return refuse('unreachable', text)
-  // As grpc-go reads the status of HTTP where gRPC's is missing: 404 is a method that is not there.
+  // The response has no gRPC status. Like grpc-go, we treat HTTP 404 as an unimplemented method.
   const unexpected = `unexpected HTTP status code received from server: ${httpStatus}`
   return { code: httpStatus === 404 ? grpcCodes.unimplemented : grpcCodes.unknown, text: unexpected, status: 0 }
 }

@@ -1,4 +1,5 @@
-// Answer streams: the calls of a port whose answers go on, each into a stream of its owner. An owner that does not read makes the server wait.
+// Tracks a port's streaming gRPC calls, and forwards the responses of each call to a stream that the port's owner
+// reads. If the owner does not read, backpressure blocks the server.
 
 import type { Refusal, Sink } from '../../../runtime/actor/index.js'
 import { grpcStreamMessagesMax } from '../index.js'
@@ -8,14 +9,14 @@ import type { Channel } from './channel.js'
 interface Open {
   readonly sink: Sink<Uint8Array>
   readonly call: Call
-  /** The owner's name for it, if it has one. */
+  /** The id that the owner gave the stream, if any. */
   readonly id: number | undefined
-  /** Received, and not yet taken by the owner. */
+  /** Received messages that the owner has not consumed yet. */
   readonly waiting: Uint8Array[]
   ending?: Ending
 }
 
-/** Only a turn of the port may write to a sink: so what connections bring is announced by a message of the port to itself. */
+/** A sink may only be written during a turn of the port, so the port sends itself a message when data arrives. */
 export interface AnswerNotices {
   received(notice: { readonly sink: Sink<Uint8Array> }): void
 }
@@ -50,7 +51,7 @@ export class AnswerStreams {
     return sink
   }
 
-  /** Hands over what the owner has credit for, and lets the server go on once nothing is left. */
+  /** Forwards as many messages as the owner has credit for, and resumes reading once the buffer is empty. */
   flush(sink: Sink<unknown>): void {
     const open = this.#open.get(sink)
     if (open === undefined) return

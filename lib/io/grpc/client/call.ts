@@ -1,4 +1,5 @@
-// Call: one gRPC call of a client: its messages, its deadline and how it ended. It ends exactly once, and nothing of it is sent twice.
+// Implements the client side of one gRPC call, with its messages, deadline and result. A call ends exactly once and is
+// never sent twice.
 
 import { type ClientHttp2Session, type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2'
 import { percentDecoded } from '../../../runtime/std/index.js'
@@ -9,11 +10,11 @@ export interface CallRequest {
   readonly message: Uint8Array
   readonly answerBytesMax: number
   readonly metadata?: Readonly<Record<string, string>>
-  /** It counts from now, also while there is no connection. Absent: the call has no deadline. */
+  /** The timeout includes the time spent waiting for a connection. Without it, the call has no deadline. */
   readonly timeoutMs?: number
-  /** More messages may follow by `send`. */
+  /** Keeps the request stream open, so that `send` can add more messages. */
   readonly staysOpen?: true
-  /** Where no connection can be made, it is tried until the deadline, as with Go's `WaitForReady`. */
+  /** Retries a failed connection until the deadline, like Go's `WaitForReady`. */
   readonly waitsForReady?: true
 }
 
@@ -23,13 +24,16 @@ export interface Listener {
 }
 
 export interface Ending extends GrpcStatus {
-  /** `client`: its deadline passed, it was cancelled, or the answer cannot be read. `connection`: it ended without a status. */
+  /**
+   * `client` means that the deadline passed, the call was cancelled, or the response is unreadable. `connection` means
+   * that the call ended without a status.
+   */
   readonly by: 'server' | 'client' | 'connection'
   readonly wasSent: boolean
   readonly httpStatus: number | undefined
 }
 
-const timeoutMsMax = 99_999_999 // The header has eight digits.
+const timeoutMsMax = 99_999_999 // The grpc-timeout header allows at most eight digits.
 
 export class Call {
   readonly request: CallRequest
@@ -51,7 +55,7 @@ export class Call {
     this.#timer = setTimeout(() => this.#end('client', grpcCodes.deadlineExceeded, 'context deadline exceeded'), Math.max(0, timeoutMs))
   }
 
-  /** Returns the id of its stream. */
+  /** Sends the request and returns its HTTP/2 stream id. */
   start(session: ClientHttp2Session): number {
     const { method, metadata, staysOpen } = this.request
     const timeout = this.#timer && { 'grpc-timeout': `${Math.max(1, Math.ceil(this.#deadlineMs - performance.now()))}m` }
@@ -70,7 +74,7 @@ export class Call {
     else this.#stream.write(frameOf(message))
   }
 
-  /** While it does not read, HTTP/2's windows make the server wait. */
+  /** While reading is paused, HTTP/2 flow control blocks the server. */
   setReading(isReading: boolean): void {
     if (isReading) this.#stream?.resume()
     else this.#stream?.pause()
@@ -86,7 +90,7 @@ export class Call {
 
   #read(stream: ClientHttp2Stream): void {
     const reader = new FrameReader(this.request.answerBytesMax)
-    let last: IncomingHttpHeaders = {} // The status is in the trailers, or in the head of an answer that has nothing else.
+    let last: IncomingHttpHeaders = {} // The status is in the trailers, or in the headers of a trailers-only response.
     stream.on('response', head => {
       last = head
       this.#httpStatus = head[':status']
@@ -101,9 +105,9 @@ export class Call {
       if (code === undefined) this.lose('Connection dropped')
       else this.#end('server', Number(code), percentDecoded(String(text)) ?? String(text))
     }
-    stream.on('end', ended) // It follows the last message, however late that is read.
-    stream.on('error', () => undefined) // `close` follows.
-    // A stream that broke may hold messages which nobody has read: a status of before must not pass that off as a good end.
+    stream.on('end', ended) // This event fires only after the last message has been read.
+    stream.on('error', () => undefined) // The `close` event follows and handles the failure.
+    // A broken stream may still hold unread messages. Report that as a failure, even if an OK status has already arrived.
     stream.on('close', () => (last['grpc-status'] === '0' && stream.readableLength > 0 ? this.lose('Connection dropped') : ended()))
   }
 

@@ -1,32 +1,34 @@
-// Channel: the connection to one gRPC server, made when a call needs it, and again when it broke. It carries calls once the server has
-// sent its settings: of a call that failed before, it is known that the server has not seen it.
+// A channel is the connection to one gRPC server. It connects on demand and reconnects after a failure. Calls are only
+// sent once the server's SETTINGS frame has arrived, so a call that fails earlier is known not to have reached the
+// server.
 
 import { type ClientHttp2Session, connect } from 'node:http2'
 import type { Socket } from 'node:net'
 import { Call, type CallRequest, type Ending, type Listener } from './call.js'
 
 interface Connection {
-  /** Undefined while there is no socket yet. */
+  /** This is undefined until the socket exists. */
   session?: ClientHttp2Session
-  /** Calls that wait for it; undefined once it is ready. */
+  /** The calls that wait for the connection. This is undefined once the connection is ready. */
   waiting: Set<Call> | undefined
-  /** Set when a ping was due while no call was under way. The next call takes it along. */
+  /** Set if a ping was due while no call was active. The ping is sent with the next call. */
   ping?: (() => void) | undefined
 }
 
 const retryMs = 50
 const timingDefault = {
-  // Pings find a server that fell silent. etcd takes them for an attack if they come closer than 5 s, or while no call is under way.
+  // Pings detect an unresponsive server. etcd treats them as abuse if they are less than 5 s apart, or if no call is active.
   pingEveryMs: 10_000,
   pingTimeoutMs: 5_000,
-  // The kernel tries to connect for minutes, at ever longer intervals: a server that is back would be found late.
+  // The kernel retries a connection for minutes with growing backoff, so without a timeout we would be slow to notice a
+  // recovered server.
   connectTimeoutMs: 10_000
 }
-const streamIdMax = 2 ** 30 // A connection that has used up its 31 bits carries no more calls.
+const streamIdMax = 2 ** 30 // Stream ids have 31 bits. A connection is replaced before it runs out of them.
 
 export class Channel {
   state: 'idle' | 'connecting' | 'ready' | 'failing' = 'idle'
-  /** How many are under way. */
+  /** The number of calls in progress. */
   calls = 0
   readonly #origin: string
   readonly #dial: () => Socket | Promise<Socket>
@@ -34,7 +36,7 @@ export class Channel {
   readonly #timing: typeof timingDefault
   #connection: Connection | undefined
 
-  /** `origin`: `http://host:port`, as requests name the server. With `pings`, a connection that stays silent is given up. */
+  /** `origin` is the `http://host:port` that requests are addressed to. If `pings` is set, an unresponsive connection is closed. */
   constructor(origin: string, dial: () => Socket | Promise<Socket>, { pings = false, timing = timingDefault } = {}) {
     this.#origin = origin
     this.#dial = dial
@@ -63,7 +65,7 @@ export class Channel {
     this.call(request, { message: one => (answer = ++count === 1 ? one : undefined), ended: ending => done(ending, answer) })
   }
 
-  /** Calls that were sent go on, unless it is to end `now`. The next call makes a new connection. */
+  /** Closes the connection. Calls that were already sent may finish, unless `now` is set. The next call reconnects. */
   disconnect({ now = false } = {}): void {
     if (now) this.#connection?.session?.destroy()
     else this.#connection?.session?.close()
@@ -95,17 +97,17 @@ export class Channel {
 
   #open(connection: Connection, socket: Socket): void {
     if (socket.destroyed) return this.#lost(connection, 'the connection was given up')
-    // Node's own limit of 10 MB a connection would refuse calls while large ones are under way.
+    // Node's default limit of 10 MB per connection would reject calls while large ones are in progress.
     const session = connect(this.#origin, { createConnection: () => socket, maxSessionMemory: Number.MAX_SAFE_INTEGER })
     connection.session = session
     let reason: string | undefined
     session.unref()
     const fail = (error: Error & { errors?: readonly Error[] }): void => {
-      reason ??= (error.errors?.[0] ?? error).message.trim() // A name with several addresses fails with an error for each.
+      reason ??= (error.errors?.[0] ?? error).message.trim() // A host name with several addresses gives one error per address.
       socket.destroy()
     }
     session.on('error', fail)
-    socket.on('error', fail) // Where a server refuses our certificate, Node's session tells nothing, and leaves the socket open.
+    socket.on('error', fail) // If the server rejects our certificate, Node's session emits no error and leaves the socket open.
     const { connectTimeoutMs } = this.#timing
     const late = this.#pings ? setTimeout(() => fail(new Error('the server does not answer')), connectTimeoutMs).unref() : undefined
     socket.once('close', () => clearTimeout(late))

@@ -1,4 +1,5 @@
-// client: the one gRPC client, on node:http2. The ports grpc-client, grpc-health and local-grpc stand on it, each with its own words for failures.
+// Exports the shared gRPC client, built on node:http2. The grpc-client, grpc-health and local-grpc ports use it, and
+// each maps failures to its own error codes.
 
 export { type AnswerNotices, AnswerStreams } from './answer-streams.js'
 export type { Ending } from './call.js'

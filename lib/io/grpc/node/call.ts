@@ -1,16 +1,17 @@
-// Call: one gRPC call on its HTTP/2 stream: its messages, the deadline, the status in the trailers.
+// Implements the server side of one gRPC call on an HTTP/2 stream, with its messages, its deadline and the status in
+// the trailers. It does not depend on the port's owner.
 //
-// https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md is what it follows. It knows nothing of its owner.
+// See https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
 
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
 import { bufferedMessageBytesMax, FrameReader, grpcCodes } from '../index.js'
 import { spareError } from './spared-error.js'
 
 export interface CallEvents {
-  /** A whole message. */
+  /** Called for each complete message. */
   message(call: Call, message: Uint8Array): void
   halfClosed(call: Call): void
-  /** It is over, and not by its owner. */
+  /** Called if the call ends before the port's owner finishes it. */
   closed(call: Call): void
   drained(call: Call): void
 }
@@ -40,14 +41,14 @@ export class Call {
     this.stream = stream
     this.#events = events
     this.#reader = new FrameReader(messageBytesMax)
-    stream.on('error', () => undefined) // `close` follows.
+    stream.on('error', () => undefined) // The `close` event follows and handles the failure.
     stream.on('close', () => {
       spareError(stream)
       this.#closed()
     })
   }
 
-  /** From now on its events come. */
+  /** Starts reading the request and emitting events. */
   read(): void {
     this.stream.on('data', (chunk: Uint8Array) => this.#received(chunk))
     this.stream.on('end', () => this.#ended())
@@ -65,7 +66,7 @@ export class Call {
     this.#letGo()
   }
 
-  /** As `respond`; `done` is called once its stream is over, which is within that time. */
+  /** Works like `respond`, and calls `done` once the stream has closed. The stream is reset if it is still open after `withinMs`. */
   deliver(frame: Uint8Array, withinMs: number, done: () => void): void {
     this.respond(frame)
     const { stream } = this
@@ -77,7 +78,10 @@ export class Call {
     })
   }
 
-  /** False: the client does not read; `drained` follows. */
+  /**
+   * Returns false if this write stalls the stream because the client is not reading. The `drained` event follows when
+   * it catches up.
+   */
   send(frame: Uint8Array): boolean {
     if (this.over || this.stream.destroyed) return true
     this.#begin()
@@ -105,7 +109,7 @@ export class Call {
     if (!this.stream.destroyed) this.stream.close(constants.NGHTTP2_CANCEL)
   }
 
-  /** False: there is nobody to tell any more. */
+  /** Returns false if no response can be sent, because the call had already ended or its stream is closed. */
   #finished(): boolean {
     if (this.over) return false
     this.over = true
@@ -120,7 +124,7 @@ export class Call {
     this.stream.once('wantTrailers', () => this.stream.sendTrailers(this.#trailers))
   }
 
-  /** A client that still sends is told that nobody listens: else its stream stays, half of it open. */
+  /** If the client is still sending, closes the stream after the response. It would otherwise stay half-open. */
   #letGo(): void {
     const stream = this.stream
     if (stream.readableEnded || stream.endAfterHeaders) return
@@ -136,7 +140,7 @@ export class Call {
     this.#end(grpcCodes.deadlineExceeded, 'context deadline exceeded')
   }
 
-  /** The port's own end of it. */
+  /** Ends the call on the port's initiative, and notifies the owner. */
   #end(code: number, text: string): void {
     if (this.over) return
     this.finish(code, text)
@@ -163,13 +167,13 @@ export class Call {
 
 const unitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 }
 
-/** `100m`: at most eight digits and a unit. */
+/** Parses a grpc-timeout value such as `100m`, which has up to eight digits and a unit, into milliseconds. */
 export function timeoutOf(header: string | undefined): number {
   const match = header === undefined ? null : /^(\d{1,8})([HMSmun])$/.exec(header)
   return match === null ? Number.POSITIVE_INFINITY : Number(match[1]) * (unitsMs[match[2] as string] as number)
 }
 
-/** All but printable ASCII, and `%`, as `%XX` of UTF-8. */
+/** Percent-encodes the UTF-8 bytes of `%` and of every character that is not printable ASCII. */
 export const percentEncoded = (text: string): string =>
   text.replace(/[^\x20-\x24\x26-\x7e]+/g, part =>
     [...Buffer.from(part)].map(byte => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join('')

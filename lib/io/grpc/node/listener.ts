@@ -1,8 +1,10 @@
-// Listener: one listening socket of the grpc port, with TLS or without, its connections and the calls on them.
+// Manages one listening socket of the gRPC port, with or without TLS, along with its connections and calls.
 //
-// Bounds: connections, streams of one, calls of all, time for the handshake. What is no HTTP/2 closes that connection only.
+// It limits the connections, the streams per connection, the total calls and the handshake time. Invalid HTTP/2 closes
+// only the offending connection.
 //
-// It stands on node:http2, not on grpc-js's server: that costs 88 µs of processor a call, this 51 (docs/reference/etcd.md).
+// It uses node:http2 directly, which costs 51 µs of CPU time per call. The grpc-js server costs 88 µs
+// (docs/reference/etcd.md).
 
 import { constants as tlsConstants } from 'node:crypto'
 import {
@@ -22,7 +24,7 @@ import { Call, type CallEvents } from './call.js'
 
 export interface ListenerEvents extends CallEvents {
   callId(): number
-  /** A call whose messages follow (`message` is null), or one with its only message. */
+  /** Reports a new call with its request message. For a client stream, `message` is null and the messages are reported separately. */
   called(call: Call, message: Uint8Array | null, headers: IncomingHttpHeaders, client: string | null): void
 }
 
@@ -32,7 +34,7 @@ const handshakeTimeoutMs = 10_000
 const sessionMemoryMib = 256
 const streamWindowBytes = 1 << 20
 const connectionWindowBytes = 1 << 24
-const headersBytesMax = 16_384 // As grpc-go's default of settings that matter here.
+const headersBytesMax = 16_384 // This limit follows grpc-go's default settings.
 
 export class GrpcListener {
   readonly server: Http2Server | Http2SecureServer
@@ -40,7 +42,7 @@ export class GrpcListener {
   readonly #events: ListenerEvents
   readonly #sockets: ReadonlySet<Socket>
   readonly #clients = new WeakMap<object, string | null>()
-  readonly #waiting = new Map<Call, IncomingHttpHeaders>() // Unary ones whose message is not there yet.
+  readonly #waiting = new Map<Call, IncomingHttpHeaders>() // Unary calls whose request message has not arrived yet.
   #calls = 0
 
   constructor(options: GrpcListenOptions, events: ListenerEvents) {
@@ -97,12 +99,12 @@ export class GrpcListener {
     call.read()
   }
 
-  /** Calls of one message are told with it. */
+  /** A call with a single request message is only reported once that message has arrived. */
   readonly #callEvents: CallEvents = {
     message: (call, message) => {
       if (call.requestStream) return this.#events.message(call, message)
       const headers = this.#waiting.get(call)
-      if (headers === undefined) return // More than one: as grpc-go, nobody looks.
+      if (headers === undefined) return // Ignore extra messages, as grpc-go does.
       this.#waiting.delete(call)
       this.#events.called(call, message, headers, this.#clientOf(call.stream))
     },
@@ -128,7 +130,7 @@ export class GrpcListener {
   }
 }
 
-// As grpc-go says it.
+// The wording matches grpc-go.
 function unknownText(path: string, methods: GrpcListenOptions['methods']): string {
   const [, service = '', method = ''] = path.split('/')
   const known = Object.keys(methods).some(one => one.startsWith(`/${service}/`))
@@ -142,7 +144,7 @@ function secureServer(tls: NonNullable<GrpcListenOptions['tls']>, settings: obje
     key: tls.keyPem,
     minVersion: 'TLSv1.2',
     handshakeTimeout: handshakeTimeoutMs,
-    secureOptions: tlsConstants.SSL_OP_NO_TICKET, // A resumed session would bring no certificate.
+    secureOptions: tlsConstants.SSL_OP_NO_TICKET, // A resumed session would not include the client certificate.
     ...(tls.clientCaPem === undefined ? {} : { ca: tls.clientCaPem, requestCert: true, rejectUnauthorized: true })
   })
 }

@@ -1,4 +1,4 @@
-// grpc: the real grpc port, on node:http2. What it promises stands with its protocol (lib/io/grpc/protocol.ts).
+// Implements the gRPC server port with node:http2. Its guarantees are described in lib/io/grpc/protocol.ts.
 
 import type { IncomingHttpHeaders } from 'node:http2'
 import type { Actor, AnyActor, Later, PortFactory, Ref, Refusal } from '../../../runtime/actor/index.js'
@@ -8,7 +8,7 @@ import type { GrpcCall, GrpcListenOptions, GrpcOwner, GrpcProtocol } from '../in
 import type { Call } from './call.js'
 import { GrpcListener, type ListenerEvents } from './listener.js'
 
-/** What sockets bring back, as messages of the port to itself. */
+/** Socket events, which the port sends to itself as messages. */
 interface GrpcEvents {
   called(event: { readonly call: Call; readonly told: GrpcCall }): void
   received(event: { readonly call: Call; readonly message: Uint8Array }): void

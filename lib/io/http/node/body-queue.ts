@@ -1,11 +1,11 @@
-// BodyQueue: which large bodies are received now. A client may send hundreds at once, and each is kept until its request is answered: the others wait
-// where they are, by the flow control of HTTP/2 and TCP.
+// Limits how many large request bodies are received at once. A client may send hundreds, and each stays in memory until
+// its response is sent. The remaining bodies are held back by HTTP/2 and TCP flow control.
 //
-// Guarantee: they come in their order, and each comes in the end: if none has left for a while, the next comes nevertheless. (What is answered
-// may wait for a request of somebody else, as a webhook's.)
+// Bodies are admitted in order, and each is admitted eventually. If none has finished for a while, the next is admitted
+// anyway, because an admitted request may depend on a waiting one, for example through a webhook.
 
 export interface Guest {
-  /** There is room now. */
+  /** Called when the waiting body is admitted. */
   goOn(): void
 }
 
@@ -23,7 +23,7 @@ export class BodyQueue {
     this.#stuckMs = stuckMs
   }
 
-  /** False: it has to wait until it is told to go on. */
+  /** Returns false if the body must wait until `goOn` is called. */
   enter(guest: Guest, bytes: number): boolean {
     if (this.#waiting.size === 0 && this.#hasRoom(bytes)) {
       this.#take(guest, bytes)
@@ -34,7 +34,7 @@ export class BodyQueue {
     return false
   }
 
-  /** Once it is answered, or gone. */
+  /** Frees the body's capacity. Call this once the response is sent or the client has disconnected. */
   leave(guest: Guest): void {
     this.#waiting.delete(guest)
     const bytes = this.#inside.get(guest)
@@ -48,7 +48,7 @@ export class BodyQueue {
     }
   }
 
-  /** One that is larger than all the room comes alone. */
+  /** A body that exceeds the total capacity is admitted on its own. */
   #hasRoom(bytes: number): boolean {
     return bytes <= this.#leftBytes || this.#inside.size === 0
   }

@@ -1,10 +1,10 @@
-// CertificateChain: who stands behind a certificate that OpenSSL has found good: where several authorities are trusted, by which of them.
+// Determines which of several trusted CAs issued a certificate that OpenSSL has already verified.
 
 import { X509Certificate } from 'node:crypto'
 
 const chainMax = 8
 
-/** By one of these authorities, or by somebody in between whom the client showed, too. */
+/** Returns true if a CA in `caPem` issued the certificate, directly or through intermediates that the client presented. */
 export function isIssuedBy(shown: X509Certificate | undefined, caPem = ''): boolean {
   const authorities = (caPem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(pem => new X509Certificate(pem))
   let certificate = shown

@@ -1,22 +1,23 @@
-// Connection limiter: applies the limits of strangers (strangers.ts) to the sockets of one listener. Clients on this machine pass it unseen.
+// Applies the limits for unauthenticated connections (`strangers.ts`) to the sockets of one listener. Clients on this
+// machine are exempt.
 
 import type { Server, Socket } from 'node:net'
 import type { Asked, BodyBudget } from './exchange.js'
 import { Strangers, strangerLimits } from './strangers.js'
 
-/** Every real node has a kubelet and a kube-proxy, and there may be 5,000. */
+/** There may be 5,000 real nodes, each with a kubelet and a kube-proxy. */
 const connectionsMax = 16_384
 const sweepMs = 250
-/** What a request counts as, beside its header fields. */
+/** The bytes charged for each request in addition to its headers. */
 const requestBytes = 16 << 10
 
-/** All listeners of a thread share them: hundreds of kubelets may be there. */
+/** All listeners in a thread share the limits, because a thread may run hundreds of kubelets. */
 const strangers = new Strangers()
-/** Their bodies neither take the room of others' nor wait in line before them. */
+/** Unauthenticated requests have a separate body budget, so they cannot use up the capacity of other requests or delay them. */
 const bodies: BodyBudget = { leftBytes: 2 * strangerLimits.bytesMax }
 
 export class ConnectionLimiter {
-  /** The sockets below TLS, by the address and port of their client. */
+  /** The TCP sockets underneath TLS, keyed by the client's address and port. */
   readonly #guests = new Map<string, Socket>()
   readonly #timer: NodeJS.Timeout
 
@@ -40,7 +41,7 @@ export class ConnectionLimiter {
     return this.#strangerAt(socket) !== undefined
   }
 
-  /** Undefined: it is no stranger's. */
+  /** Returns the budget for unauthenticated requests, or undefined if the connection is not subject to it. */
   bodiesOf(socket: Socket): BodyBudget | undefined {
     return this.isStranger(socket) ? bodies : undefined
   }
@@ -66,7 +67,7 @@ export class ConnectionLimiter {
 
   #strangerAt(socket: Socket): Socket | undefined {
     const below = this.#guests.size === 0 ? undefined : this.#guests.get(clientAt(socket))
-    // One that was ended may still have requests in what was read before.
+    // A destroyed socket may still deliver requests from data that was read earlier.
     return below !== undefined && (below.destroyed || strangers.has(below)) ? below : undefined
   }
 }

@@ -1,6 +1,6 @@
-// Exchange: one request and its answer on a socket, the same over HTTP/1.1 and HTTP/2.
+// An exchange is one request and its response, with the same interface for HTTP/1.1 and HTTP/2.
 //
-// It knows nothing of its owner: what happens is told to `events`. Bodies are read up to a limit and then thrown away.
+// It reports to `events` and does not depend on the port's owner. A request body that exceeds the limit is discarded.
 
 import type { EventEmitter } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -13,7 +13,7 @@ import type { IdleGc } from './idle-gc.js'
 import { type Bytes, Parts, pieceBytesMax } from './parts.js'
 
 export interface ExchangeEvents {
-  /** Resets the connection. False: there is none any more. */
+  /** Resets the connection. Returns false if the connection no longer exists. */
   reset?(): boolean
   drop?(): void
   authenticated?(): void
@@ -21,40 +21,40 @@ export interface ExchangeEvents {
   closed(exchange: Exchange): void
 }
 
-/** What is asked for, but for its body. */
+/** A request without its body. */
 export type Asked = Pick<HttpRequest, 'method' | 'path' | 'headers' | 'repeated'>
 
-/** What all bodies that are not yet whole may take together. */
+/** The memory budget that all partly received request bodies share. */
 export interface BodyBudget {
   leftBytes: number
-  /** Where large ones wait for their turn; without it all come at once. */
+  /** The queue in which large bodies wait. Without it, all bodies are received concurrently. */
   readonly queue?: BodyQueue
   readonly idleGc?: IdleGc
 }
 
-/** More than this makes a body a large one. Half of what a stream of HTTP/2 takes unasked. */
+/** A body above this size counts as large. This is half the initial window of an HTTP/2 stream. */
 export const largeBodyBytes = 64 << 10
 
-/** Where the pieces of an answer's body go. */
+/** The destination for the chunks of a response body. */
 export type BodyWriter = Pick<Exchange, 'write' | 'end' | 'onDrained' | 'bufferedBytes'>
 
-/** So many pieces of a body are joined: a client may send it byte by byte, and each piece is an object. */
+/** Body chunks are merged in batches of this size, because a client may send one byte at a time and each chunk is an object. */
 const loosePiecesMax = 256
 const none = new Uint8Array(0)
 
 export abstract class Exchange implements Guest {
   readonly id: number
   readonly asked: Asked
-  /** When its client could begin to send its body, to end those that never arrive. */
+  /** The time at which the client could start sending the body. It is used to time out bodies that never arrive. */
   startedMs: number
-  /** Its body is a large one, whose turn has not come. */
+  /** True while the body waits in the queue for large bodies. */
   isHeld = false
-  /** The whole request was handed over. */
+  /** True once the whole request has been delivered. */
   complete = false
   answered = false
   closed = false
   stalled = false
-  /** The exchange itself, unless its answer is compressed. */
+  /** This is the exchange itself, unless the response is compressed. */
   writer: BodyWriter = this
   readonly #events: ExchangeEvents
   #leaving: (() => void)[] = []
@@ -76,7 +76,7 @@ export abstract class Exchange implements Guest {
 
   abstract respond(status: number, headers: Head, body: Bytes): void
   abstract begin(status: number, headers: Head): void
-  /** False: what was written waits for the client. */
+  /** Returns false if the data had to be buffered because the client is not ready for it. */
   abstract write(bytes: Uint8Array): boolean
   abstract end(): void
   abstract abort(): void
@@ -95,7 +95,7 @@ export abstract class Exchange implements Guest {
     this.#events.drop?.()
   }
 
-  /** Once, when its client is gone or its answer is over. */
+  /** Calls back once, when the client disconnects or the response is complete. */
   onGone(left: () => void): void {
     this.#leaving.push(left)
   }
@@ -105,7 +105,7 @@ export abstract class Exchange implements Guest {
   }
 
   protected chunk(bytes: Uint8Array): void {
-    if (this.complete) return // The rest of a body that is too large.
+    if (this.complete) return // Discard the rest of an oversized body.
     if (this.#bytes + bytes.length > this.#bodyBytesMax) return this.received('too large')
     if (bytes.length > this.#budget.leftBytes) return this.abort()
     this.#bytes += bytes.length
@@ -116,16 +116,15 @@ export abstract class Exchange implements Guest {
     if (this.#bytes > largeBodyBytes && !this.#isGuest) this.#enter()
   }
 
-  /** The rest of the body may come. */
+  /** Resumes receiving the body, after the queue has admitted it. */
   goOn(): void {
     this.isHeld = false
     this.startedMs = performance.now()
     this.readOn()
   }
 
-  /** Lets the client go on where it was held. */
   protected abstract readOn(): void
-  /** Lets the client wait. */
+  /** Applies backpressure to the client. */
   protected abstract hold(): void
 
   #enter(): void {
@@ -165,7 +164,10 @@ export abstract class Exchange implements Guest {
   }
 }
 
-/** Once, and nothing of it stays: a watch whose client is slow waits again and again on one stream. */
+/**
+ * Calls back once when the stream drains or closes. Both listeners are then removed, because a watch with a slow client
+ * waits many times on the same stream.
+ */
 export function onceDrained(stream: Pick<EventEmitter, 'on' | 'off'>, drained: () => void): void {
   const done = (): void => {
     stream.off('drain', done)
@@ -212,7 +214,7 @@ export class Http1Exchange extends Exchange {
     else this.#response.end(body)
   }
 
-  /** Each piece when the one before was taken. */
+  /** Sends the body in batches, each after the previous one has been flushed. */
   #sendFrom(body: Parts, from: number): void {
     const response = this.#response
     const to = Math.min(from + pieceBytesMax, body.length)
@@ -257,7 +259,7 @@ export class Http1Exchange extends Exchange {
   #head(status: number, headers: Head, length: number | undefined): boolean {
     const response = this.#response
     if (response.destroyed || response.headersSent) return false
-    // A request that was not read to its end leaves its rest in the connection: it cannot be used again.
+    // The connection cannot be reused if it still holds the unread rest of this request.
     const close = this.#request.complete ? {} : { connection: 'close' }
     if (!this.#request.complete) linger(this.#request.socket)
     response.writeHead(status, { ...encoded(headers), ...close, ...(length === undefined ? {} : { 'content-length': String(length) }) })
@@ -268,8 +270,8 @@ export class Http1Exchange extends Exchange {
 const lingerMs = 500
 
 /**
- * Who closes a connection whose client still speaks resets it, and the client may never see its answer. So it is half closed, and what comes is read,
- * for as long as Go's server does it.
+ * Closing a connection while the client is still sending resets it, and the client may lose the response. So we
+ * half-close it and keep reading, for as long as Go's server does.
  */
 function linger(socket: Socket): void {
   socket.destroySoon = () => {

@@ -1,9 +1,9 @@
-// GzippedBody: the body of an answer on its way through gzip. Node's pool of threads does the work, at the pace of the client.
+// Compresses a response body with gzip. The work runs in Node's thread pool, no faster than the client reads.
 
 import { createGzip } from 'node:zlib'
 import { type BodyWriter, type Exchange, onceDrained } from './exchange.js'
 
-const level = 1 // As kube-apiserver: higher ones cost much time and save little.
+const level = 1 // kube-apiserver uses this level too. Higher levels are much slower and save little.
 const chunkSize = 64 << 10
 
 export class GzippedBody implements BodyWriter {

@@ -1,9 +1,10 @@
-// IdleGc: collects the garbage that large bodies leave. V8 collects while a heap grows; once nothing comes any more, it keeps what the last ones left, tens of
-// megabytes. So a thread that has received many collects once it is calm again. That takes it some 50 ms.
+// Collects the garbage that large request bodies leave behind. V8 collects while the heap grows, so it retains tens of
+// megabytes after the requests stop. A thread that has received many large bodies therefore forces a collection once it
+// is idle, which takes about 50 ms.
 
 import { collectGarbage } from '../../../runtime/threads/index.js'
 
-/** So much garbage is worth it. */
+/** The amount of garbage that justifies a collection. */
 const worthBytes = 32 << 20
 
 export class IdleGc {
@@ -20,7 +21,7 @@ export class IdleGc {
     this.#isFresh = true
   }
 
-  /** Asked every few seconds. The thread is calm if nothing came since it was last asked. */
+  /** Call this every few seconds. The thread counts as idle if no large body has arrived since the previous call. */
   look(): void {
     const isCalm = !this.#isFresh
     this.#isFresh = false

@@ -1,3 +1,4 @@
-// http/node: what other proxies of HTTP share with the real http port (port.ts): upgrades, and joining two connections.
+// Exports the code that other HTTP proxies share with the HTTP port (`port.ts`), for handling upgrades and piping two
+// connections together.
 
 export { offeringRequest, responseOn, switchProtocols } from './upgrade-offer.js'

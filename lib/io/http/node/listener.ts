@@ -1,6 +1,7 @@
-// Listener: one listening socket of the http port, with TLS or without, and the connections it accepted.
+// Manages one listening socket of the HTTP port, with or without TLS, and the connections that it accepted.
 //
-// Bounds: connections, time for the handshake, the head and the body of a request, idle time. Over them connections are closed.
+// It limits the number of connections, their idle time, and the time for the handshake, the request headers and the
+// body. A connection that exceeds a limit is closed.
 
 import { constants, X509Certificate } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
@@ -19,31 +20,31 @@ import { UpgradeExchange } from './streams/upgrade-exchange.js'
 import { offeringRequest } from './upgrade-offer.js'
 
 export interface ListenerEvents {
-  /** By which the cluster knows who has that address. */
+  /** Translates a real address to the address that the cluster uses for it. */
   nameOf(address: string): string
-  /** Whether who has that name is on another machine. Absent: nobody is. */
+  /** Returns true if the address belongs to another machine. Without this function, all clients count as local. */
   readonly isGuest?: (name: string) => boolean
-  /** A connection over TLS has begun, and nothing of it was read yet. `commonName`: of its verified certificate. */
+  /** Called after a TLS handshake, before any data is read. `commonName` comes from the verified client certificate. */
   secured?(socket: TLSSocket, commonName: string | undefined): void
-  /** The next exchange's id. */
   exchangeId(): number
   request(exchange: Exchange, request: HttpRequest): void
   closed(exchange: Exchange): void
 }
 
-const tlsConstants = constants as typeof constants & { readonly SSL_OP_NO_RENEGOTIATION: number } // Node's types lack it.
+/** Node's type definitions lack this constant. */
+const tlsConstants = constants as typeof constants & { readonly SSL_OP_NO_RENEGOTIATION: number }
 
 const handshakeTimeoutMs = 10_000
-const headTimeoutMs = 32_000 // As kube-apiserver.
+const headTimeoutMs = 32_000 // kube-apiserver uses the same timeout.
 /** Size limit for a request's header fields, including the path, as in Go's server. */
 const headBytesMax = 1 << 20
-/** For a client to read why it was refused, while it still sends. */
+/** How long a client that is still sending has to read the error response. */
 const lingerMs = 1000
 const bodyTimeoutMs = 60_000
 const bodiesBytesMax = 256 << 20 // Total for all request bodies being received.
 /** Total for large bodies that are being received or are waiting for a response. */
 const largeBodiesBytesMax = 8 << 20
-const idleTimeoutMs = 90_000 // As Go's server there: connections without a request.
+const idleTimeoutMs = 90_000 // kube-apiserver closes idle connections after the same time.
 const sweepMs = 5_000
 
 const refusals: Readonly<Record<string, string>> = {
@@ -70,7 +71,7 @@ export class HttpListener {
   readonly #options: HttpListenOptions
   readonly #events: ListenerEvents
   readonly #sockets: ReadonlySet<Socket>
-  readonly #http2Connections = new Map<Http2Connection, string>() // With the address and port of its client.
+  readonly #http2Connections = new Map<Http2Connection, string>() // Maps each connection to its client's address and port.
   readonly #incomplete = new Set<Exchange>()
   readonly #idleGc = new IdleGc()
   readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, queue: new BodyQueue(largeBodiesBytesMax), idleGc: this.#idleGc }
@@ -104,7 +105,7 @@ export class HttpListener {
     clearInterval(this.#sweep)
     this.#limiter?.close()
     this.server.close()
-    // GOAWAY tells a client which requests it may send again. These connections end by themselves, when that has left.
+    // GOAWAY tells a client which requests it may retry. HTTP/2 connections close themselves once that frame is sent.
     for (const connection of this.#http2Connections.keys()) connection.close()
     const leaving = new Set(this.#http2Connections.values())
     for (const socket of this.#sockets) if (!leaving.has(clientAt(socket))) socket.destroy()
@@ -113,7 +114,8 @@ export class HttpListener {
   #prepare(): void {
     const { server } = this
     Object.assign(server, { headersTimeout: headTimeoutMs, requestTimeout: bodyTimeoutMs, keepAliveTimeout: idleTimeoutMs })
-    Object.assign(server, { maxHeaderSize: headBytesMax }) // Both kinds of server read it when a connection begins.
+    // Both the HTTP and the HTTPS server read this property for each new connection.
+    Object.assign(server, { maxHeaderSize: headBytesMax })
     server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => this.#refuse(error.code, socket))
     server.on('request', (request: IncomingMessage, response: ServerResponse) => this.#http1(request, response))
     if (this.#options.upgrades)
@@ -132,7 +134,7 @@ export class HttpListener {
   /** Rejects an HTTP/1.1 request that is malformed or too long. */
   #refuse(code: string | undefined, socket: Socket): void {
     const why = refusals[code ?? ''] ?? '400 Bad Request'
-    // Among the answers to earlier requests it would be taken for one of them.
+    // If earlier requests are pending, the client would mistake the error for the response to one of them.
     if (!socket.writable || (this.#peers.get(socket)?.exchanges ?? 0) > 0) {
       socket.destroy()
       return
@@ -192,7 +194,7 @@ export class HttpListener {
 
   #eventsOf(socket: Socket, peer: () => Peer): ExchangeEvents {
     return {
-      // Only the socket below TLS can send a reset.
+      // Only the TCP socket underneath TLS can send a reset.
       reset: () => [...this.#sockets].find(below => clientAt(below) === clientAt(socket))?.resetAndDestroy() !== undefined,
       drop: () => socket.removeAllListeners('data').resume().cork(),
       authenticated: () => this.#limiter?.authenticated(socket),
@@ -269,7 +271,7 @@ const contextOf = (tls: NonNullable<HttpListenOptions['tls']>): SecureContextOpt
   cert: tls.certPem,
   key: tls.keyPem,
   minVersion: 'TLSv1.2',
-  // A resumed session would bring no certificate, and HTTP/2 forbids to renegotiate (RFC 9113, 9.2.1).
+  // A resumed session would not include the client certificate, and HTTP/2 forbids renegotiation (RFC 9113, 9.2.1).
   secureOptions: tlsConstants.SSL_OP_NO_TICKET | tlsConstants.SSL_OP_NO_RENEGOTIATION,
   ...(tls.clientCaPem !== undefined && { ca: [tls.clientCaPem, tls.proxyCaPem ?? []].flat() })
 })
@@ -279,7 +281,7 @@ const urisOf = (certificate: X509Certificate | undefined): string[] | undefined 
 
 const isRefused = (socket: TLSSocket): boolean => !socket.authorized && Object.keys(socket.getPeerCertificate()).length > 0
 
-/** Whose certificate it is: a client's, a proxy's, or one that is both. */
+/** Determines whether the certificate identifies a client, a front proxy, or both. */
 function shownBy(socket: TLSSocket, { clientCaPem, proxyCaPem }: NonNullable<HttpListenOptions['tls']>): Pick<Peer, 'client' | 'proxy'> {
   const client = clientOf(socket)
   if (client === null || proxyCaPem === undefined) return { client, proxy: undefined }
@@ -288,7 +290,7 @@ function shownBy(socket: TLSSocket, { clientCaPem, proxyCaPem }: NonNullable<Htt
   return { client: isIssuedBy(shown, clientCaPem) ? client : null, proxy }
 }
 
-/** The subject of the client's certificate, if one of ours signed it. */
+/** Returns the subject of the client certificate, if a trusted CA signed it. */
 function clientOf(socket: TLSSocket): Client {
   if (!socket.authorized) return null
   const certificate = socket.getPeerCertificate()

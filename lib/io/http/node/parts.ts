@@ -1,6 +1,10 @@
-// Parts: bytes that stand in several places, taken as if they were one. To join the megabytes of a list takes longer than to send them.
+// Treats several buffers as one byte sequence without copying them. Concatenating a list response of several megabytes
+// would take longer than sending it.
 
-/** What a socket gets at once, in parts: it joins them, and from 128 KB on malloc takes new pages for that each time, a third of what a large list costs. */
+/**
+ * The size limit for one socket write. The socket concatenates the chunks of a write, and from 128 KB on, malloc maps
+ * new pages for that every time. That would be a third of the cost of a large list.
+ */
 export const pieceBytesMax = 112 << 10
 
 export type Bytes = Uint8Array | Parts
@@ -8,7 +12,7 @@ export type Bytes = Uint8Array | Parts
 export class Parts {
   readonly length: number
   readonly #parts: readonly Uint8Array[]
-  // Where the last one that was visited begins: they are visited in order.
+  // The index and start offset of the last visited chunk. They are remembered because chunks are visited in order.
   #index = 0
   #start = 0
 

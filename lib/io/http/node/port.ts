@@ -1,4 +1,5 @@
-// http: the real http port, with HTTP/1.1 by node:http and an HTTP/2 of our own. What it promises stands with its protocol (lib/io/http/protocol.ts).
+// Implements the HTTP port, with node:http for HTTP/1.1 and our own implementation of HTTP/2. Its guarantees are
+// described in lib/io/http/protocol.ts.
 
 import {
   type Actor,
@@ -26,7 +27,7 @@ import { HttpListener, type ListenerEvents } from './listener.js'
 import { bytesOf } from './parts.js'
 import { httpStreams } from './streams/http-streams.js'
 
-/** What sockets bring back, as messages of the port to itself. */
+/** Socket events, which the port sends to itself as messages. */
 interface HttpEvents {
   began(event: { readonly exchange: Exchange; readonly request: HttpRequest }): void
   gone(exchange: Exchange): void
@@ -52,7 +53,7 @@ interface State {
 
 type StreamHandlers = Pick<Actor<HttpProtocol, undefined, State>['on'], keyof HttpStreamsProtocol>
 
-/** Without services it knows no other servers, and relays nothing. */
+/** Without `services`, the port cannot reach other servers and so cannot relay requests. */
 export const http =
   (services?: PortServices): PortFactory =>
   (owner, post) => {
@@ -148,13 +149,13 @@ function respond(state: State, response: HttpResponse): Exchange | undefined {
   return exchange
 }
 
-/** Answers once the client has all of it, or is gone. */
+/** Replies once the client has received the whole response or has disconnected. */
 function over(exchange: Exchange, later: Later<void>, post: (type: string, body: unknown) => void): Later<void> {
   exchange.onGone(() => post('settled', { later, outcome: undefined }))
   return later
 }
 
-/** Writes, and says who has too much waiting for him by now. */
+/** Writes to each stream, and returns those that have just exceeded the buffer limit. */
 function writeTold(
   state: State,
   ids: readonly number[],
@@ -171,7 +172,7 @@ function writeTold(
   return stalled
 }
 
-/** Writes, and answers once every one of these streams has taken what it was given. */
+/** Writes to each stream, and replies once all of them have drained. */
 function writeAsked(
   state: State,
   ids: readonly number[],

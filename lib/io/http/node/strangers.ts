@@ -1,18 +1,19 @@
-// Strangers: the connections from other machines on which nobody has proved who he is, by a certificate or a token.
+// Tracks connections from other machines that have not yet authenticated with a certificate or a token.
 //
-// Guarantee: their number, their age and what they make the server hold are bounded. When there is no room, the address that has the most loses its
-// oldest. So a client that proves itself soon gets in, however many connections others keep open.
+// Their number, age and memory use are bounded. When a shared limit is reached, the address that uses the most loses
+// its oldest connection. So a client that authenticates promptly is served, however many connections other clients hold
+// open.
 
 export interface StrangerLimits {
   readonly connectionsMax: number
   readonly connectionsOfOneMax: number
-  /** Per address, not counting authenticated connections. Each arrival costs a handshake. */
+  /** The limit on new connections per address, each of which costs a handshake. Connections that authenticate do not count. */
   readonly arrivalsPerSecondMax: number
   readonly ageMsMax: number
-  /** What has come on one connection since it began, and on all together. */
+  /** The limits on the total bytes received, per connection and across all connections. */
   readonly bytesOfOneMax: number
   readonly bytesMax: number
-  /** Per address, including authenticated connections. */
+  /** The limit on open connections per address, including authenticated ones. */
   readonly knownOfOneMax: number
 }
 
@@ -21,12 +22,12 @@ export const strangerLimits: StrangerLimits = {
   connectionsOfOneMax: 128,
   arrivalsPerSecondMax: 256,
   ageMsMax: 30_000,
-  bytesOfOneMax: 5 << 20, // A token comes with a whole request, and the largest has 4 MiB.
+  bytesOfOneMax: 5 << 20, // A token is only checked once its whole request has arrived, and a request can have 4 MiB.
   bytesMax: 64 << 20,
   knownOfOneMax: 4096
 }
 
-/** What is used of a socket. */
+/** The subset of a socket that this module uses. */
 export interface Connection {
   readonly bytesRead: number
   destroy(): unknown
@@ -36,7 +37,7 @@ interface Stranger {
   readonly address: string
   readonly sinceMs: number
   chargedBytes: number
-  /** As last counted: that, and what was read. */
+  /** The sum of `chargedBytes` and the bytes read, as of the last update. */
   bytes: number
 }
 
@@ -44,8 +45,8 @@ const secondMs = 1000
 
 export class Strangers {
   readonly #limits: StrangerLimits
-  readonly #all = new Map<Connection, Stranger>() // The oldest first.
-  readonly #open = new Map<string, number>() // Connections of any kind, by address.
+  readonly #all = new Map<Connection, Stranger>() // Ordered from oldest to newest.
+  readonly #open = new Map<string, number>() // The number of open connections per address, authenticated or not.
   readonly #counts = new Map<string, number>()
   readonly #arrivals = new Map<string, number>()
   #arrivalsSinceMs = 0
@@ -55,7 +56,7 @@ export class Strangers {
     this.#limits = limits
   }
 
-  /** To be followed by `closed`. */
+  /** Registers a new connection. The caller must call `closed` when the connection closes. */
   arrived(connection: Connection, address: string, nowMs: number): void {
     const { arrivalsPerSecondMax, knownOfOneMax, connectionsOfOneMax, connectionsMax } = this.#limits
     if (nowMs - this.#arrivalsSinceMs >= secondMs) {
@@ -80,13 +81,16 @@ export class Strangers {
     return this.#all.has(connection)
   }
 
-  /** From now on it is a client like any other. */
+  /** Exempts the connection from the limits for unauthenticated clients. */
   proved(connection: Connection): void {
     const address = this.#forget(connection)
     if (address !== undefined) add(this.#arrivals, address, -1)
   }
 
-  /** A request makes the server hold more than has come for it: header fields are compressed, and it is answered. */
+  /**
+   * Charges extra bytes for a request. A request uses more memory than its size on the wire, because its headers are
+   * compressed and it needs a response.
+   */
   charge(connection: Connection, bytes: number): void {
     const stranger = this.#all.get(connection)
     if (stranger === undefined) return
@@ -95,7 +99,7 @@ export class Strangers {
     this.#makeRoom()
   }
 
-  /** To be called several times a second. */
+  /** Closes connections that exceed the age or byte limits. Call this several times a second. */
   sweep(nowMs: number): void {
     for (const [connection, stranger] of this.#all)
       if (nowMs - stranger.sinceMs > this.#limits.ageMsMax) this.#end(connection)
@@ -137,7 +141,7 @@ export class Strangers {
   }
 }
 
-/** An address with nothing left has no entry. */
+/** Adds to an address's sum and returns the result. An entry that reaches zero is deleted. */
 function add(sums: Map<string, number>, address: string, more: number): number {
   const sum = (sums.get(address) ?? 0) + more
   if (sum > 0) sums.set(address, sum)

@@ -1,7 +1,7 @@
-// UpgradeOffer: a request of HTTP/1.1 whose `Upgrade` a server may decline, and must then serve as any other (RFC 9110, 7.8).
+// Lets an HTTP/1.1 server decline a request's `Upgrade` header and serve the request normally (RFC 9110, 7.8).
 //
-// A Node server that has a listener for upgrades gives it the connection at every offer, with the body unread. Node 20 has no option to choose,
-// but its parser goes by what the request says in `upgrade`.
+// A Node server with an upgrade listener passes every such connection to that listener, with the body unread. Node 20
+// has no option to decide per request, but its parser follows the request's `upgrade` property, so we override that.
 
 import { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -9,10 +9,13 @@ import type { Duplex } from 'node:stream'
 
 let offering: typeof IncomingMessage | undefined
 
-/** For a server's option `IncomingMessage`. Made when first asked for: a thread that serves nobody does not load `node:http`. */
+/**
+ * Returns the class for a server's `IncomingMessage` option. It is created lazily, so a thread without a server does
+ * not load `node:http`.
+ */
 export function offeringRequest(): typeof IncomingMessage {
   offering ??= class OfferingRequest extends IncomingMessage {
-    /** Only declared: Node's constructor sets it before fields of this class would be there. */
+    /** This field is only declared, because Node's constructor sets it before this class's fields would be initialized. */
     declare isOffered: boolean
 
     get upgrade(): boolean {
@@ -26,35 +29,36 @@ export function offeringRequest(): typeof IncomingMessage {
   return offering
 }
 
-/** HTTP/2 is agreed on by TLS (RFC 9113, 3.1). Passed on, `h2c` would carry further requests past whoever checks them. */
+/** HTTP/2 is negotiated through TLS (RFC 9113, 3.1). A relayed `h2c` upgrade would let later requests bypass the server's checks. */
 const isTaken = ({ upgrade = '', 'content-length': length = '0', 'transfer-encoding': coding }: IncomingMessage['headers']): boolean =>
   Number(length) === 0 && coding === undefined && !/\bh2c?\b/i.test(upgrade)
 
-/** A connection cannot be given away while an earlier request waits for its answer. Node keeps that answer in this field. */
+/** A connection cannot be upgraded while an earlier request waits for its response. Node stores that response in `_httpMessage`. */
 const isFree = (socket: Socket): boolean => !(socket as { _httpMessage?: unknown })._httpMessage
 
 /**
- * For an answer other than 101 to a request whose connection Node has given away. After it `serveNext` gets the connection, if its client keeps
- * it; without one it is the last.
+ * Creates a response other than 101 on a connection that Node has already released for an upgrade. Afterwards
+ * `serveNext` takes over the connection if the client wants keep-alive. Otherwise, or without `serveNext`, the
+ * connection is closed.
  */
 export function responseOn(socket: Duplex, request: IncomingMessage, serveNext?: () => void): ServerResponse {
   const response = new ServerResponse(request)
   const isKept = serveNext !== undefined && request.httpVersion === '1.1' && !/\bclose\b/i.test(request.headers.connection ?? '')
   response.shouldKeepAlive = isKept
   response.assignSocket(socket as Socket)
-  const drained = (): void => void response.emit('drain') // A server would tell it.
+  const drained = (): void => void response.emit('drain') // Normally Node's server forwards this event.
   socket.on('drain', drained)
   response.on('finish', () => {
     socket.off('drain', drained)
-    if (!isKept) return void socket.end().resume() // Unread, the socket would never learn that its client has closed.
+    if (!isKept) return void socket.end().resume() // Keep reading, or the socket would never notice that the client has closed.
     response.detachSocket(socket as Socket)
-    socket.removeAllListeners('pause').removeAllListeners('resume') // The server adds its own again.
+    socket.removeAllListeners('pause').removeAllListeners('resume') // The server adds its own listeners again.
     serveNext()
   })
   return response
 }
 
-/** `fields`: names and values in turn, as bytes. */
+/** Writes the 101 response. `fields` alternates header names and values, with one byte per character. */
 export function switchProtocols(socket: Duplex, fields: readonly string[]): void {
   const lines = Array.from({ length: fields.length / 2 }, (_, i) => `${fields[2 * i]}: ${fields[2 * i + 1]}\r\n`)
   socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`, 'latin1')

@@ -1,5 +1,5 @@
-// local-grpc: the real implementation: HTTP/2 on a Unix socket, a connection for each program, made when it is first needed and again when it broke,
-// or when another program has made its socket in that place.
+// Implements the local gRPC port with HTTP/2 over Unix sockets. It connects to each plugin on first use, and reconnects
+// if the connection breaks or the socket file is replaced.
 
 import { type BigIntStats, readdirSync, statSync } from 'node:fs'
 import { connect as dial } from 'node:net'
@@ -13,7 +13,7 @@ interface Notices extends AnswerNotices {
   answered(answer: { readonly later: Later<Uint8Array>; readonly outcome: Uint8Array | Refusal }): void
 }
 
-/** By socket; `file` is the one that was there when it was last asked. */
+/** The channels by socket path. `file` identifies the socket file as of the last call. */
 type Programs = Map<string, { readonly channel: Channel; file: string | undefined }>
 
 const socketsMax = 64
@@ -78,7 +78,7 @@ function* socketPaths(directory: string, depth: number): Generator<string> {
     try {
       if (entry.isDirectory() && depth > 1) yield* socketPaths(path, depth - 1)
     } catch {
-      // A directory that went or is closed hides no other's sockets.
+      // Skip a directory that was removed or is unreadable, and keep searching the others.
     }
   }
 }
@@ -91,10 +91,10 @@ function statsOf(path: string): BigIntStats | undefined {
   }
 }
 
-/** Filesystems give the number of a removed file to the next, so the time of its making is a part of it. */
+/** The id includes the modification time, because file systems reuse inode numbers. */
 const fileOf = (stats: BigIntStats | undefined): string | undefined => stats && `${stats.ino} ${stats.mtimeNs}`
 
-/** Undefined if too many programs are asked already. */
+/** Returns undefined if the limit on channels is reached. */
 function channelOf(programs: Programs, socket: string): Channel | undefined {
   const file = socket.startsWith('@') ? undefined : fileOf(statsOf(socket))
   const known = programs.get(socket)
@@ -110,7 +110,7 @@ function channelOf(programs: Programs, socket: string): Channel | undefined {
   return channel
 }
 
-/** Why a call ended, as Go's client says it; undefined if all is well. */
+/** Converts a failed call to a rejection with the message of Go's client. Returns undefined on success. */
 const refusalOf = ({ by, code, text }: Ending): Refusal | undefined =>
   code === grpcCodes.ok ? undefined : failed(code, by === 'connection' ? 'error reading from server: EOF' : text)
 

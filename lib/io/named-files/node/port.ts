@@ -1,5 +1,6 @@
-// named-files: the real implementation of lib/io/named-files/protocol.ts. Logs are set aside as upstream's library does it (lumberjack): `audit.log`
-// becomes `audit-2026-01-31T12-00-00.000.log`, and that, if wanted, the same with `.gz`.
+// Implements the port of lib/io/named-files/protocol.ts on the real file system. Logs are rotated as by lumberjack, the
+// library that upstream uses: `audit.log` becomes `audit-2026-01-31T12-00-00.000.log`, with `.gz` added if it is
+// compressed.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -34,9 +35,9 @@ function append(file: string, text: string, rotation: LogRotation): void {
   fs.appendFileSync(file, text, { mode: 0o600 })
 }
 
-const outWaitsMax = 100 // Each wait is 1 ms. The pipe may have no reader.
+const outWaitsMax = 100 // Each retry waits 1 ms. Retries are limited because the pipe may have no reader.
 
-/** A pipe that is full takes a part, or says so. */
+/** Writes in a loop, because a full pipe accepts only part of the data or fails with EAGAIN. */
 function writeOut(text: string): void {
   const bytes = Buffer.from(text)
   for (let at = 0, waits = 0; at < bytes.length; ) {
@@ -75,7 +76,7 @@ function setAside(file: string, { backupsMax, ageMsMax, isCompressed = false }: 
 const compressedEnd = '.gz'
 const compressing = new Set<string>()
 
-/** It stays as it is until all of it is compressed, and if that fails. */
+/** The original file is only removed once compression has succeeded. */
 function compress(file: string): void {
   if (compressing.has(file)) return
   compressing.add(file)
@@ -88,7 +89,7 @@ function compress(file: string): void {
   })
 }
 
-/** 0: that is none. */
+/** Returns 0 if the text is not a backup timestamp. */
 function backupTime(text: string): number {
   const [, day, hour, minute, second] = /^(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d\.\d{3})$/.exec(text) ?? []
   return day === undefined ? 0 : Date.parse(`${day}T${hour}:${minute}:${second}Z`)

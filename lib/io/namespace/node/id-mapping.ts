@@ -1,14 +1,16 @@
-// IdMapping: which users and groups there are in a user namespace. See user_namespaces(7) and subuid(5).
+// Determines which user and group ids exist in a user namespace. See user_namespaces(7) and subuid(5).
 
 import * as fs from 'node:fs'
 
 export interface IdMapping {
   /**
-   * `root`: every id is the same id of the host, so root here owns the host's files. `subordinate`: root is the user, the others are
-   * that user's of /etc/subuid. `single`: there is nobody else, so `chown`, `setuid` and `setgroups` fail.
+   * How ids map to the host:
+   * - `root`: each id maps to itself, so root in the namespace owns the host's files.
+   * - `subordinate`: root maps to the user, and other ids map to the user's range in /etc/subuid.
+   * - `single`: only one id exists, so `chown`, `setuid` and `setgroups` fail.
    */
   readonly kind: 'root' | 'subordinate' | 'single'
-  /** The ids from 0 to one below these exist. */
+  /** The numbers of user and group ids that exist, starting from id 0. */
   readonly uids: number
   readonly gids: number
 }
@@ -27,13 +29,16 @@ export function idMapping(): IdMapping {
   return { kind: uids === 1 ? 'single' : isRoot ? 'root' : 'subordinate', uids, gids }
 }
 
-/** The map of a new namespace in which each id of this one is itself. */
+/** Returns an id map for a child namespace that maps each id of the current namespace to itself. */
 export const identityMap = (file: 'uid_map' | 'gid_map'): string =>
   rowsOf(file)
     .map(({ inside, count }) => `${inside} ${inside} ${count}\n`)
     .join('')
 
-/** The first range of that user, who is named there by name or by number, in the text of /etc/subuid or /etc/subgid. */
+/**
+ * Finds a user's first range in the text of /etc/subuid or /etc/subgid. `owners` holds the user's name and numeric id,
+ * because either may appear there.
+ */
 export function subordinateRange(text: string, owners: readonly string[]): IdRange | undefined {
   for (const line of text.split('\n')) {
     const [, owner = '', first, count] = /^([^:#]+):(\d+):([1-9]\d*)$/.exec(line.trim()) ?? []

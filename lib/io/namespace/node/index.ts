@@ -1,4 +1,4 @@
-// namespace: user namespaces in which this user is root: making one, and what a process knows of its own.
+// Exports the functions that create a user namespace in which the current user is root, and that inspect the current namespace.
 
 export { type IdMapping, idMapping, subordinateRange } from './id-mapping.js'
 export { restrictionText } from './restrictions.js'

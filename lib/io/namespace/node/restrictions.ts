@@ -1,6 +1,6 @@
-// Restrictions: why a system gives no user namespace, and what to do about it.
+// Explains why the system does not allow a user namespace, and how to fix that.
 
-/** `read`: the text of a file below /proc, or undefined. `said`: the words of `unshare`. */
+/** `said` is the error output of `unshare`. `read` returns the content of a file under /proc, or undefined if it is missing. */
 export function restrictionText(said: string, isRoot: boolean, read: (file: string) => string | undefined): string {
   const set = (name: string, value: number): string => `run \`sudo sysctl ${name}=${value}\`, and put that in /etc/sysctl.d to keep it`
   const is = (name: string, value: string): boolean => read(`sys/${name.replace('.', '/')}`)?.trim() === value

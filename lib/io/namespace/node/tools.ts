@@ -1,11 +1,11 @@
-// Tools: where the system's programs are. `ip` and `nft` lie in sbin, which is often not on the PATH of an ordinary user.
+// Finds system executables. `ip` and `nft` are in sbin, which is often not on an ordinary user's PATH.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 
 const systemFolders = ['/usr/local/sbin', '/usr/sbin', '/sbin', '/usr/bin', '/bin']
 
-/** The user's own PATH comes first. */
+/** Appends the system directories to the user's PATH. */
 export function withSystemPath(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv & { readonly PATH: string } {
   const own = (env.PATH ?? '').split(':').filter(folder => folder !== '')
   return { ...env, PATH: [...new Set([...own, ...systemFolders])].join(':') }

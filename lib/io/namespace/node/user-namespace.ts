@@ -1,6 +1,8 @@
-// UserNamespace: starts a program as root of a new user namespace. All namespaces of one user have the same ids, so what one of them wrote another may remove.
+// Starts a program as root of a new user namespace. All of a user's namespaces have the same id mapping, so files
+// written in one can be removed in another.
 //
-// `unshare` only makes the namespace, and a shell waits in it while this process writes the maps: util-linux before 2.38 has no `--map-auto`.
+// `unshare` only creates the namespace. A shell waits inside it while this process writes the id maps, because
+// util-linux before 2.38 has no `--map-auto`.
 
 import { type ChildProcess, execFile, type IOType, spawn } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -12,11 +14,11 @@ import { restrictionText } from './restrictions.js'
 import { findTool, withSystemPath } from './tools.js'
 
 export interface UnshareOptions {
-  /** Flags of `unshare` for more namespaces: `--net`. */
+  /** Flags for `unshare` that create further namespaces, such as `--net`. */
   readonly flags?: readonly string[]
-  /** Words before all of it, of a program that becomes the command after them. */
+  /** A wrapper command to put before `unshare`. It must exec the rest of the command line. */
   readonly prefix?: readonly string[]
-  /** Commands of the shell, run as root before the program. */
+  /** Shell commands to run as root before the program starts. */
   readonly prepare?: string
   readonly stdio: readonly [IOType | number, IOType, IOType] | readonly [IOType, IOType, IOType, 'ipc']
   readonly env?: NodeJS.ProcessEnv
@@ -24,13 +26,13 @@ export interface UnshareOptions {
 }
 
 export interface Unshared {
-  /** It has the program's pid. */
+  /** The child process, whose pid is also the program's. */
   readonly child: ChildProcess
-  /** Why there is no id but root. Undefined: there are others. */
+  /** The reason why only root is mapped. This is undefined if other ids are mapped too. */
   readonly whySingle: string | undefined
 }
 
-/** The system gives no such namespace. The message says what to do. */
+/** Thrown if the system does not allow the namespace. The message explains how to fix that. */
 export class UnshareError extends Error {
   constructor(said: string) {
     const read = (file: string) => (fs.existsSync(`/proc/${file}`) ? fs.readFileSync(`/proc/${file}`, 'latin1') : undefined)
@@ -41,7 +43,7 @@ export class UnshareError extends Error {
 const saidCharactersMax = 4096
 const mapTimeoutMs = 30_000
 
-/** Resolves when the program is being started. */
+/** Resolves when the namespace is ready and the program is about to start. */
 export async function unshare(command: readonly string[], options: UnshareOptions): Promise<Unshared> {
   if (process.platform !== 'linux') throw new Error('user namespaces need Linux')
   if (findTool('unshare') === undefined) throw new Error('user namespaces need `unshare`: install util-linux')
@@ -56,7 +58,7 @@ export async function unshare(command: readonly string[], options: UnshareOption
   return { child: await start(command, options, mapSingle), whySingle }
 }
 
-/** Runs it to its end, and resolves to its output. Rejects with what it wrote to standard error if it fails. */
+/** Runs the command to completion and returns its output. If it fails, rejects with its standard error. */
 export async function runInUserNamespace(command: readonly string[]): Promise<string> {
   const { child } = await unshare(command, { stdio: ['ignore', 'pipe', 'pipe'] })
   const closed = new Promise(resolve => child.once('close', resolve))
@@ -68,7 +70,8 @@ export async function runInUserNamespace(command: readonly string[]): Promise<st
 
 type Mapper = (pid: number) => unknown
 
-// Descriptor 4 leads to this process, and stands for standard error, which waits as 5, until the program starts.
+// File descriptor 4 is a pipe to this process. Until the program starts, standard error goes to that pipe, and the
+// original is saved as descriptor 5.
 const outside = 'exec 5>&2 2>&4; exec "$@"'
 const inside = (prepare: string): string => `set -e; echo made >&4; read -r _ <&4; ${prepare}
 echo ready >&4; exec "$@" 2>&5 4>&- 5>&-`
@@ -120,7 +123,7 @@ const mapIdentity: Mapper = pid => writeMaps(pid, { uid_map: identityMap('uid_ma
 const mapSingle: Mapper = pid =>
   writeMaps(pid, { setgroups: 'deny', uid_map: `0 ${process.getuid?.()} 1\n`, gid_map: `0 ${process.getgid?.()} 1\n` })
 
-/** Throws an Error that says what this user lacks. */
+/** Throws a descriptive error if the user has no subordinate ids or the mapping tools are missing. */
 function subordinateMapper(): Mapper {
   const owners = [String(process.getuid?.()), ...userNames()]
   const commands = (['uid', 'gid'] as const).map(id => {
@@ -142,6 +145,6 @@ function userNames(): readonly string[] {
   try {
     return [os.userInfo().username]
   } catch {
-    return [] // /etc/passwd does not know this user.
+    return [] // The user has no entry in /etc/passwd.
   }
 }

@@ -1,3 +1,3 @@
-// process/node: programs of the host that end with whoever started them.
+// Exports the code that runs child processes and ensures that they end with their parent.
 
 export { type Exit, executable, Guard, ProcessGroup } from './process-group.js'

@@ -1,4 +1,4 @@
-// process: the real process port. What only Linux tells is read from /proc.
+// Implements the process port. Linux-only values are read from /proc.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { type PortFactory, portOf } from '../../../runtime/actor/index.js'

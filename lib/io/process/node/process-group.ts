@@ -1,7 +1,8 @@
-// ProcessGroup: a command and all that it starts, and the guard that ends them when this process cannot.
+// Runs a command in its own process group, with a guard process that cleans up if this process cannot.
 //
-// Guarantee: when this process or thread ends, even by SIGKILL, the group is killed and its folder removed. A descendant that makes a process group of its own
-// escapes that. Neither keeps this process alive, unless somebody waits for its end.
+// When this process or thread ends, even by SIGKILL, the group is killed and its folder is removed. A descendant that
+// creates its own process group escapes this. Neither the group nor the guard keeps this process alive, unless a caller
+// waits for it to exit.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -20,9 +21,9 @@ interface Launch {
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string
   readonly guard: Guard
-  /** Somebody writes to its standard input. Otherwise that is at its end. */
+  /** Whether the caller writes to standard input. Otherwise standard input is empty. */
   readonly hasInput?: boolean
-  /** Somebody waits for its end. */
+  /** Whether the caller waits for the command to exit, which keeps this process alive. */
   readonly isAwaited: boolean
 }
 
@@ -30,10 +31,10 @@ const outputTimeoutMs = 1_000 // A descendant that left the group may hold the p
 
 export class ProcessGroup {
   readonly pid: number
-  /** Resolves when all are gone, and their last output has been passed on. */
+  /** Resolves when all processes have exited and their remaining output has been delivered. */
   readonly ended: Promise<Exit>
   readonly stdin: Writable | undefined
-  /** To be read at once. */
+  /** The caller must start reading these streams immediately. */
   readonly output: Readonly<Record<'stdout' | 'stderr', Readable>>
   readonly #child: ChildProcess
   #hasEnded = false
@@ -51,12 +52,12 @@ export class ProcessGroup {
   private constructor(child: ChildProcess, pid: number, guard: Guard) {
     this.#child = child
     this.pid = pid
-    this.stdin = child.stdin?.on('error', () => undefined) // It has stopped reading.
+    this.stdin = child.stdin?.on('error', () => undefined) // Writes fail once the process has stopped reading.
     this.output = { stdout: child.stdout as Readable, stderr: child.stderr as Readable }
     this.ended = new Promise(resolve =>
       child.once('exit', (code, signal) => {
         this.signal('SIGKILL')
-        this.#hasEnded = true // Its number may be somebody else's soon.
+        this.#hasEnded = true // Send no more signals, because the pid may be reused.
         guard.forget(pid)
         const timer = setTimeout(() => [child.stdout, child.stderr].map(stream => stream?.destroy()), outputTimeoutMs)
         child.once('close', () => {
@@ -67,7 +68,7 @@ export class ProcessGroup {
     )
   }
 
-  /** Its first process has ended. Output may still come. */
+  /** Whether the group's leader has exited. More output may still arrive. */
   get hasEnded(): boolean {
     return this.#hasEnded
   }
@@ -77,12 +78,15 @@ export class ProcessGroup {
     try {
       if (!this.#hasEnded) process.kill(to === 'group' ? -this.pid : this.pid, signal)
     } catch {
-      // Nobody is left.
+      // The processes have already exited.
     }
   }
 }
 
-/** Reads the current groups from its input. When that closes, it kills them and removes the folder: twice, if a dying process still wrote to it. */
+/**
+ * The script reads the current process groups from its input. When the input closes, it kills them and removes the
+ * folder. It retries the removal once, in case a dying process was still writing there.
+ */
 const guardScript =
   'while read -r line; do groups=$line; done; for group in $groups; do kill -9 "-$group"; done; rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }'
 
@@ -92,7 +96,7 @@ export class Guard {
   readonly #groups = new Set<number>()
 
   constructor(folder: string) {
-    // In a session of its own, Ctrl-C does not reach it.
+    // The guard runs in its own session, so that Ctrl-C does not reach it.
     this.#child = spawn('/bin/sh', ['-c', guardScript, 'kabuki-guard', folder], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] })
     this.#ended = new Promise(resolve => this.#child.once('exit', resolve).once('error', resolve))
     ;(this.#child.stdin?.on('error', () => undefined) as Socket | undefined)?.unref()
@@ -113,7 +117,7 @@ export class Guard {
     this.#child.stdin?.write(`${[...this.#groups].join(' ')}\n`)
   }
 
-  /** Resolves when the folder is gone. */
+  /** Resolves when the guard has removed the folder. */
   async close(): Promise<void> {
     this.#child.ref()
     this.#child.stdin?.end()
@@ -121,7 +125,7 @@ export class Guard {
   }
 }
 
-/** Where a shell would find it. Undefined: there is no such file that may be run. */
+/** Searches `path` for an executable, as a shell would. Returns undefined if there is none. */
 export function executable(name: string, path: string, cwd: string): string | undefined {
   const folders = name.includes('/') ? [''] : path.split(delimiter)
   return folders.map(folder => resolve(cwd, folder, name)).find(mayRun)

@@ -1,8 +1,8 @@
-// Pack: the versions of one resource in one file. They are nearly equal, so together they compress to little more than one of them.
+// Packs all versions of a resource into one file. They are nearly identical, so together they compress to little more than one version.
 
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 
-/** A line of JSON says where each member is in the bytes after it. */
+/** A pack starts with a line of JSON that gives each member's offsets in the bytes that follow. */
 export function pack(members: Readonly<Record<string, string | Uint8Array>>): Uint8Array {
   const places: Record<string, readonly [start: number, end: number]> = {}
   let end = 0

@@ -1,4 +1,4 @@
-// resources: the real resources port, over `dist/resources`.
+// Implements the resources port with the files in `dist/resources`.
 
 import { accessSync, existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -10,7 +10,7 @@ import { unpack } from './pack.js'
 
 const named = /^[\w.-]+(\/[\w.-]+)*$/
 
-/** The nearest `resources` at or above this file: it may have been bundled into another depth of `dist`. */
+/** Searches upwards for the resources directory, because bundling may put this file at another depth of `dist`. */
 function directory(): string {
   let at = dirname(fileURLToPath(import.meta.url))
   for (;;) {
@@ -25,7 +25,7 @@ function directory(): string {
   }
 }
 
-/** Only the two forms of one document are asked for compressed. */
+/** The cache stays small, because only the two formats of one document are requested compressed. */
 const compressed = new Map<string, Uint8Array>()
 
 /** A resource is a file, a compressed file, or a member of a pack. With `.gz` after its name it is returned compressed. */

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { AddressTable } from '../../network/index.js'
 import { type AwaitedBackends, type SocketAddress, scanAddressEnd } from '../index.js'
 
-/** Real pods are polled, at first often. */
+/** Real pods are polled with exponential backoff. */
 const pollMs = { first: 5, most: 100 }
 const scanTimeoutMs = 500
 
@@ -38,11 +38,12 @@ export class BackendWatch {
     }
   }
 
-  /** What cannot be checked counts as listening. */
+  /** A backend that cannot be checked counts as listening. */
   async #mayListen({ address, backends }: AwaitedBackends): Promise<boolean> {
     const addresses = this.#addresses
     if (backends.some(to => addresses.machineOf(to.address) === undefined || addresses.wayTo('TCP', to.address, to.port))) return true
-    // With real pods, the host reaches only loopback addresses, and all other clients learn of a refusal anyway.
+    // With real pods, only loopback addresses need a scan. The host cannot reach others, and all other clients see
+    // "connection refused" anyway.
     return addresses.isRouted && (!address.startsWith('127.') || (await Promise.all(backends.map(scan))).includes(true))
   }
 }

@@ -1,4 +1,4 @@
-// What a socket does for one caller and then is over: dial, fetch, exchange. Each calls back exactly once.
+// Implements the one-shot client operations of the sockets port: dial, fetch and exchange. Each calls back exactly once.
 
 import * as http from 'node:http'
 import * as https from 'node:https'
@@ -22,7 +22,7 @@ import {
 import type { Destination, ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../index.js'
 import { createSocket, familyOf } from './udp.js'
 
-/** `cancel` gives the work up; nothing is called back then. */
+/** Starts an operation and returns a function that cancels it. A cancelled operation does not call `done`. */
 export type Work<T> = (done: (error: Error | undefined, value?: T) => void) => () => void
 
 export function dial(
@@ -45,7 +45,7 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
     const timer = connectTimeoutMs === undefined ? undefined : setTimeout(() => finish(faultOf('dropped', request)), connectTimeoutMs)
     let call: http.ClientRequest | undefined
     const cancel = network.approach(request, from, machine, (way, carry) => {
-      if (way === 'dropped') return // It fails when its time is over.
+      if (way === 'dropped') return // The request fails when its timeout expires.
       if (typeof way === 'string') return finish(faultOf(way, request))
       try {
         call = send(way, request, finish).once('socket', socket => {
@@ -54,7 +54,7 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
           else clearTimeout(timer)
         })
       } catch (error) {
-        finish(error as Error) // Node throws at a path, a name of a field or a port that it cannot send.
+        finish(error as Error) // Node throws if the path, a header name or the port is invalid.
       }
     })
     return () => {
@@ -76,7 +76,7 @@ function send(
     ...connectionOf(way, secure),
     method,
     path,
-    // Node says no length of its own for the body of a GET or a DELETE.
+    // Node does not set Content-Length for the body of a GET or DELETE request.
     headers: {
       host: hostHeader(request, secure),
       ...encoded(headers),
@@ -161,7 +161,7 @@ function exchangeTcp(network: Network, machine: string, request: ExchangeRequest
 function exchangeUdp(network: Network, machine: string, request: ExchangeRequest): Work<Uint8Array> {
   return once(request.timeoutMs, 'no answer', finish => {
     const way = network.wayTo('UDP', request, request.from, machine)
-    if (typeof way === 'string') return () => undefined // Lost on the way, or dropped as a firewall does.
+    if (typeof way === 'string') return () => undefined // The datagram is dropped silently, so the request times out.
     const socket = createSocket(familyOf(way.host))
     let closed = false
     const close = (): void => {
@@ -183,7 +183,7 @@ function exchangeUdp(network: Network, machine: string, request: ExchangeRequest
   })
 }
 
-/** One call back, at most `timeoutMs` from now, and everything released by it. */
+/** Wraps an operation so that it calls back once, within `timeoutMs`, and has released its resources by then. */
 function once<T>(timeoutMs: number, what: string, start: (finish: (error?: Error, value?: T) => void) => () => void): Work<T> {
   return done => {
     let over = false

@@ -1,8 +1,9 @@
-// Gateway: how other machines reach pods, nodes and load balancers. These listen on loopback, and their routable addresses are names for it
-// (lib/io/network/address-table.ts). Once this machine has those addresses, the gateway listens at each of their ports too, and passes clients on.
+// The gateway lets other machines reach pods, nodes and load balancers. These listen on loopback aliases of their
+// routable addresses (lib/io/network/address-table.ts). Once the routable addresses are configured on this machine, the
+// gateway listens on each of their ports and proxies the clients.
 //
-// Guarantee: it listens only in its range, and only where the cluster does. Servers see the true address of a client, and network policies hold.
-// Routes may come and go while it runs.
+// It listens only within its range, and only where the cluster has a listener. Servers see the client's real address,
+// and network policies apply. Routes may be added and removed while it runs.
 
 import { existsSync } from 'node:fs'
 import type * as net from 'node:net'
@@ -17,9 +18,9 @@ import { openUdp, UdpListener, type UdpSession } from './udp.js'
 
 /** Limit for TCP connections and, separately, UDP sessions. It is half the limit of the fabric, to which NodePorts lead. */
 const connectionsMax = 4096
-/** So that one client cannot take them all. */
+/** This limit prevents one client from using up all connections. */
 const connectionsOfOneMax = 1024
-/** A session holds a socket for 30 s, and every question to DNS makes one. */
+/** Every DNS query creates a session, which can hold a socket for 30 s. */
 const sessionsOfOneMax = 256
 const lookMs = 50
 const failingShownMax = 8
@@ -31,7 +32,7 @@ export class Gateway {
   readonly #hearing: Hearing
   readonly #range: IpRange
   readonly #open = new Map<string, { close(): unknown }>()
-  readonly #failing = new Map<string, string>() // With the system's code.
+  readonly #failing = new Map<string, string>() // Maps each listener that could not be bound to the system's error code.
   readonly #pipes = new Clients<Pipe>()
   readonly #sessions = new Clients<UdpSession>()
   readonly #timer: NodeJS.Timeout
@@ -47,7 +48,7 @@ export class Gateway {
     this.#timer = setInterval(() => void this.#follow(), lookMs).unref()
   }
 
-  /** Looks whether the machine has its range, and tries again what has failed. */
+  /** Checks whether the range is configured on this machine, and retries the listeners that failed. */
   async check(): Promise<Exposure> {
     const isRouted = await openUdp(formatIp(ipAt(this.#range, 1)), 0).then(
       ({ socket }) => Boolean(socket.close()),
@@ -106,7 +107,7 @@ export class Gateway {
   async #listenUdp({ address, port }: Listener): Promise<UdpListener> {
     const { socket } = await openUdp(address, port)
     const begun = (session: UdpSession): boolean => {
-      // Most sessions are over long before they end, so the oldest makes room.
+      // Most sessions are idle long before they expire, so evict the oldest at the limit.
       const own = this.#sessions.of(session.client.address)
       const [oldest] = own.size >= sessionsOfOneMax ? own : this.#sessions.all.size >= connectionsMax ? this.#sessions.all : []
       oldest?.end()
@@ -120,7 +121,7 @@ export class Gateway {
 
 const nameOf = ({ transport, address, port }: Listener): string => `${transport} ${joinHostPort(address, port)}`
 
-/** Connections in the order in which they came, also by the address of their client. */
+/** A set of connections in arrival order, with an index by client address. */
 class Clients<C extends { readonly client: { readonly address: string } }> {
   readonly all = new Set<C>()
   readonly #byAddress = new Map<string, Set<C>>()

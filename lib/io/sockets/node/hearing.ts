@@ -1,6 +1,7 @@
-// Hearing: connections and datagrams whose answers the owner gives, a piece after the other.
+// Serves connections and datagrams by passing each received chunk to the port's owner and sending its reply.
 //
-// A client that says more than its piece waits, as its socket does: nothing is kept here but the piece that is being answered.
+// Only the current chunk is held in memory. Further input waits in the socket, which applies backpressure to the
+// client.
 
 import type * as net from 'node:net'
 import { setTimeout } from 'node:timers/promises'
@@ -17,13 +18,13 @@ export class Hearing {
   readonly #waiting = new Map<number, (answer: Answer) => void>()
   #idLast = 0
 
-  /** `tell`: has the owner asked; `answered` is called then. */
+  /** `tell` must send the chunk to the port's owner, and then call `answered` with the reply. */
   constructor(network: Network, tell: (question: { readonly id: number; readonly piece: HeardPiece }) => void) {
     this.#network = network
     this.#tell = tell
   }
 
-  /** Undefined: the owner did not answer. */
+  /** `answer` is undefined if the owner did not reply. */
   answered(id: number, answer: Answer | undefined): void {
     const settle = this.#waiting.get(id)
     this.#waiting.delete(id)
@@ -56,7 +57,7 @@ export class Hearing {
       for await (const bytes of socket) if (!(await say(new Uint8Array(bytes as Buffer), false))) return
       await say(new Uint8Array(0), true)
     } catch {
-      // The client is gone.
+      // The client has disconnected.
     }
   }
 

@@ -1,4 +1,4 @@
-// sockets/node: what other ports use of the real sockets port (port.ts): one request, and opening a socket.
+// Exports the parts of the sockets port (`port.ts`) that other ports use to send a request or open a socket.
 
 export { exchange, fetchOnce, type Work } from './client.js'
 export { Pipe } from './pipe.js'

@@ -1,7 +1,8 @@
-// Pipe: one TCP connection that was accepted, waits for a decision, and is then piped to an endpoint, both ways.
+// A pipe is an accepted TCP connection that waits until an endpoint is chosen, and is then proxied to it in both
+// directions.
 //
-// Guarantee: a slow reader slows the writer down (at most 64 KiB wait each way in the process); a half-close is passed
-// on; when one side breaks, the other is broken too, with a reset.
+// A slow reader slows the writer, so at most 64 KiB are buffered in each direction. Half-closes are forwarded. If one
+// side fails, the other is reset.
 
 import type * as net from 'node:net'
 import { type Network, type Route, resetSocket, synTimeoutMs } from '../../network/index.js'
@@ -17,7 +18,7 @@ export class Pipe {
   #upstream: net.Socket | undefined
   #over = false
 
-  /** `ended` is called once, when both sides are closed. `refused`: it never reached an endpoint. */
+  /** `ended` is called once, when both sides are closed. Its `refused` argument is true if no endpoint was reached. */
   constructor(socket: net.Socket, listener: SocketAddress, client: SocketAddress, ended: (pipe: Pipe, refused: boolean) => void) {
     this.#socket = socket
     this.listener = listener
@@ -28,7 +29,7 @@ export class Pipe {
     socket.on('close', () => this.#closed())
   }
 
-  /** Tries the endpoints in turn; a client that finds none listening is reset. */
+  /** Tries the endpoints in order. If none accepts, the client's connection is reset. */
   connect(network: Network, endpoints: readonly Destination[], from: string, machine: string | undefined): void {
     if (this.#over) return
     const [endpoint, ...others] = endpoints
@@ -49,7 +50,7 @@ export class Pipe {
     })
   }
 
-  /** As a cable that breaks, or an endpoint that refuses: a reset. */
+  /** Resets both sides. This is used when a link is cut or the endpoints refuse the connection. */
   break(): void {
     if (this.#over) return
     this.#over = true

@@ -1,6 +1,7 @@
-// sockets: the real implementation. An actor of the host's own, one for each owner; see lib/io/sockets/protocol.ts.
+// Implements the sockets port (lib/io/sockets/protocol.ts) on real sockets. The host runs one port actor per owner.
 //
-// A handler starts the work and defers its answer; what happens on a socket comes back as a message to itself.
+// A handler starts an operation and defers its reply. Socket events come back as messages that the port sends to
+// itself.
 
 import * as net from 'node:net'
 import {
@@ -58,7 +59,7 @@ import { openUdp, UdpListener, type UdpSession } from './udp.js'
 
 export const loadSockets: PortLoader = async () => services => (owner, post) => socketsActor(new Sockets(services, owner, post), owner)
 
-/** What the port tells itself. */
+/** The messages that the port sends to itself. */
 interface Notices extends BackendWaiter {
   worked(work: { readonly id: number; readonly outcome: unknown }): void
   arrived(arrival: {
@@ -74,7 +75,7 @@ type Handlers = {
   [K in keyof SocketsProtocol]: (ctx: Context<Notices>, state: undefined, ...body: Parameters<SocketsProtocol[K]>) => unknown
 }
 
-// Every message is bounded elsewhere: connections by connectionsMax, work by worksMax; none may be lost.
+// No message may be dropped. Their number is already bounded by `connectionsMax` and `worksMax`.
 const mailboxMax = 1 << 18
 const worksMax = 8192
 const answerTimeoutMs = 3_600_000 // The owner may be a paused container.

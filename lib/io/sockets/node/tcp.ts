@@ -1,4 +1,4 @@
-// Tcp: a listening TCP socket.
+// Opens a listening TCP socket.
 
 import * as net from 'node:net'
 
@@ -8,7 +8,7 @@ export const openTcp = (address: string, port: number) =>
     server.once('error', reject)
     server.listen({ host: address, port, exclusive: true, backlog: 1024 }, () => {
       server.removeAllListeners('error')
-      server.on('error', () => undefined) // EMFILE on accept: the client waits in the backlog.
+      server.on('error', () => undefined) // If accept fails with EMFILE, the client waits in the backlog.
       resolve({ socket: server, port: (server.address() as net.AddressInfo).port })
     })
   })

@@ -1,7 +1,8 @@
-// UdpListener: a UDP socket whose clients each have a session with one endpoint, as conntrack keeps it.
+// Implements a UDP listener that keeps a session between each client and one endpoint, as conntrack does.
 //
-// A session ends after `sessionIdleMs` without a datagram, or when its endpoint refuses; the next datagram asks again.
-// A DNS session also ends once all its queries are answered: resolvers use a new port for each lookup, and would exhaust the sessions.
+// A session ends after `sessionIdleMs` without a datagram, or when its endpoint is unreachable. The next datagram
+// starts a new session. A DNS session also ends once all its queries have a response, because resolvers use a new port
+// for each lookup and would exhaust the sessions.
 
 import * as dgram from 'node:dgram'
 import { carryDatagram, type Network, type Route } from '../../network/index.js'
@@ -11,8 +12,8 @@ import type { Hearing } from './hearing.js'
 /** Avoids `dgram.createSocket`, which a module's thread watches to notice the module's own sockets. */
 export const createSocket = (type: dgram.SocketType): dgram.Socket => Reflect.construct(dgram.Socket, [type])
 
-export const sessionIdleMs = 30_000 // As nf_conntrack_udp_timeout.
-const waitingMax = 16 // Datagrams kept while nobody said yet where they go.
+export const sessionIdleMs = 30_000 // This matches Linux's nf_conntrack_udp_timeout.
+const waitingMax = 16 // The limit on datagrams that are buffered until an endpoint is chosen.
 const dnsPort = 53
 const dnsHeaderBytes = 12
 const queriesMax = 256
@@ -26,7 +27,7 @@ export class UdpSession {
   #timer: NodeJS.Timeout
   route = (): Route | undefined => undefined
   #over = false
-  /** The IDs of unanswered DNS queries. Undefined: they are not tracked. */
+  /** The IDs of the pending DNS queries, or undefined if this session does not track them. */
   #queries: Set<number> | undefined
 
   constructor(listener: UdpListener, client: SocketAddress) {
@@ -44,7 +45,7 @@ export class UdpSession {
     else if (this.#waiting.length < waitingMax) this.#waiting.push(bytes)
   }
 
-  /** UDP has no refusal to wait for, so the first endpoint is the one. */
+  /** UDP has no handshake that could fail, so only one endpoint is tried. */
   connect(network: Network, endpoint: Destination | undefined, from: string, machine: string | undefined): void {
     if (this.#over) return
     if (endpoint === undefined) return this.end()
@@ -93,7 +94,7 @@ export class UdpListener {
   readonly #socket: dgram.Socket
   readonly #ended: (session: UdpSession) => void
 
-  /** `begun` says whether a new client is taken. */
+  /** `begun` is called for each new client, and returns false to reject it. */
   constructor(
     socket: dgram.Socket,
     asked: SocketAddress,
@@ -139,7 +140,7 @@ export class UdpListener {
   }
 }
 
-/** Not by `isIPv6`: compiling its pattern costs a thread several milliseconds. */
+/** Avoids `isIPv6`, because compiling its pattern costs each thread several milliseconds. */
 export const familyOf = (address: string): 'udp4' | 'udp6' => (address.includes(':') ? 'udp6' : 'udp4')
 
 export const openUdp = (address: string, port: number) =>

@@ -1,4 +1,4 @@
-// The real text-files port. A file is read again when it has changed.
+// Implements the text-files port. Each file is cached until it changes.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { type PortFactory, portOf, refuse } from '../../../runtime/actor/index.j
 import { savedText } from '../../../runtime/std/index.js'
 import { type TextFile, type TextFilesProtocol, textFileBytesMax, textFilesMax, textFilesPort } from '../index.js'
 
-/** The files of one directory, by their paths. */
+/** The cached files of one directory, keyed by path. */
 type Known = Map<string, { readonly stamp: string; readonly content: TextFile }>
 
 export function textFiles(): PortFactory {

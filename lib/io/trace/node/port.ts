@@ -1,4 +1,5 @@
-// trace: the real trace port. It reads the threads' memories itself; of the main thread it asks only who they are, and what has a state.
+// Implements the trace port. It reads the threads' trace buffers directly, and asks the main thread only for the list
+// of threads and the current state.
 
 import { type Actor, type AnyActor, type Later, type PortFactory, type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { type PortServices, Recall, type Recollection } from '../../../runtime/threads/index.js'
@@ -13,7 +14,7 @@ interface TraceEvents {
 interface State {
   readonly recall: Recall
   isWatched: boolean
-  /** Who waits for the main thread. */
+  /** The requests that wait for the main thread's reply. */
   asking: { readonly later: Later<Answer>; readonly recordsMax: number }[]
 }
 

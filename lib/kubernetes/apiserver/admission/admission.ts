@@ -1,5 +1,5 @@
-// Admission: asks the plugins that handle a request, in their order. Which those are is worked out once for each resource and operation;
-// a request without plugins pays nothing.
+// Runs the admission plugins that handle a request, in order. The list is computed once per resource and operation, so
+// a request without plugins has no overhead.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { defaultGates, type Gates } from '../../gates/index.js'
@@ -16,14 +16,14 @@ interface Handlers {
 }
 
 export interface PluginChoice {
-  /** Those that take part only where they are asked for. */
+  /** The optional plugins to enable. */
   readonly wanted: readonly string[]
-  /** Those that take none. */
+  /** The plugins to disable. */
   readonly unwanted: readonly string[]
   readonly gates: Gates
 }
 
-/** What goes along with the write of an object, and the object as it is to be written. */
+/** The final object, and the additions that plugins make to the transaction that writes it. */
 export interface TxnParts {
   readonly object: ApiObject | undefined
   readonly txnParts: readonly TxnPart[]
@@ -34,7 +34,7 @@ const nobody: readonly TxnPart[] = []
 export class AdmissionChain {
   readonly #context: PluginContext
   readonly #plugins: readonly Plugin[]
-  readonly #known = new WeakMap<Resource, Map<string, Handlers>>() // By operation and subresource.
+  readonly #known = new WeakMap<Resource, Map<string, Handlers>>() // The inner map is keyed by operation and subresource.
 
   constructor(
     plugins: readonly Plugin[],
@@ -46,14 +46,14 @@ export class AdmissionChain {
     this.#plugins = open.filter(({ name, isOptional }) => (isOptional !== true || wanted.includes(name)) && !unwanted.includes(name))
   }
 
-  /** Before the object is validated: plugins fill in what is missing, and refuse. */
+  /** Runs mutating admission, which precedes validation. Plugins may fill in defaults or reject the request. */
   *admit(admission: Admission): Flow<void> {
     const entries = admission.object?.metadata?.managedFields
     if (yield* this.#admitOnce(admission)) yield* this.#admitOnce(admission)
     if (admission.object?.metadata !== undefined) tidyMetadata(admission.call, admission.object, entries)
   }
 
-  /** True: all are to be asked once more. */
+  /** Returns true if all plugins must be invoked again. */
   *#admitOnce(admission: Admission): Flow<boolean> {
     let isAgain = false
     for (const plugin of this.#handlersOf(admission).admit) {
@@ -64,7 +64,7 @@ export class AdmissionChain {
     return isAgain
   }
 
-  /** The same request with what was allocated for its object; the very same if that is nothing. */
+  /** Returns the request with allocated values set in its object, or the same request if nothing was allocated. */
   *allocate(admission: Admission): Flow<Admission> {
     let allocated = admission
     for (const plugin of this.#handlersOf(admission).allocate) {
@@ -74,7 +74,7 @@ export class AdmissionChain {
     return allocated
   }
 
-  /** After it was found valid. */
+  /** Runs validating admission, after the object has passed validation. */
   *validate(admission: Admission): Flow<void> {
     for (const plugin of this.#handlersOf(admission).validate) {
       const waiting = plugin.validate?.(this.#context, admission)
@@ -82,7 +82,7 @@ export class AdmissionChain {
     }
   }
 
-  /** Both at once, of what has no rules in between: a deletion, a connection. */
+  /** Runs both phases for operations without object validation in between, which are delete and connect. */
   *admitWhole(admission: Admission): Flow<void> {
     yield* this.admit(admission)
     yield* this.validate(admission)
@@ -104,7 +104,8 @@ export class AdmissionChain {
       }
       isWhole = true
     } finally {
-      if (!isWhole) for (const part of txnParts) part.settled?.(undefined) // Others wait in line behind them.
+      // Release the parts, because other requests may be queued behind them.
+      if (!isWhole) for (const part of txnParts) part.settled?.(undefined)
     }
     return { object, txnParts }
   }

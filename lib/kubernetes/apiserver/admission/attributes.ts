@@ -1,5 +1,5 @@
-// Attributes: a request as the configurations of webhooks and policies name it, in the version it came in and in those that show the same objects
-// (upstream's admission.Attributes and EquivalentResourceRegistry).
+// Describes a request in the terms that webhook and policy configurations match on, both in its own API version and in
+// equivalent versions (upstream's admission.Attributes and EquivalentResourceRegistry).
 
 import type { ApiObject } from '../../object/index.js'
 import type { Resource } from '../resources/catalogue.js'
@@ -18,11 +18,11 @@ export interface GroupVersionKind {
   readonly kind: string
 }
 
-/** One way to name what is asked for. */
+/** The resource and kind of a request in one group and version. */
 export interface Named {
   readonly resource: GroupVersionResource
   readonly kind: GroupVersionKind
-  /** Objects have to be converted from the request's to be shown so. */
+  /** The resource that the request's objects must be converted to for this version. */
   readonly view: Resource
 }
 
@@ -32,7 +32,7 @@ export interface Attributes {
   readonly subresource: string
   /** For a Namespace object, this is its own name. */
   readonly namespace: string
-  /** '' while it is to be generated, and for each object of a collection that is deleted. */
+  /** The name is empty if it has yet to be generated, and for each object of a deletecollection request. */
   readonly name: string
 }
 
@@ -63,7 +63,7 @@ export const equivalentsOf = ({ catalogue }: CacheReader, { asked: { view }, sub
     return isSame && hasPart ? [namedAs(other, subresource)] : []
   })
 
-/** Configurations of admission are not admitted by what they configure, so that a wrong one can always be mended. */
+/** Admission configurations are exempt from webhooks and policies, so that a broken one can always be fixed. */
 export function isExempt({ asked: { resource } }: Attributes): boolean {
   return resource.group === 'admissionregistration.k8s.io'
 }

@@ -1,4 +1,4 @@
-// Expressions: what the names in the expressions of webhooks and policies stand for, and whether their conditions hold.
+// Binds the variables of the CEL expressions in webhooks and policies, and evaluates their match conditions.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import {
@@ -31,8 +31,9 @@ export const subjectOf = (attributes: Attributes, named: Named, { object, old }:
 })
 
 /**
- * Runs `evaluate`, which must have no effects, with an `authorizer` in its subject. An expression cannot wait for a webhook: it is told no, and its
- * result is dropped. Once the webhook has answered, it runs again. Its cost limit bounds the number of its questions.
+ * Runs `evaluate`, which must have no side effects, with an `authorizer` variable. An expression cannot wait for an
+ * authorization webhook, so such a check is denied provisionally and the result is discarded. The expression runs again
+ * once the webhook has responded. Its cost limit bounds the number of checks.
  */
 export function* evaluated<T>(
   context: PluginContext,
@@ -61,7 +62,7 @@ export function* evaluated<T>(
   })
   for (;;) {
     const result = evaluate({ ...subject, gates: context.gates, authorizer })
-    const [first] = open.splice(0) // The later ones may follow from a wrong answer to it.
+    const [first] = open.splice(0) // Resolve only the first check, because later ones may result from its provisional denial.
     if (first === undefined) return result
     answers.set(first[0], yield* first[1])
   }
@@ -75,7 +76,10 @@ export interface Condition {
 export const conditionsOf = (conditions: readonly MatchCondition[] | undefined, environment: Environment): readonly Condition[] =>
   (conditions ?? []).map(({ expression = '' }) => ({ expression, compiled: environment.compile(expression, ['bool']) }))
 
-/** One that is false decides, whatever is wrong with the others. A text says why it cannot be told. */
+/**
+ * Returns false if any condition is false, even if others fail to evaluate. Otherwise returns true, or the evaluation
+ * errors as a message.
+ */
 export function holds(conditions: readonly Condition[], environment: Environment, subject: Subject): boolean | string {
   if (conditions.length === 0) return true
   const evaluation = new Evaluation(environment, subject, matchCostMax)

@@ -1,5 +1,5 @@
-// Matching: whether a webhook or a policy is for a request: by its rules, and by the labels of the object and of its namespace (apiserver,
-// pkg/admission/plugin/webhook/predicates and policy/matching).
+// Decides whether a webhook or policy applies to a request, based on its rules and the labels of the object and its
+// namespace (apiserver, pkg/admission/plugin/webhook/predicates and policy/matching).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type MatchRule, namespaceKind } from '../../kinds/index.js'
@@ -9,7 +9,7 @@ import type { CacheReader } from '../storage/storage.js'
 import { type Attributes, equivalentsOf, labelsOf, type Named } from './attributes.js'
 
 export interface Criteria {
-  /** Absent: every request. */
+  /** Without rules, every request matches. */
   readonly rules?: readonly MatchRule[] | undefined
   readonly excluded?: readonly MatchRule[] | undefined
   readonly matchPolicy?: string | undefined
@@ -17,7 +17,10 @@ export interface Criteria {
   readonly objectSelector?: LabelSelector | undefined
 }
 
-/** How the request is named to whom it is for; undefined: it is not for him. Throws if its namespace is not there. */
+/**
+ * Returns the group and version in which the request matches, or undefined if it does not match. Throws if a namespace
+ * selector needs a namespace that does not exist.
+ */
 export function* matched(reader: CacheReader, attributes: Attributes, criteria: Criteria): Flow<Named | undefined> {
   if (!selectsObject(criteria.objectSelector, attributes)) return undefined
   if (ruled(reader, attributes, criteria.excluded ?? [], criteria.matchPolicy) !== undefined) return undefined
@@ -68,7 +71,7 @@ function selectsObject(selector: LabelSelector | undefined, { admission: { objec
   return [object, old].some(one => one?.metadata !== undefined && matchesLabels(asked, labelsOf(one)))
 }
 
-/** What is in no namespace is selected; a namespace goes by its own labels. */
+/** Cluster-scoped objects always match, except that a Namespace is matched by its own labels. */
 function* selectsNamespace(
   reader: CacheReader,
   selector: LabelSelector,

@@ -1,11 +1,11 @@
-// Metadata: what is mended in an object's metadata around mutating admission, with a warning instead of a refusal (apiserver,
+// Repairs an object's metadata before and after mutating admission, with a warning instead of a rejection (apiserver,
 // endpoints/handlers: dedupOwnerReferences, and the admission of managed fields).
 
 import { type ApiObject, entriesFault, type ManagedFieldsEntry } from '../../object/index.js'
 import { setEntries } from '../apply/fields.js'
 import { type Call, warn } from '../request/call.js'
 
-/** `entries`: its managedFields as they were before admission, which come back if what a webhook made of them cannot be read. */
+/** `entries` are the object's managedFields from before admission. They are restored if a webhook made them invalid. */
 export function tidyMetadata(call: Call, object: ApiObject, entries: ManagedFieldsEntry[] | undefined): void {
   dropDoubleOwners(call, object, ' after mutating admission happens')
   const { managedFields } = object.metadata

@@ -1,7 +1,8 @@
-// Plugin: one admission plugin: what it looks at, as data, and what it does there.
+// Defines an admission plugin, which declares the requests that it handles and has a hook for each phase.
 //
-// A plugin is one file and one line in `plugins.ts`. It refuses by throwing a Status, and may wait: then it is a flow. What it has to write
-// or to compare itself is a `TxnPart`: it goes with the object, in the same transaction, so that nothing is counted or taken twice.
+// Each plugin has one file and one line in `plugins.ts`. A hook rejects a request by throwing a `StatusError`, and
+// returns a flow if it needs to wait. A plugin's own writes and comparisons form a `TxnPart`. They commit in the same
+// transaction as the object, so nothing is counted or allocated twice.
 
 import type { Flow, Joins } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
@@ -15,19 +16,25 @@ import type { ServiceRanges } from './services/addresses.js'
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
 
-/** What is to happen, as a plugin sees it. Who asks, for what and with which query is the call's. */
+/** A request as a plugin sees it. `call` holds the user, the target and the query. */
 export interface Admission {
   readonly operation: Operation
   readonly call: Call
-  /** As it is to be; `admit` may change it. Undefined: it is deleted. Of a subresource with a kind of its own it is that: a Binding, an Eviction. */
+  /**
+   * The new object, which `admit` may mutate. It is undefined for a deletion. A subresource may have its own kind, such
+   * as Binding or Eviction.
+   */
   readonly object: ApiObject | undefined
-  /** As it is, of an update or a deletion; not to be changed. */
+  /** The existing object in an update or a deletion. It must not be mutated. */
   readonly old: ApiObject | undefined
   readonly dryRun: boolean
   readonly options?: DeleteOptions
 }
 
-/** What a plugin is handed (upstream's plugin initializer). It has no store client: a plugin writes only by its `txnPart`. */
+/**
+ * The dependencies of a plugin (upstream's plugin initializer). There is no store client, because a plugin may only
+ * write through `txnPart`.
+ */
 export interface PluginContext extends Scheme {
   readonly authorization: Authorizing
   readonly keyedQueue: KeyedQueue
@@ -44,47 +51,56 @@ export interface PluginContext extends Scheme {
 export type Admitted = void | undefined | 'again'
 
 export interface Plugin {
-  readonly name: string // Upstream's.
-  /** It takes part only where it is asked for by name. */
+  readonly name: string // The plugin's name, as in upstream.
+  /** An optional plugin only runs if it is enabled by name. */
   readonly isOptional?: true
-  /** It takes part only while this gate is open. */
+  /** The plugin only runs if this feature gate is enabled. */
   readonly gate?: Feature
   readonly handles: readonly Handled[]
   /**
-   * Fills in and refuses, before the object is validated. `again`: it changed what others go by, so that all plugins are asked once more, and
-   * not a third time.
+   * Mutates or rejects the object before validation. Returns 'again' if it changed something that other plugins depend
+   * on. All plugins then run a second time, but never a third.
    */
   admit?(context: PluginContext, admission: Admission): Flow<Admitted> | Admitted
-  /** Picks what no other object may have, before `validate` sees the object; asked anew at each attempt. Answers a copy, or undefined. */
+  /**
+   * Allocates values that must be unique among objects. It runs before `validate` on every attempt, and returns an
+   * updated copy of the object or undefined.
+   */
   allocate?(context: PluginContext, admission: Admission): Flow<ApiObject | undefined>
-  /** Refuses, after the object was found valid. It changes nothing. */
+  /** May reject the request after the object has passed validation. It must not mutate the object. */
   validate?(context: PluginContext, admission: Admission): Flow<void> | void
-  /** What goes along with the write; asked anew at each attempt. Of an object that goes away `object` is undefined. */
+  /**
+   * Returns the plugin's additions to the write transaction. It runs on every attempt. `object` is undefined if the
+   * object is being removed.
+   */
   txnPart?(context: PluginContext, admission: Admission): Flow<TxnPart | undefined> | TxnPart | undefined
 }
 
 export interface Handled {
   readonly operations: readonly Operation[]
-  /** `''` is the core group. Absent: every group. */
+  /** The API group, where `''` is the core group. If it is absent, all groups match. */
   readonly group?: string
-  /** `pods`, `pods/binding`; `*`: every resource, but no subresource; `**`: all there is. */
+  /** Resources such as `pods` or `pods/binding`. `*` matches all resources but no subresources, and `**` matches both. */
   readonly resources: readonly string[]
-  /** Only kinds that live in namespaces. */
+  /** Restricts the rule to namespaced kinds. */
   readonly namespaced?: true
-  /** Only kinds that came while the server runs. */
+  /** Restricts the rule to custom resources. */
   readonly custom?: true
 }
 
-/** What a plugin adds to the transaction that writes an object. */
+/** The comparisons and writes that a plugin adds to the transaction that writes an object. */
 export interface TxnPart {
   readonly compares: readonly StoreCompare[]
   readonly ops: readonly StoreOp[]
-  /** Keys it is told of if the transaction is refused. */
+  /** The keys whose current values are passed to `refused` if the transaction fails. */
   readonly keys: readonly string[]
-  /** To be written instead of the object given: a copy with what this attempt fills in. */
+  /** A copy of the object with this attempt's changes, which is written instead of the original. */
   readonly object?: ApiObject
-  /** The transaction was refused; `found` are the states of its keys. Throws if another attempt cannot help, or if this was the last. */
+  /**
+   * Called with the current values of `keys` if the transaction's comparisons fail. Throws if a retry cannot help, or
+   * if this was the last attempt.
+   */
   refused?(found: readonly (StoreKeyValue | undefined)[], isLast: boolean): void
-  /** The attempt is over, however it went; `revision`: of what was written, if it is known to have been. */
+  /** Called when the attempt ends, whatever its outcome. `revision` is set if the write is known to have succeeded. */
   settled?(revision: number | undefined): void
 }

@@ -1,5 +1,5 @@
-// Plugins: all admission plugins, in upstream's order (pkg/kubeapiserver/options/plugins.go, AllOrderedPlugins). A new one is one line
-// here, above the last, so that lines of several branches merge by themselves (.gitattributes).
+// Lists all admission plugins in upstream's order (pkg/kubeapiserver/options/plugins.go, AllOrderedPlugins). Add a new
+// plugin on its own line above the last one, so that branches merge automatically (.gitattributes).
 
 import { certificateApproval, certificateSigning } from './certificates/approval.js'
 import { clusterTrustBundleAttest } from './certificates/attest.js'
@@ -67,7 +67,7 @@ export const plugins: readonly Plugin[] = [
   podResizeValidator,
   mutatingPolicies,
   mutatingWebhooks,
-  // What upstream's registries do, between mutating and validating admission.
+  // The next three do work that upstream's registries do between mutating and validating admission.
   certificateRequester,
   deviceAdmin,
   deviceStatus,

@@ -1,12 +1,12 @@
-// Refusal: how admission says no.
+// Builds the Forbidden errors with which admission plugins reject a request.
 
 import { type ApiObject, errors, type StatusError } from '../../object/index.js'
 import type { Admission } from './plugin.js'
 
-/** Names are generated after admission: what is to be generated from stands for the name. */
+/** Names are generated after admission, so errors fall back to `generateName`. */
 const admittedName = ({ metadata }: ApiObject): string => metadata.name || metadata.generateName || 'Unknown'
 
-/** The name in the path counts first: what is sent to a subresource may have none. */
+/** Prefers the name in the request path, because an object sent to a subresource may have no name. */
 export const refusal = ({ call: { resource, target }, object }: Pick<Admission, 'call' | 'object'>, why: string): StatusError =>
   errors.forbidden(resource.groupResource, target.name || (object === undefined ? '' : admittedName(object)), why)
 

@@ -1,8 +1,8 @@
-// Availability: whether the servers that APIServices name can be reached, as their condition `Available` says, and what they serve (kube-aggregator,
-// pkg/controllers/status/remote).
+// Probes the servers behind APIServices, maintains their `Available` condition, and records the resources that they
+// serve (kube-aggregator, pkg/controllers/status/remote).
 //
-// Every apiserver looks for itself. It looks again whenever the APIService, its Service or the endpoints change, soon after a failure, and every half
-// minute.
+// Each apiserver probes independently. It does so whenever the APIService, its Service or the endpoints change, soon
+// after a failure, and every 30 seconds.
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import {
@@ -69,7 +69,7 @@ export class Availability {
     }
   }
 
-  /** All that the last look went by, but for its own outcome. */
+  /** Serializes the inputs of a probe, so that a change triggers a new one. The probe's own result is not included. */
   #basisOf(remote: Remote): string {
     const { name = '', namespace = '', port } = remote.service
     const fault = faultOf(this.#aggregation, remote)
@@ -79,7 +79,7 @@ export class Availability {
     return JSON.stringify([remote.spec, fault?.message, places])
   }
 
-  /** Its APIService is deleted, or names no service any more. */
+  /** Called when an APIService is deleted or no longer references a Service. */
   *#handBack(name: string): Flow<void> {
     for (let tries = 1; tries <= triesMax && !(yield* this.#write({ name }, local)); tries++) yield* sleep('real', retryMs)
   }
@@ -97,7 +97,7 @@ export class Availability {
     }
   }
 
-  /** What it serves, or why that is not known. */
+  /** Returns the server's discovery data, or an error message. */
   *#look(remote: Remote): Flow<Omit<Heard, 'isCurrent'> | string> {
     const path = `/apis/${remote.group}/${remote.version}`
     const called = yield* this.#ask(remote, path)
@@ -117,12 +117,12 @@ export class Availability {
       path,
       headers: { accept: 'application/json', ...identityOf(aggregator) },
       timeoutMs: lookTimeoutMs,
-      trustsAnybody: true, // As upstream: who answers falsely here gains nothing.
+      trustsAnybody: true, // Like upstream, skip TLS verification, because an impostor gains nothing from this probe.
       ...(frontProxy && { client: frontProxy })
     })
   }
 
-  /** False: somebody else wrote it meanwhile, or the store does not answer. */
+  /** Returns false if the write conflicts with another, or if the store does not respond. */
   *#write({ name }: Pick<Remote, 'name'>, condition: Condition): Flow<boolean> {
     const { cache, ctx } = this.#aggregation
     const cacher = cache.cacherOf(apiServiceKind)
@@ -144,7 +144,7 @@ const unavailable = (reason: string, message: string): Condition => ({ type: 'Av
 const local: Condition = { type: 'Available', status: 'True', reason: 'Local', message: 'Local APIServices are always available' }
 const passed: Condition = { type: 'Available', status: 'True', reason: 'Passed', message: 'all checks passed' }
 
-/** What is seen without asking anybody. */
+/** Checks the Service and its endpoints in the cache. Returns an unavailable condition if there is a problem. */
 export function faultOf(
   aggregation: Aggregating,
   { service: { name = '', namespace = '', port = 443 } }: Pick<Remote, 'service'>

@@ -1,7 +1,8 @@
-// Forwarding: a request that another server answers, as kube-aggregator sends it on (kube-aggregator, pkg/apiserver/handler_proxy.go).
+// Proxies requests to aggregated API servers, as kube-aggregator does (kube-aggregator,
+// pkg/apiserver/handler_proxy.go).
 //
-// Who asks was decided here: the other server is told in header fields, and believes them for the sake of the certificate that this one shows. So
-// whatever a client writes into these fields is taken out.
+// This server authenticates the user and passes the identity in headers, which the other server trusts because of the
+// front proxy certificate. Any such headers that the client sent are therefore removed.
 
 import { httpPort } from '../../../io/http/index.js'
 import { endToEnd, fetchFault, type SentHeaders, type Trust } from '../../../io/sockets/index.js'
@@ -26,17 +27,17 @@ const none = new Uint8Array(0)
 
 export interface Aggregating extends Egress {
   readonly remotes: Remotes
-  /** The client certificate that the other servers are shown. */
+  /** The client certificate to present to aggregated API servers. */
   readonly frontProxy: KubeletClient | undefined
 }
 
 export interface Relayed {
   readonly reply: Reply
-  /** The client has it already, from the other server: here is only its head. */
+  /** True if the response was already relayed to the client. `reply` then has only its status. */
   readonly isSent: boolean
 }
 
-/** Sends it on over HTTP; an answer may be of any length, and an upgrade. */
+/** Proxies an HTTP request. The response may have any length, or may be an upgrade. */
 export function* relayRemote(aggregation: Aggregating, remote: Remote, incoming: Incoming, id: number, marks: Marks): Flow<Relayed> {
   const refused = (why: string): Relayed => ({ reply: plainError(503, why), isSent: false })
   if (!remote.isAvailable) return refused(unavailable)
@@ -87,7 +88,7 @@ export function* askRemote(aggregation: Aggregating, remote: Remote, incoming: I
   return { status, contentType: headers['content-type'] ?? '', body: isDiscovery ? unwatched(answer) : answer }
 }
 
-/** A component cannot watch what comes from elsewhere, and is told so before it tries. */
+/** Removes `watch` from a discovery document, because built-in components cannot watch aggregated resources. */
 const unwatched = (list: Uint8Array): Uint8Array =>
   encoder.encode(
     JSON.stringify(JSON.parse(new TextDecoder().decode(list)), (key, value: unknown) =>
@@ -95,7 +96,7 @@ const unwatched = (list: Uint8Array): Uint8Array =>
     )
   )
 
-/** What it says of itself in OpenAPI of version 2; undefined: nothing. */
+/** Returns the server's OpenAPI v2 document, or undefined if it provides none. */
 export function* documentOfRemote(aggregation: Aggregating, remote: Remote): Flow<Readonly<Record<string, unknown>> | undefined> {
   const headers = { accept: 'application/json', ...identityOf(aggregator) }
   const called = yield* call(aggregation, remote, { method: 'GET', path: '/openapi/v2', headers, timeoutMs: documentTimeoutMs })
@@ -122,20 +123,23 @@ function trustOf({ frontProxy }: Aggregating, { service, spec: { caBundle = '', 
   return { serverName, ...(insecureSkipTLSVerify !== true && { caPem: atob(caBundle) }), ...(frontProxy && { client: frontProxy }) }
 }
 
-// Who asks ---------------------------------------------------------------------------------------------
+// The code below passes the user's identity to the other server.
 
-/** This server itself, where no client asks. */
+/** The identity for requests that this server makes on its own behalf. */
 export const aggregator = { name: 'system:kube-aggregator', groups: ['system:masters'] }
 
 const said = /^(?:authorization$|impersonate-|x-remote-(?:user|uid|group)$|x-remote-extra-)/
 
-/** Header fields as requestheader-client-ca-file has them believed (client-go, transport/round_trippers.go). */
+/**
+ * Returns the identity headers that a server trusts through --requestheader-client-ca-file (client-go,
+ * transport/round_trippers.go).
+ */
 export function identityOf({ name, uid = '', groups, extra = {} }: Pick<User, 'name' | 'uid' | 'groups' | 'extra'>): SentHeaders {
   const fields = Object.entries(extra).map(([key, values]) => [`x-remote-extra-${escaped(key)}`, values] as const)
   return { 'x-remote-user': name, ...(uid !== '' && { 'x-remote-uid': uid }), 'x-remote-group': groups, ...Object.fromEntries(fields) }
 }
 
-/** What no name of a field may have. */
+/** Percent-encodes the bytes that are not allowed in a header name. */
 const escaped = (key: string): string =>
   [...encoder.encode(key)]
     .map(byte => String.fromCharCode(byte))

@@ -1,5 +1,5 @@
-// Local APIServices: one for each version of a group that this server itself serves, as kube-aggregator's autoregistration makes them. Their
-// priorities order the groups for clients (pkg/controlplane/apiserver/aggregator.go).
+// Builds an APIService for each group version that this server serves itself, as kube-aggregator's autoregistration
+// does. Their priorities determine the order of groups in discovery (pkg/controlplane/apiserver/aggregator.go).
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { ApiService } from '../../kinds/index.js'
@@ -10,7 +10,7 @@ export const whileServed = 'true'
 const atStart = 'onstart'
 
 const priorities: Readonly<Record<string, number>> = {
-  'apiregistration.k8s.io': 20_001, // Has no APIService, and is before all that have.
+  'apiregistration.k8s.io': 20_001, // This group has no APIService, and is listed before all others.
   '': 18_000,
   apps: 17_800,
   'events.k8s.io': 17_750,
@@ -43,7 +43,7 @@ const versionPriorities: Readonly<Record<string, number>> = {
 }
 const versionPriority = 15
 
-/** Where clients look first: what has more comes first. */
+/** Discovery lists groups and versions with a higher priority first. */
 export interface Order {
   readonly group: number
   readonly version: number
@@ -55,7 +55,7 @@ export function orderOf(group: string, version: string, isCustom: boolean): Orde
   return { group: getOwn(priorities, group) ?? customPriority, version: getOwn(versionPriorities, name) ?? versionPriority }
 }
 
-/** Others, such as metrics.k8s.io, come with a server of their own: who installs that makes their APIService. */
+/** Other groups, such as metrics.k8s.io, have their own server, and their APIService is installed with it. */
 export const hasLocalService = (group: string): boolean => getOwn(priorities, group) !== undefined
 
 export function localService(group: string, version: string, isCustom: boolean, now: string): ApiService {

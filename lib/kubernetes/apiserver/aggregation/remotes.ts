@@ -1,6 +1,7 @@
-// Remotes: the versions of API groups that other servers serve, as APIServices with a `service` say, and what was last heard of each.
+// Tracks the group versions that aggregated API servers serve, which are the APIServices with a `service`, and their
+// latest discovery data.
 //
-// Read from the cache when somebody asks after a change. While there are none, a request is not held up by them.
+// The list is rebuilt from the cache on the first use after a change. If it is empty, it adds no cost to requests.
 
 import { type ApiService, type ApiServiceSpec, apiServiceKind } from '../../kinds/index.js'
 import { type ApiObject, isConditionTrue } from '../../object/index.js'
@@ -17,21 +18,21 @@ export interface Remote {
   readonly version: string
   readonly service: NonNullable<ApiServiceSpec['service']>
   readonly spec: ApiServiceSpec
-  /** By the condition of its APIService, whoever looked. */
+  /** The APIService's `Available` condition, which any apiserver may have written. */
   readonly isAvailable: boolean
 }
 
 export interface Heard {
-  /** Undefined: nothing yet. */
+  /** This is undefined until the server has responded once. */
   readonly resources: readonly DiscoveredResource[] | undefined
-  /** Where its OpenAPI document of version 3 is: `/openapi/v3/apis/wardle.example.com/v1alpha1?hash=…`. Undefined: it has none. */
+  /** The URL of the server's OpenAPI v3 document, if it has one, such as `/openapi/v3/apis/wardle.example.com/v1alpha1?hash=…`. */
   readonly document: string | undefined
-  /** The last time it was asked, it answered. */
+  /** Whether the latest probe succeeded. */
   readonly isCurrent: boolean
 }
 
 const nothing: Heard = { resources: undefined, document: undefined, isCurrent: false }
-/** Its documents are its own to answer, too. */
+/** This also matches OpenAPI v3 paths, because an aggregated server serves its own documents. */
 const versionPath = /^(?:\/openapi\/v3)?\/apis\/([^/?]+)\/([^/?]+)/
 
 export class Remotes {
@@ -41,7 +42,7 @@ export class Remotes {
   readonly #read = new WeakMap<Entry, ApiService>()
   readonly #heard = new Map<string, Heard>()
   #isStale = true
-  #all = new Map<string, Remote>() // By `GROUP/VERSION`, as the next.
+  #all = new Map<string, Remote>() // This map and the next are keyed by `GROUP/VERSION`.
   #orders = new Map<string, Order>()
 
   constructor(cache: WatchCache, catalogue: Catalogue, virtuals: readonly Pick<Remote, 'group' | 'version'>[]) {
@@ -63,7 +64,10 @@ export class Remotes {
     return this.#all.get(`${group}/${version}`)
   }
 
-  /** Who serves that path. What this server knows itself it serves while the other one does not. */
+  /**
+   * Returns the aggregated server for a path, if any. While that server is unavailable, a group version that also
+   * exists locally is served locally.
+   */
   serving(path: string): Remote | undefined {
     this.#catchUp()
     if (this.#all.size === 0) return undefined
@@ -72,7 +76,7 @@ export class Remotes {
     return remote === undefined || remote.isAvailable || !this.#isKnownHere(group, version) ? remote : undefined
   }
 
-  /** Where discovery names a version. */
+  /** Returns the priority that determines a version's position in discovery. */
   order(group: string, version: string): Order {
     this.#catchUp()
     return this.#orders.get(`${group}/${version}`) ?? orderOf(group, version, false)
@@ -82,7 +86,7 @@ export class Remotes {
     return this.#heard.get(name) ?? nothing
   }
 
-  /** Undefined: it did not answer; what it said before still stands. */
+  /** Pass undefined if the probe failed. The previous data is then retained and marked as stale. */
   hear(name: string, said: Omit<Heard, 'isCurrent'> | undefined): void {
     const { resources, document } = said ?? this.heard({ name })
     this.#heard.set(name, { resources, document, isCurrent: said !== undefined })
@@ -116,7 +120,7 @@ export class Remotes {
     const { group = '', version = '', groupPriorityMinimum, versionPriority, service } = spec
     const at = `${group}/${version}`
     this.#orders.set(at, { group: groupPriorityMinimum, version: versionPriority })
-    // Without the core group there is no cluster: it stays here.
+    // The core group is always served locally, because the cluster cannot work without it.
     if (service === undefined || group === '') return
     const isAvailable = isConditionTrue(status?.conditions, 'Available')
     this.#all.set(at, { name: metadata.name ?? '', group, version, service, spec, isAvailable })

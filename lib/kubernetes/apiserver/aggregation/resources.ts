@@ -1,5 +1,5 @@
-// Resources: what another server says it serves, from the list of one version to the form in which discovery has all groups together
-// (apiserver, pkg/endpoints/installer.go, ConvertGroupVersionIntoToDiscovery).
+// Converts an aggregated server's APIResourceList to the format of aggregated discovery (apiserver,
+// pkg/endpoints/installer.go, ConvertGroupVersionIntoToDiscovery).
 
 interface ListedResource {
   readonly name?: string
@@ -48,7 +48,7 @@ export function resourcesOf(body: Uint8Array): readonly DiscoveredResource[] | u
   }
 }
 
-/** Where the index of its OpenAPI documents has that path. */
+/** Returns the URL that an OpenAPI v3 index lists for the path. */
 export function documentIn(index: Uint8Array, path: string): string | undefined {
   try {
     const { paths = {} } = JSON.parse(decoder.decode(index)) as { paths?: Record<string, { serverRelativeURL?: unknown } | undefined> }

@@ -1,4 +1,5 @@
-// Configuration: what a client applies: the fields it cares about and no others, as plain data that is not yet an object.
+// Parses the body of a server-side apply request. It has only the fields that the client manages, so it is plain data
+// instead of a complete object.
 
 import { savedText } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -9,7 +10,7 @@ import { parseYaml } from '../request/yaml.js'
 
 export type Configuration = Record<string, unknown> & { metadata?: Record<string, unknown> }
 
-/** Throws if it is none, or of another kind. `warnings` get the names that are stated twice. */
+/** Throws if the body is malformed or has the wrong kind. Duplicate keys are reported in `warnings`. */
 export function readConfiguration(
   body: Uint8Array,
   expected: Expected,
@@ -40,7 +41,7 @@ function parse(body: Uint8Array, subject: 'patch' | 'YAML'): ReadYaml {
     return parseYaml(savedText(body))
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)
-    // Upstream first converts it for the audit log, unless it looks like JSON.
+    // Upstream fails earlier with another message, because it converts the body for the audit log unless it looks like JSON.
     if (subject === 'patch' && !/^\s*\{/.test(new TextDecoder().decode(body))) throw errors.badRequest(`error encoding patch: ${why}`)
     throw undecodable(subject, `error converting YAML to JSON: ${why}`)
   }
@@ -50,6 +51,6 @@ const undecodable = (subject: string, why: string) => errors.badRequest(`error d
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
 
-/** `apps/v1, Kind=Deployment`; the core group is empty. */
+/** Returns text such as `apps/v1, Kind=Deployment`. The core group is written as an empty string. */
 export const typeText = (apiVersion: string, kind: string): string =>
   `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`

@@ -1,4 +1,5 @@
-// Conflicts: the answer to an applier that would overwrite what others own, in upstream's words, which kubectl and people read.
+// Builds the error for a server-side apply that would overwrite the fields of other managers. The wording matches
+// upstream, because kubectl and users read it.
 
 import { type Conflict, errors, type ManagedFieldsEntry, pathTexts, type StatusError } from '../../object/index.js'
 
@@ -20,7 +21,7 @@ export function conflictError(conflicts: readonly Conflict[]): StatusError {
   return error
 }
 
-/** Upstream sorts by this. */
+/** Upstream sorts conflicts by this manager identifier. */
 const idOf = ({ manager, operation, apiVersion, subresource }: ManagedFieldsEntry): string =>
   JSON.stringify({ manager, operation, ...(operation === 'Apply' ? {} : { apiVersion }), subresource: subresource || undefined })
 

@@ -1,6 +1,7 @@
-// Fields: who wrote which, kept in metadata.managedFields for every write.
+// Records in metadata.managedFields which manager wrote each field, on every write.
 //
-// As upstream, this is settled before admission: webhooks see the entries, and what admission and allocation fill in has no owner.
+// As upstream, this happens before admission. So webhooks see the entries, and fields set by admission or allocation
+// have no owner.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Part } from '../../kinds/index.js'
@@ -22,19 +23,19 @@ import type { Call } from '../request/call.js'
 import type { Expected } from '../request/decoding.js'
 import { hasOtherVersions, type Scheme, Versions } from './versions.js'
 
-/** What an object is: the kind of the request, or that of its subresource. */
+/** The type of the written object, which is that of the resource or of its subresource. */
 type Typed = Pick<Expected, 'apiVersion' | 'schemaName'>
 
 const typedOf = ({ resource }: Call): Typed => ({ apiVersion: resource.apiVersion, schemaName: resource.kind.schemaName })
 
-/** Sets the entries of a new object: all of it is its creator's. */
+/** Sets the managedFields of a new object. Its creator owns all fields. */
 export function attributeNew(scheme: Scheme, call: Call, object: ApiObject, { apiVersion, schemaName } = typedOf(call)): void {
   const typed = { schemas: scheme.schemas, schemaName }
   const stated = entriesOf(call, object, []).filter(entry => entry.apiVersion === apiVersion)
   setEntries(object, updateManagedFields(object, undefined, managerOf(scheme, call, apiVersion), typed, stated))
 }
 
-/** Sets the entries of `object`, which is made of `old`. */
+/** Sets the managedFields of `object`, which is an update of `old`. */
 export function* attribute(
   scheme: Scheme,
   call: Call,
@@ -52,13 +53,13 @@ export function* attribute(
       entries = (yield* versions.settled(entries, withoutEntries(old), withoutEntries(object), resetFields(call))).entries
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
-      entries = live // As upstream, an update does not fail because a conversion for its entries does.
+      entries = live // As upstream, the update proceeds even if a conversion for its managedFields fails.
     }
   }
   setEntries(object, entries)
 }
 
-/** Returns the entries that a write starts from. A subresource ignores those of its object. */
+/** Returns the entries that a write starts from. A write to a subresource ignores the entries in the request. */
 function entriesOf({ resource, target }: Call, { metadata }: ApiObject, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   const stated = target.subresource === '' ? statedEntries(metadata.managedFields, live) : live
   const faults = stated === live ? [] : validateManagedFields(stated, 'metadata.managedFields')
@@ -81,14 +82,17 @@ const nothing: FieldSet = {}
 const status: FieldSet = { 'f:status': {} }
 const spec: FieldSet = { 'f:spec': {} }
 
-/** What a request cannot write, nobody gains or loses by it (GetResetFields of upstream's strategies). */
+/**
+ * Returns the fields that the request cannot write, whose ownership it therefore leaves unchanged (GetResetFields of
+ * upstream's strategies).
+ */
 export function resetFields(call: Call): FieldSet {
   const { kind } = call.resource
   if (call.target.subresource === 'status') return kind.statusResets ?? spec
   if (call.target.subresource === 'scale') return nothing
   const resets = partOf(call)?.resets ?? kind.resets
   if (resets !== undefined) return resets
-  // Custom kinds may have a status that is a field as any other.
+  // In a custom resource without a status subresource, the status is an ordinary field.
   return kind.schema === undefined || kind.subresources.some(({ name }) => name === 'status') ? status : nothing
 }
 

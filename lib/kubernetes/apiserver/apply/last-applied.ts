@@ -1,8 +1,8 @@
-// Last applied: the annotation in which `kubectl apply` without --server-side keeps its configuration.
+// Handles the annotation in which client-side `kubectl apply` stores its configuration.
 //
-// Whoever goes over to server-side apply with kubectl keeps what it stated there: it does not conflict with itself, and the annotation
-// follows, so that the way back is open. Only the manager `kubectl` does so. (lastappliedmanager.go, lastappliedupdater.go of
-// k8s.io/apimachinery/pkg/util/managedfields)
+// When kubectl switches to server-side apply, the fields in the annotation cause no conflicts. The annotation is also
+// kept up to date, so that the user can switch back. This applies only to the field manager `kubectl`
+// (lastappliedmanager.go and lastappliedupdater.go in k8s.io/apimachinery/pkg/util/managedfields).
 
 import {
   type ApiObject,
@@ -23,7 +23,7 @@ import type { Configuration } from './configuration.js'
 const annotation = 'kubectl.kubernetes.io/last-applied-configuration'
 export const kubectlManager = 'kubectl'
 
-/** The conflicts about fields that kubectl did not itself bring into the state they are in. */
+/** Removes the conflicts on fields whose current value was set by kubectl's client-side apply. */
 export function foreignConflicts(conflicts: readonly Conflict[], live: ApiObject, typed: TypedBy): readonly Conflict[] {
   const stated = read(live.metadata.annotations?.[annotation])
   if (stated === undefined || stated.apiVersion !== live.apiVersion || conformityFault(stated, typed) !== undefined) return conflicts
@@ -44,7 +44,7 @@ function read(text: string | undefined): Configuration | undefined {
   }
 }
 
-/** Brings the annotation of an object that has one up to what is applied. */
+/** Updates the annotation to the applied configuration, if the object has the annotation. */
 export function followLastApplied(object: ApiObject, stated: Configuration): void {
   const { annotations } = object.metadata
   if (annotations === undefined || !annotations[annotation]) return
@@ -56,7 +56,7 @@ export function followLastApplied(object: ApiObject, stated: Configuration): voi
   if (bytes > annotationBytesMax) delete annotations[annotation]
 }
 
-/** Without what HTML could mistake, too. */
+/** Serializes with sorted keys, and escapes the characters that are unsafe in HTML. */
 const sortedJson = (value: unknown): string =>
   writeJson(withSortedNames(value)).replaceAll(
     /[<>&\u2028\u2029]/g,

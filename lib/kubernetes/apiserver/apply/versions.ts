@@ -1,7 +1,8 @@
-// Versions: who owns what of an object whose managers speak several versions of its kind. An entry names fields as its own version has them,
-// so the object is converted to that version to see what a write does to them (merge/update.go of sigs.k8s.io/structured-merge-diff).
+// Tracks field ownership when an object's managers use different API versions. Each managedFields entry names the
+// fields of its own version, so the object is converted to that version to find out how a write affects them
+// (merge/update.go of sigs.k8s.io/structured-merge-diff).
 //
-// Nearly all objects have entries of one version, and nothing here runs for them.
+// This code does not run for objects whose entries all have the same version, which is nearly all of them.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import {
@@ -27,7 +28,10 @@ import { convertedAs } from '../request/conversion.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { Decoder } from '../resources/schemas.js'
 
-/** The types of all kinds, and what converts between their versions (upstream's runtime.Scheme). A conversion may call a webhook. */
+/**
+ * The schemas of all kinds, and the conversions between their versions (upstream's runtime.Scheme). A conversion may
+ * call a webhook.
+ */
 export interface Scheme extends Egress, CrdReader {
   readonly schemas: Schemas
   readonly decoders: Decoder
@@ -35,7 +39,7 @@ export interface Scheme extends Egress, CrdReader {
 
 type Fields = Record<string, unknown>
 
-/** What somebody owns, in the version in which it is named. */
+/** The fields that a manager owns, and the API version that their names refer to. */
 export type Owned = Pick<ManagedFieldsEntry, 'apiVersion' | 'fieldsV1'>
 
 export const hasOtherVersions = (entries: readonly Owned[], apiVersion: string): boolean =>
@@ -43,7 +47,7 @@ export const hasOtherVersions = (entries: readonly Owned[], apiVersion: string):
 
 export class Versions {
   readonly #scheme: Scheme
-  /** That of the request. */
+  /** The resource in the request's version. */
   readonly #resource: Resource
 
   constructor(scheme: Scheme, resource: Resource) {
@@ -51,7 +55,10 @@ export class Versions {
     this.#resource = resource
   }
 
-  /** The entries after a write, and what it takes from them. Those of the request's version are left alone; those of none that is known go. */
+  /**
+   * Returns the entries after a write, and its conflicts with them. Entries in the request's version are unchanged, and
+   * those in unknown versions are dropped.
+   */
   *settled(given: readonly ManagedFieldsEntry[], before: Fields, after: Fields, reset: FieldSet): Flow<Omit<Application, 'object'>> {
     const own = this.#resource
     let entries = given.filter(({ apiVersion }) => this.#viewOf(apiVersion) !== undefined)
@@ -68,8 +75,9 @@ export class Versions {
   }
 
   /**
-   * `merged` without what the applier owned `last` and none of the `owners` has now. That is taken away in the version in which it was owned,
-   * and the owners of each other version then get back what they have lost by it.
+   * Removes from `merged` the fields that the applier owned before (`last`) and that none of the `owners` still has.
+   * They are removed in the version in which they were owned. Fields that the owners in other versions lose as a result
+   * are then restored.
    */
   *pruned(merged: Fields, last: Owned | undefined, owners: readonly Owned[]): Flow<Fields> {
     const first = this.#viewOf(last?.apiVersion)
@@ -88,20 +96,20 @@ export class Versions {
       rest = withoutFields(all, difference(fieldsStated(all, typed), left), [left, ...setsOf(view)], typed)
       at = view
     }
-    // A conversion may lose more than the applier ever owned.
+    // Remove only fields that the applier owned, because a conversion may have lost others too.
     const typed = this.#typed(first)
     const left = fieldsStated(yield* this.#as(rest, at, first), typed)
     const lost = intersection(difference(fieldsStated(whole, typed), left), last?.fieldsV1 ?? {})
     return yield* this.#as(withoutFields(whole, lost, [left], typed), first, this.#resource)
   }
 
-  /** A version that is stored or defined, but not served, has no view of its own: it counts as the request's. */
+  /** Returns the resource for a version. A version that is stored or defined but not served is treated as the request's version. */
   #viewOf(apiVersion = ''): Resource | undefined {
     const { catalogue, definitions } = this.#scheme
     const own = this.#resource
     if (apiVersion === own.apiVersion) return own
     const view = catalogue.ofKind(apiVersion, own.kind.kind)
-    if (view?.kind.group === own.kind.group) return view // As upstream, not between the two groups of Events.
+    if (view?.kind.group === own.kind.group) return view // Like upstream, do not convert between the two API groups of Events.
     if (apiVersion === `${own.kind.group}/${own.stored.version}`) return own
     return definitions.of(own.kind)?.versions.some(name => `${own.kind.group}/${name}` === apiVersion) ? own : undefined
   }
@@ -116,7 +124,10 @@ export class Versions {
     return (yield* convertedAs(this.#scheme, given as unknown as ApiObject, from, to)) as unknown as Fields
   }
 
-  /** Built-in kinds convert what Go could hold: no nulls, and every struct, even if all of it was taken away. */
+  /**
+   * Conversions of built-in kinds expect the shape of a Go struct, with no nulls and with every nested struct present,
+   * even if it is empty.
+   */
   #decoded(object: Fields, { kind: { schemaName } }: Resource): Fields {
     const { decoders, schemas } = this.#scheme
     const decoded = (decoders.get(schemaName)?.(cloneJson(object)).object ?? object) as Fields

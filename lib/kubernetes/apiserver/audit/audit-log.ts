@@ -1,6 +1,6 @@
-// AuditLog: writes down what requests its policy wants, wherever the flags say: to a file, to a webhook, or to both.
+// Records the requests that the audit policy selects, to a file, a webhook or both, as the flags specify.
 //
-// Requests do not wait for it unless the mode says so (event-queue.ts).
+// Requests only wait for the audit log in the blocking modes (see `event-queue.ts`).
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -39,13 +39,13 @@ export class AuditLog implements Sink {
     return this.#ctx.clusterMs
   }
 
-  /** `request` is there if it came over HTTP. Undefined: the policy wants nothing of it. */
+  /** Starts auditing a request, or returns undefined if its audit level is None. `request` is only set for HTTP requests. */
   receive({ method, url, user, headers, agent: component }: Incoming, request: HttpRequest | undefined): AuditedRequest | undefined {
     let target: ReturnType<typeof parseTarget>
     try {
       target = parseTarget(method, url)
     } catch {
-      return undefined // Such a path names nothing, and is refused.
+      return undefined // The path is invalid, so the request will be rejected.
     }
     const attributes = attributesOf(method, target)
     const ruling = rulingOf(this.#policy, user, attributes)
@@ -62,7 +62,10 @@ export class AuditLog implements Sink {
     for (const queue of this.queues) queue.add(event)
   }
 
-  /** Until what was told is written down, where requests wait for that. False: it was lost, and nothing may happen without. */
+  /**
+   * In the blocking modes, waits until the queued events are written. Returns false if events were lost and the mode
+   * requires the request to fail.
+   */
   *settled(): Flow<boolean> {
     let isKept = true
     for (const queue of this.queues) isKept = (yield* queue.settled()) && isKept

@@ -1,7 +1,8 @@
-// AuditedRequest: what the audit log says of one request, as it is known by now: an Event of audit.k8s.io/v1, once for each stage
-// (apiserver, pkg/audit/request.go and endpoints/filters/audit.go).
+// Collects the audit data of one request, and emits an audit.k8s.io/v1 Event for each stage (apiserver,
+// pkg/audit/request.go and endpoints/filters/audit.go).
 //
-// Whoever serves the request notes what he knows; only what its level wants is kept. `over` may be said any number of times.
+// Handlers report data as it becomes available, and only the data that the audit level requires is retained. `over` may
+// be called any number of times.
 
 import { setOwn } from '../../../runtime/std/index.js'
 import { type ApiObject, formatMicroTime, readJson, type Status } from '../../object/index.js'
@@ -11,7 +12,7 @@ import type { AuditRecord, Reply } from '../request/call.js'
 import type { AuditEvent } from './event-queue.js'
 import { levels, type Ruling, type Stage } from './policy.js'
 
-/** What is known when it arrives. */
+/** The data that is available when a request arrives. */
 export interface Arrival {
   readonly id: string
   readonly uri: string
@@ -19,17 +20,17 @@ export interface Arrival {
   readonly version: string
   readonly addresses: readonly string[]
   readonly agent: string
-  /** Undefined: who asks could not prove it. */
+  /** This is undefined if authentication failed. */
   readonly user: User | undefined
 }
 
-/** Writes an event down. */
+/** The destination for audit events. */
 export interface Sink {
   readonly nowMs: number
   write(event: AuditEvent): void
 }
 
-const agentCharactersMax = 1024 // As upstream.
+const agentCharactersMax = 1024 // Upstream truncates the user agent at the same length.
 const decoder = new TextDecoder()
 
 export class AuditedRequest implements AuditRecord {
@@ -61,7 +62,7 @@ export class AuditedRequest implements AuditRecord {
     return this.#arrival.id
   }
 
-  /** Whether what is asked and answered is wanted, too. */
+  /** Whether the audit level includes the request body, or both the request and the response body. */
   wants(level: 'Request' | 'RequestResponse'): boolean {
     return levels.indexOf(this.#ruling.level) >= levels.indexOf(level)
   }
@@ -71,12 +72,12 @@ export class AuditedRequest implements AuditRecord {
     this.#impersonated = user
   }
 
-  /** What was said first stays, as upstream has it. */
+  /** As upstream, the first value for a key wins. */
   annotate(key: string, value: string): void {
     if (!Object.hasOwn(this.#annotations, key)) setOwn(this.#annotations, key, value)
   }
 
-  /** The object that was sent, with its defaults, before anybody changes it. */
+  /** Records the request's object, after defaulting and before any mutation. */
   asksWith(object: ApiObject): void {
     const { metadata } = object
     const { name, namespace, uid, resourceVersion } = metadata ?? {}
@@ -85,12 +86,12 @@ export class AuditedRequest implements AuditRecord {
     if (this.wants('Request')) this.#requestObject ??= this.#kept(object)
   }
 
-  /** A patch, as it was sent. */
+  /** Records the patch as the client sent it. */
   patches(patch: unknown): void {
     if (this.wants('Request')) this.#requestObject = structuredClone(patch)
   }
 
-  /** The answer begins, and goes on for a while. */
+  /** Records that a long-running response has started. */
   begins(code: number): void {
     if (this.#isStarted || this.#isOver) return
     this.#isStarted = true
@@ -112,12 +113,12 @@ export class AuditedRequest implements AuditRecord {
     this.over()
   }
 
-  /** Nothing more is done for it. */
+  /** Emits the request's final event. */
   over(): void {
     if (this.#isOver) return
     this.#isOver = true
     this.#response ??= { status: { metadata: {}, status: 'Success', message: 'Connection closed early', code: 200 } }
-    // As upstream, who is not known has one stage alone.
+    // As upstream, a request that fails authentication has only the ResponseStarted stage.
     this.#tell(this.#arrival.user === undefined ? 'ResponseStarted' : 'ResponseComplete')
   }
 
@@ -151,7 +152,7 @@ export class AuditedRequest implements AuditRecord {
     })
   }
 
-  /** A copy that nobody changes any more. */
+  /** Copies the object, so that later mutations do not affect the event. */
   #kept(object: ApiObject): unknown {
     const copy = structuredClone(object)
     if (this.#ruling.omitManagedFields) forgetManagers(copy)

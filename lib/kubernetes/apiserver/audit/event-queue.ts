@@ -1,7 +1,8 @@
-// EventQueue: the events of the audit log on their way to one place: a file or a webhook (apiserver, plugin/pkg/audit/buffered and truncate).
+// Buffers audit events for one backend, which is a file or a webhook (apiserver, plugin/pkg/audit/buffered and
+// truncate).
 //
-// Events leave in the order in which they were told. What waits is bounded; what is lost beyond that, or because the place refuses, is counted and
-// logged.
+// Events are sent in the order in which they were added. The buffer is bounded. Events that overflow it, or that the
+// backend rejects, are counted and logged.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
@@ -18,14 +19,13 @@ export interface Delivery {
   readonly truncation?: { readonly eventBytesMax: number; readonly batchBytesMax: number } | undefined
 }
 
-/** Where events go. */
 export interface Outlet {
-  /** As metrics name it. */
+  /** The backend's name in metrics. */
   readonly plugin: 'log' | 'webhook'
-  /** At once. */
+  /** The limit on concurrent deliveries. */
   readonly deliveriesMax: number
   lineOf(event: AuditEvent): string
-  /** A text says why they are lost. */
+  /** Returns an error message if the events could not be delivered. */
   deliver(lines: readonly string[]): Flow<string | undefined>
 }
 
@@ -49,13 +49,13 @@ export class EventQueue {
   #lines: string[] = []
   #characters = 0
   #deliveries = 0
-  /** The batch has waited long enough, or nobody wants it to. */
+  /** True if the batch should be sent now, because its wait time has passed or batching is off. */
   #isDue = false
   #isWaiting = false
   #lostUntold = 0
   #tokens: number
   #tokensMs: number
-  /** Since the start. */
+  /** These three counters are totals since startup. */
   told = 0
   written = 0
   lost = 0
@@ -84,7 +84,10 @@ export class EventQueue {
       this.#ctx.run(this.#deliver())
   }
 
-  /** For requests that have to wait until it is written down. False: something was lost meanwhile. */
+  /**
+   * In the blocking modes, waits until all events added so far are written or lost. Returns false if the mode is
+   * `blocking-strict` and an event was lost in the meantime.
+   */
   *settled(): Flow<boolean> {
     const { told, lost } = this
     if (this.#delivery.mode === 'batch') return true
@@ -105,7 +108,7 @@ export class EventQueue {
     while (this.#lines.length > 0 && (this.#isDue || this.#lines.length >= this.#delivery.batchEventsMax)) {
       yield* this.#throttled()
       const lines = this.#next()
-      if (lines.length === 0) break // Others took them.
+      if (lines.length === 0) break // A concurrent delivery took the events.
       const fault = yield* this.#outlet.deliver(lines)
       if (fault === undefined) this.written += lines.length
       else this.#lose(lines.length, fault)
@@ -129,7 +132,7 @@ export class EventQueue {
     return lines
   }
 
-  /** Undefined: it cannot be made small enough. */
+  /** Returns undefined if the event is too large even after truncation. */
   #lineOf(event: AuditEvent): string | undefined {
     const { truncation } = this.#delivery
     const line = this.#outlet.lineOf(event)
@@ -153,7 +156,7 @@ export class EventQueue {
     this.#tokens--
   }
 
-  /** Told at the end of the turn: a thousand that are lost at once are one line. */
+  /** Losses are logged after the current turn, so that a burst of them produces only one log line. */
   #lose(count: number, why: string): void {
     this.lost += count
     this.#lostUntold += count

@@ -1,4 +1,5 @@
-// LogOutlet: events as lines of the file that `--audit-log-path` names: JSON, or the one-line text of before 1.8 (apiserver, pkg/audit/format.go).
+// Writes audit events to the file of `--audit-log-path`, as JSON lines or in the legacy text format from before 1.8
+// (apiserver, pkg/audit/format.go).
 
 import { type LogRotation, namedFilesPort } from '../../../io/named-files/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -18,7 +19,7 @@ const writeTimeoutMs = 10_000
 
 export const logOutlet = (ctx: ServerContext, { path, rotation, format }: LogSettings): Outlet => ({
   plugin: 'log',
-  deliveriesMax: 1, // Lines stay in their order.
+  deliveriesMax: 1, // One write at a time keeps the lines in order.
   lineOf: format === 'json' ? event => `${writeJson(event)}\n` : event => `${legacyLine(event)}\n`,
   *deliver(lines): Flow<string | undefined> {
     const said = yield* ask(ctx.port(namedFilesPort), writeTimeoutMs, 'append', { path, text: lines.join(''), rotation })
@@ -50,7 +51,7 @@ export function legacyLine(event: AuditEvent): string {
     uri: of<string>('requestURI'),
     response: String(of<{ code?: number }>('responseStatus')?.code ?? '<deferred>')
   }
-  // As Go writes a time: without the zeros at its end.
+  // Like Go, omit trailing zeros from the fractional seconds.
   const time = String(event.requestReceivedTimestamp).replace(/\.?0+Z$/, 'Z')
   return `${time} AUDIT: ${Object.entries(values)
     .map(([name, value]) => `${name}=${JSON.stringify(value)}`)

@@ -1,6 +1,8 @@
-// AuditPolicy: which requests are written down, and how much of each: the file of `--audit-policy-file` (audit.k8s.io/v1).
+// Parses and evaluates the policy of `--audit-policy-file` (audit.k8s.io/v1), which selects the requests to log and the
+// level of detail.
 //
-// The first rule that fits a request decides; a request that none fits is not written down (apiserver, pkg/audit/policy/checker.go).
+// The first matching rule applies. A request that matches no rule is not logged (apiserver,
+// pkg/audit/policy/checker.go).
 
 import { dns1123SubdomainFaults, Fields } from '../../object/index.js'
 import type { User } from '../authentication/user.js'
@@ -43,9 +45,9 @@ export interface AuditPolicy {
 
 export type ReadPolicy = { readonly ok: true; readonly policy: AuditPolicy } | { readonly ok: false; readonly faults: readonly string[] }
 
-// Reading ------------------------------------------------------------------------------------------
+// The functions below parse the policy.
 
-/** `value`: the file as plain data. */
+/** `value` is the parsed content of the file. */
 export function auditPolicyOf(value: unknown): ReadPolicy {
   const fields = new Fields(value)
   if (fields.raw('apiVersion') !== 'audit.k8s.io/v1') fields.fault('apiVersion', 'must be audit.k8s.io/v1')
@@ -102,11 +104,11 @@ function resourcesOf(fields: Fields): GroupResources {
   return { group, resources, resourceNames }
 }
 
-// Deciding -----------------------------------------------------------------------------------------
+// The functions below evaluate the policy.
 
 const unruled: Ruling = { level: 'None', omitStages: [], omitManagedFields: false }
 
-/** `user`: undefined if it is not known who asks. */
+/** `user` is undefined if authentication failed. */
 export const rulingOf = ({ rules }: AuditPolicy, user: User | undefined, attributes: Attributes): Ruling =>
   rules.find(rule => fits(rule, user, attributes))?.ruling ?? unruled
 

@@ -1,4 +1,4 @@
-// WebhookOutlet: events as lists that are posted to the server of `--audit-webhook-config-file` (apiserver, plugin/pkg/audit/webhook).
+// Posts batches of audit events to the server of `--audit-webhook-config-file` (apiserver, plugin/pkg/audit/webhook).
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { writeJson } from '../../object/index.js'

@@ -1,5 +1,6 @@
-// BootstrapTokens: short tokens by which a machine that is to join asks for its certificate: `abcdef.0123456789abcdef`. Each is a Secret of
-// kube-system that runs out (plugin/pkg/auth/authenticator/token/bootstrap). They count with --enable-bootstrap-token-auth.
+// Authenticates bootstrap tokens such as `abcdef.0123456789abcdef`, with which a joining machine requests its
+// certificate. Each token is an expiring Secret in kube-system (plugin/pkg/auth/authenticator/token/bootstrap). They
+// require --enable-bootstrap-token-auth.
 
 import { binaryOfBase64 } from '../../../runtime/std/index.js'
 import type { Secret } from '../../kinds/index.js'
@@ -38,7 +39,7 @@ export function bootstrapperOf({ metadata, type, data = {} }: Secret, id: string
   return { name: `system:bootstrap:${id}`, groups: [...new Set([group, ...more])].sort() }
 }
 
-/** How long it takes says nothing of where they differ. */
+/** The running time does not reveal where the strings differ. */
 function isSame(a: string, b: string): boolean {
   let difference = a.length ^ b.length
   for (let index = 0; index < b.length; index++) difference |= a.charCodeAt(index) ^ b.charCodeAt(index)

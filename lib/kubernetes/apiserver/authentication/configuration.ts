@@ -1,4 +1,4 @@
-// AuthenticationConfiguration: whose tokens are taken, and what their claims make of a user: the file of `--authentication-config`
+// Parses the file of `--authentication-config`, which lists the accepted token issuers and maps their claims to users
 // (apiserver.config.k8s.io/v1; apiserver, pkg/apis/apiserver/validation).
 
 import { compileSettingExpression } from '../../cel/index.js'
@@ -50,7 +50,7 @@ export type ReadAuthentication =
 export const signingAlgorithms = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512']
 const issuersMax = 64
 
-/** `value`: the file as plain data. */
+/** `value` is the parsed content of the file. */
 export function authenticationOf(value: unknown): ReadAuthentication {
   const fields = new Fields(value)
   const versions = ['v1', 'v1beta1', 'v1alpha1'].map(version => `apiserver.config.k8s.io/${version}`)
@@ -170,7 +170,7 @@ function extraOf(fields: Fields): { readonly key: string; readonly expression: s
   return { key, expression }
 }
 
-/** Somebody may have given an address that is not his. */
+/** A username from `claims.email` requires a check of `email_verified`, because users can enter an address that is not theirs. */
 function checkEmail(fields: Fields, { username, extra, claimRules }: IssuerSettings): void {
   if (!('expression' in username) || !/claims\.email\b(?!_)/.test(username.expression)) return
   const others = [username, ...extra, ...claimRules]

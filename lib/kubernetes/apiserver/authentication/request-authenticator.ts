@@ -1,5 +1,6 @@
-// RequestAuthenticator: who sends a request over HTTPS: whom a proxy speaks for, else the certificate, else the token. A client that shows nothing
-// is anonymous, if that is allowed (apiserver, pkg/authentication; kubernetes, pkg/kubeapiserver/authenticator/config.go).
+// Authenticates an HTTPS request by its front proxy headers, client certificate or bearer token, in that order. A
+// request without credentials is anonymous, if that is allowed (apiserver, pkg/authentication; kubernetes,
+// pkg/kubeapiserver/authenticator/config.go).
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -22,12 +23,12 @@ export class RequestAuthenticator {
     this.#anonymity = settings.authentication?.anonymity
   }
 
-  /** What the file says by now; as upstream, of anonymous users it is heard once. */
+  /** Applies a reloaded configuration. As upstream, the settings for anonymous requests are only read at startup. */
   use({ issuers }: AuthenticationConfiguration): void {
     for (const one of this.#authenticators) if (one instanceof OidcAuthenticator) one.use(issuers)
   }
 
-  /** Undefined: what it shows is not good. Only a token may have to wait. */
+  /** Returns undefined if authentication fails. Only token authentication returns a flow. */
   userBehind(authentication: Authenticating, request: HttpRequest): Flow<User | undefined> | User | undefined {
     const proxied = this.#proxies && proxiedUser(this.#proxies, request)
     if (proxied !== undefined) return known(proxied)
@@ -38,7 +39,7 @@ export class RequestAuthenticator {
     return this.#anonymity === undefined || isOpen(this.#anonymity, request.path) ? anonymous : undefined
   }
 
-  /** Undefined: it is not good, or for none of these. */
+  /** Returns undefined if the token is invalid or is not meant for any of the audiences. */
   *userOfToken(
     authentication: Authenticating,
     token: string,
@@ -52,7 +53,7 @@ export class RequestAuthenticator {
   }
 }
 
-/** By the subject of a certificate, which is one value for all requests of a connection. */
+/** The key is the certificate's subject object, which all requests on a connection share. */
 const certified = new WeakMap<object, User>()
 
 /** As upstream, the common name is the user and the organizations are its groups. */
@@ -69,7 +70,7 @@ function userOfClient(client: NonNullable<HttpRequest['client']>): User {
 const isOpen = ({ isAllowed, paths }: Anonymity, url: string): boolean =>
   isAllowed && (paths === undefined || paths.includes(url.replace(/\?.*$/, '')))
 
-/** Whoever is known has logged in, unless the groups say otherwise. */
+/** Adds the group system:authenticated, unless the user is anonymous or in system:unauthenticated. */
 const known = <T extends User>(user: T): T =>
   user.groups.includes(authenticated) || user.groups.includes(unauthenticated) || user.name === anonymous.name
     ? user

@@ -1,5 +1,6 @@
-// Request header: who asks by a proxy that says whom it speaks for: `X-Remote-User` and the like, believed if the proxy shows a certificate of the authority
-// that `--requestheader-client-ca-file` names (apiserver, pkg/authentication/request/headerrequest).
+// Authenticates users by headers such as `X-Remote-User`, which a front proxy sets. The headers are trusted if the
+// proxy's certificate is signed by the CA of `--requestheader-client-ca-file` (apiserver,
+// pkg/authentication/request/headerrequest).
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { fieldValues, type HeaderFields } from '../../../io/sockets/index.js'
@@ -16,7 +17,7 @@ export interface ProxySettings {
   readonly extraPrefixes: readonly string[]
 }
 
-/** Undefined: no proxy that counts speaks for anybody. */
+/** Returns undefined unless the request comes from a trusted proxy and names a user. */
 export function proxiedUser(settings: ProxySettings, request: HttpRequest): User | undefined {
   const { proxy } = request
   if (proxy === undefined || (settings.allowedNames.length > 0 && !settings.allowedNames.includes(proxy))) return undefined
@@ -32,7 +33,10 @@ export function proxiedUser(settings: ProxySettings, request: HttpRequest): User
 export const valuesOf = (fields: HeaderFields, name: string): readonly string[] =>
   fieldValues(fields, name.toLowerCase()).filter(value => value !== '')
 
-/** The extra fields of a user, from the headers with these prefixes. As upstream, a name that is not well escaped is kept as it is. */
+/**
+ * Reads a user's extra fields from the headers with these prefixes. As upstream, a key with invalid percent-encoding is
+ * used unchanged.
+ */
 export function extraOf(fields: HeaderFields, prefixes: readonly string[]): User['extra'] {
   let extra: Record<string, readonly string[]> | undefined
   for (const prefix of prefixes)

@@ -1,5 +1,5 @@
-// TokenAuthenticator: one that knows whose a token is, or does not. They are asked in order, and the first who knows decides (apiserver,
-// pkg/authentication/token/union). One is a file, and a line in `token-authenticators.ts`.
+// Defines the interface of token authenticators. They are tried in order, and the first that accepts the token decides
+// (apiserver, pkg/authentication/token/union). Each has its own file and one line in `token-authenticators.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeBase64Url } from '../../../runtime/std/index.js'
@@ -10,12 +10,12 @@ import type { SigningKey } from './service-account/signing-key.js'
 import type { TokenWebhookSettings } from './token-webhook.js'
 import type { User } from './user.js'
 
-/** What tokens are checked against. */
+/** The keys and settings that are needed to verify tokens. */
 export interface Authenticating extends CacheReader {
-  /** Signs the tokens of service accounts; undefined: there are none. */
+  /** The key that signs service account tokens. Without it, such tokens are disabled. */
   readonly signingKey: SigningKey | undefined
   readonly issuers: readonly string[]
-  /** Servers with other clocks sign by the same key. */
+  /** Set if servers with other clocks sign tokens with the same key. */
   readonly isShared?: boolean
   readonly listedTokens: ReadonlyMap<string, User>
 }
@@ -37,13 +37,13 @@ export interface AuthenticationSettings extends AuthenticationConfiguration {
 }
 
 export interface Holder extends User {
-  /** Those asked for that the token is meant for. */
+  /** The requested audiences for which the token is valid. */
   readonly audiences: readonly string[]
 }
 
 export interface TokenAuthenticator {
   readonly name: string
-  /** Undefined: it is none of its tokens, or not good, or for none of these. */
+  /** Returns undefined if the token is unrecognized, invalid, or not meant for any of the audiences. */
   holderOf(authentication: Authenticating, token: string, audiences: readonly string[]): Flow<Holder | undefined>
 }
 
@@ -53,7 +53,7 @@ export function holderFor({ issuers }: Authenticating, user: User | undefined, a
   return user !== undefined && meant.length > 0 ? { ...user, audiences: meant } : undefined
 }
 
-/** Reads the header or the claims of a JWT. Undefined: it is no JSON object. */
+/** Decodes the header or the claims of a JWT. Returns undefined if the segment is not a JSON object. */
 export function jwtPartOf<Part>(text: string): Part | undefined {
   try {
     const value: unknown = JSON.parse(new TextDecoder().decode(decodeBase64Url(text)))

@@ -1,4 +1,4 @@
-// Token authenticators: all that say whose a token is, in upstream's order. Each is there if its settings ask for it.
+// Lists all token authenticators in upstream's order. Each is only active if the settings enable it.
 
 import type { ServerContext } from '../context/context.js'
 import { bootstrapTokens } from './bootstrap-tokens.js'
@@ -9,7 +9,7 @@ import type { AuthenticatorSettings } from './token-authenticator.js'
 import { holderFor, type TokenAuthenticator } from './token-authenticator.js'
 import { webhookTokens } from './token-webhook.js'
 
-/** `--token-auth-file` */
+/** Authenticates the static tokens from `--token-auth-file`. */
 const listedTokens: TokenAuthenticator = {
   name: 'listed',
   // biome-ignore lint/correctness/useYield: it never has to wait.

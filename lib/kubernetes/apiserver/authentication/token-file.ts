@@ -1,5 +1,6 @@
-// TokenFile: users who show a token that stands in a file: lines of `token,user,uid,"group1,group2"`, as upstream's --token-auth-file
-// (CSV as Go's encoding/csv reads it). Files are taken as people save them: with a byte order mark, and with the line ends of any system.
+// Parses the static token file of upstream's --token-auth-file. Each line has the form
+// `token,user,uid,"group1,group2"`, in the dialect of Go's encoding/csv. A byte order mark and all styles of line
+// endings are accepted.
 
 import type { User } from './user.js'
 
@@ -22,7 +23,7 @@ export function parseTokenFile(text: string): TokenFile {
       const fault = `line ${line}: there must be at least ${columnsMin} columns (token, user name, user uid), found ${cells.length}`
       return { ok: false, fault }
     }
-    if (token === '') continue // As upstream.
+    if (token === '') continue // Upstream also skips empty tokens.
     const user = { name, groups: groups === undefined || groups === '' ? [] : groups.split(','), ...(uid !== '' && { uid }) }
     tokens.push({ token, user }) // If a token appears twice, the last one wins.
   }
@@ -34,7 +35,7 @@ interface Row {
   readonly cells: readonly string[]
 }
 
-/** A cell in quotes may hold commas, line ends, and quotes that are doubled. */
+/** A quoted cell may contain commas, line breaks and doubled quotes. */
 function rowsOf(text: string): { readonly rows: readonly Row[] } | { readonly fault: string } {
   const rows: Row[] = []
   let cells: string[] = []
@@ -49,7 +50,7 @@ function rowsOf(text: string): { readonly rows: readonly Row[] } | { readonly fa
     cells.push(quoted === undefined ? plain : quoted.replaceAll('""', '"'))
     line += (quoted ?? '').split('\n').length - 1
     if (end === ',') continue
-    if (cells.length > 1 || cells[0] !== '') rows.push({ line: begun, cells }) // An empty line is none.
+    if (cells.length > 1 || cells[0] !== '') rows.push({ line: begun, cells }) // Skip empty lines.
     cells = []
     begun = ++line
   }

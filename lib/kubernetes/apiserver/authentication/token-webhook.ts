@@ -1,5 +1,5 @@
-// Token webhook: asks another server whose a token is: `--authentication-token-webhook-config-file` (apiserver,
-// plugin/pkg/authenticator/token/webhook). What it says counts for a while.
+// Authenticates tokens with the webhook of `--authentication-token-webhook-config-file`, and caches its responses
+// (apiserver, plugin/pkg/authenticator/token/webhook).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
@@ -69,7 +69,7 @@ class WebhookTokens implements TokenAuthenticator {
   }
 }
 
-/** One that says nothing of audiences means the API's. */
+/** A response without audiences means that the token is valid for the API server's audiences. */
 function holderIn(status: ReviewStatus, audiences: readonly string[], issuers: readonly string[]): Holder | undefined {
   const { authenticated: isKnown, user: { username: name = '', uid = '', groups = [], extra } = {}, audiences: given = [] } = status
   const meant = audiences.filter(one => (given.length === 0 ? issuers : given).includes(one))

@@ -1,4 +1,4 @@
-// User: who asks, and the users and groups that every cluster has.
+// Defines the user of a request, and the well-known users and groups of every cluster.
 
 export interface User {
   readonly name: string
@@ -7,7 +7,7 @@ export interface User {
   readonly extra?: Readonly<Record<string, readonly string[]>>
 }
 
-/** As reviews show it. */
+/** Converts a user to the API's UserInfo format. */
 export const userInfoOf = ({ name, uid, groups, extra }: User): object => ({
   username: name,
   ...(uid === undefined ? {} : { uid }),

@@ -1,7 +1,8 @@
-// Authorizer: one that says whether somebody may do something, or has no opinion. They are asked in order, the first opinion counts, and
-// without any the answer is no (upstream's union of authorizers).
+// An authorizer allows a request, denies it, or has no opinion. Authorizers are consulted in order and the first
+// opinion wins. If none has an opinion, the request is denied (upstream's union of authorizers).
 //
-// An authorizer is one file and one line in `authorizers.ts`. It is asked for every request: it answers at once if it can, from what the cache holds.
+// Each authorizer has its own file and one line in `authorizers.ts`. It runs for every request, so it decides
+// synchronously from the cache when it can.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors, type StatusError } from '../../object/index.js'
@@ -10,7 +11,7 @@ import type { RequestTarget } from '../request/request-info.js'
 import type { PodRelations } from './node/pod-relations.js'
 import type { RoleIndex } from './rbac/role-index.js'
 
-/** The authorizers in their order, and the indexes that they decide by. */
+/** The ordered authorizers, and the indexes that they use. */
 export interface Authorizing {
   readonly authorizers: readonly Authorizer[]
   readonly roles: RoleIndex
@@ -24,17 +25,20 @@ export interface Attributes {
   readonly subresource: string
   readonly namespace: string
   readonly name: string
-  /** The fields by which a list or a watch selects, and the labels. */
+  /** The field selector and the label selector of a list or watch. */
   readonly selector?: string | undefined
   readonly labels?: string | undefined
   readonly version?: string
-  /** Set for requests outside resources. */
+  /** This is only set for non-resource requests. */
   readonly path?: string
 }
 
 const byName = /(?:^|,)metadata\.name==?([^,=/%]+)(?:,|$)/
 
-/** What a request asks for. A list or a watch that selects one name counts as of that object, as upstream's. */
+/**
+ * Returns the attributes of a request. As upstream, a list or watch that selects a single name is authorized as a
+ * request for that object.
+ */
 export function attributesOf(method: string, { path, resource, query }: RequestTarget): Attributes {
   if (resource === undefined) return { ...nothing, verb: method.toLowerCase(), path }
   if (resource.name !== '') return resource
@@ -48,7 +52,7 @@ const nothing = { group: '', resource: '', subresource: '', namespace: '', name:
 
 export interface Verdict {
   readonly decision: 'allow' | 'deny' | 'no opinion'
-  /** Told to whoever is refused. */
+  /** The reason is included in the error for a denied request. */
   readonly reason?: string
 }
 
@@ -56,15 +60,15 @@ export interface Authorizer {
   readonly name: string
   /** Returns a flow if it has to ask another server. */
   decide(user: User, attributes: Attributes, authorization: Authorizing): Verdict | Flow<Verdict>
-  /** All that it lets somebody do, for `kubectl auth can-i --list`. */
+  /** Lists everything that this authorizer allows the user, for `kubectl auth can-i --list`. */
   rules?(user: User, namespace: string, authorization: Authorizing): Rules
 }
 
-/** In the form of a SelfSubjectRulesReview's status. */
+/** A user's permissions, in the format of a SelfSubjectRulesReview's status. */
 export interface Rules {
   readonly resourceRules: readonly object[]
   readonly nonResourceRules: readonly object[]
-  /** Why these are not all. */
+  /** The reason why the list is incomplete, if it is. */
   readonly incomplete?: string
 }
 
@@ -76,7 +80,10 @@ export interface RulesStatus extends Omit<Rules, 'incomplete'> {
 export const allowed: Verdict = { decision: 'allow' }
 export const noOpinion: Verdict = { decision: 'no opinion' }
 
-/** Returns a flow only if an authorizer has to wait. `from` and `silent` say where to go on after it, and with which reason so far. */
+/**
+ * Runs the authorizers from index `from` on. Returns a flow only if one has to wait. `silent` is the result if none has
+ * an opinion, and carries the latest reason.
+ */
 export function verdictOf(
   authorization: Authorizing,
   user: User,
@@ -107,7 +114,7 @@ export function* awaited(verdict: Verdict | Flow<Verdict>): Flow<Verdict> {
 export const decide = (authorization: Authorizing, user: User, attributes: Attributes): Flow<Verdict> =>
   awaited(verdictOf(authorization, user, attributes))
 
-/** A Forbidden that says who may not do what. */
+/** Builds a Forbidden error that names the user and the denied action. */
 export const denialOf = (user: User, { subresource, ...denied }: Attributes, { reason }: Verdict): StatusError =>
   errors.denied({ ...denied, user: user.name, ...(subresource === '' ? {} : { subresource }) }, reason)
 

@@ -1,4 +1,4 @@
-// Authorizers: all that are asked, in their order.
+// Builds the ordered list of authorizers.
 
 import { mastersGroup } from '../authentication/user.js'
 import type { ServerContext } from '../context/context.js'
@@ -8,13 +8,13 @@ import { nodeAuthorizer } from './node/node-authorizer.js'
 import { rbacAuthorizer } from './rbac/rbac-authorizer.js'
 import { WebhookAuthorizer, type WebhookAuthorizerSettings } from './webhook-authorizer.js'
 
-/** As upstream's privileged group: it may do everything, whatever the others say. */
+/** Like upstream's privileged group, system:masters may do everything, regardless of the other authorizers. */
 const masters: Authorizer = {
   name: 'SystemMasters',
   decide: ({ groups }) => (groups.includes(mastersGroup) ? allowed : noOpinion)
 }
 
-/** Asked last: allows what nobody denied. */
+/** This runs last, and allows every request that no other authorizer denied. */
 const alwaysAllow: Authorizer = {
   name: 'AlwaysAllow',
   decide: () => allowed,

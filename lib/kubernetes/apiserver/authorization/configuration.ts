@@ -1,4 +1,4 @@
-// AuthorizationConfiguration: who says what somebody may do, in which order: the file of `--authorization-config` (apiserver.config.k8s.io/v1).
+// Parses the file of `--authorization-config`, which lists the authorizers in order (apiserver.config.k8s.io/v1).
 
 import { compileSettingExpression } from '../../cel/index.js'
 import { dns1123SubdomainFaults, Fields } from '../../object/index.js'
@@ -20,7 +20,7 @@ export interface AuthorizationWebhook {
 const builtIn = ['Node', 'RBAC', 'AlwaysAllow', 'AlwaysDeny'] as const
 export type BuiltInAuthorizer = (typeof builtIn)[number]
 
-/** `file`: where the server of a webhook is named. */
+/** `file` is the path of the webhook's kubeconfig. */
 export type ConfiguredAuthorizer = { readonly type: BuiltInAuthorizer } | (AuthorizationWebhook & { readonly file: string })
 
 export type ReadAuthorization =
@@ -30,7 +30,7 @@ export type ReadAuthorization =
 const timeoutMsMax = 30_000
 const conditionsMax = 64
 
-/** `value`: the file as plain data. */
+/** `value` is the parsed content of the file. */
 export function authorizationOf(value: unknown): ReadAuthorization {
   const fields = new Fields(value)
   const versions = ['v1', 'v1beta1', 'v1alpha1'].map(version => `apiserver.config.k8s.io/${version}`)

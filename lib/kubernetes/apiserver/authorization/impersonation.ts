@@ -1,7 +1,8 @@
-// Impersonation: whether a user may ask as another one, and who that makes them (endpoints/filters/impersonation).
+// Checks whether a user may impersonate another, and builds the resulting user (endpoints/filters/impersonation).
 //
-// The verb `impersonate` allows all that the other user may do. A constrained mode needs two rights: `impersonate:MODE` on the identity, and
-// `impersonate-on:MODE:VERB` on what the request asks for. Unlike upstream, no decision is cached: a right that is taken away ends at once.
+// The verb `impersonate` allows everything that the other user may do. A constrained mode needs two permissions:
+// `impersonate:MODE` on the identity, and `impersonate-on:MODE:VERB` on the requested resource. Unlike upstream,
+// decisions are not cached, so a revocation takes effect immediately.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { checkDomainPath, Faults } from '../../kinds/index.js'
@@ -13,17 +14,17 @@ type Mode = 'associated-node' | 'arbitrary-node' | 'serviceaccount' | 'user-info
 
 export interface Impersonated {
   readonly user: User
-  /** The verb that allowed it, if that is a constrained one. */
+  /** The verb that allowed the impersonation, if a constrained mode was used. */
   readonly constraint?: string
 }
 
 const group = 'authentication.k8s.io'
 const accountName = /^system:serviceaccount:([^:]+):([^:]+)$/
 const rememberedUsersMax = 10_000
-/** From this many groups or extra values on, one question for all of them comes first. */
+/** With at least this many groups or extra values, a single wildcard check is tried first. */
 const wildcardClaimsMin = 4
 
-/** Without ConstrainedImpersonation. Throws a Forbidden. */
+/** Impersonates a user when the ConstrainedImpersonation feature is disabled. Throws a Forbidden error if that is not allowed. */
 export function* impersonate(authorization: Authorizing, user: User, wanted: User): Flow<Impersonated> {
   const { name, groups, extra, uid } = claimsOf(wanted, 'legacy')
   for (const claim of [name, ...groups, ...extra, ...uid]) yield* requireAllowed(authorization, user, claim)
@@ -32,14 +33,14 @@ export function* impersonate(authorization: Authorizing, user: User, wanted: Use
 
 export class ImpersonationModes {
   readonly #authorization: Authorizing
-  /** The mode that last worked for a user is tried first, and so its refusal is the one that they are told. */
+  /** The mode that last worked for a user is tried first. If all modes fail, the user therefore gets that mode's error. */
   readonly #last = new Map<string, Mode>()
 
   constructor(authorization: Authorizing) {
     this.#authorization = authorization
   }
 
-  /** Throws a Forbidden. */
+  /** Throws a Forbidden error if no mode allows the impersonation. */
   *impersonate(user: User, wanted: User, request: Attributes): Flow<Impersonated> {
     const last = this.#last.get(user.name)
     const modes: Mode[] = [...constrainedModes(user, wanted), 'legacy']
@@ -88,7 +89,10 @@ function isAccount({ name }: User): boolean {
   return account !== '' && dns1123LabelFaults(namespace).length + dns1123SubdomainFaults(account).length === 0
 }
 
-/** Nodes and accounts are impersonated by name alone. */
+/**
+ * Returns the constrained modes that apply. Nodes and service accounts can only be impersonated by name, without
+ * groups, uid or extra.
+ */
 function constrainedModes(user: User, wanted: User): Mode[] {
   const node = nodeOf(wanted)
   if (node === undefined && !isAccount(wanted)) return ['user-info']
@@ -98,13 +102,13 @@ function constrainedModes(user: User, wanted: User): Mode[] {
   return isOwn ? ['associated-node', 'arbitrary-node'] : ['arbitrary-node']
 }
 
-/** The right to be one's own node cannot depend on which node that is. */
+/** Hides the user's extra values, because the permission to impersonate one's own node must not depend on which node that is. */
 const onAnyNode = (user: User): User => ({
   ...user,
   extra: { 'authentication.kubernetes.io/associated-node-keys': Object.keys(user.extra ?? {}).sort() }
 })
 
-/** What the authorizers are asked of each part of an identity. */
+/** Returns the attributes to authorize for each part of the impersonated identity. */
 function claimsOf(wanted: User, mode: Mode) {
   const asked = mode === 'legacy' ? { verb: 'impersonate', group: '' } : { verb: `impersonate:${mode}`, group, version: 'v1' }
   const about = (resource: string, name: string): Attributes => ({ ...asked, resource, subresource: '', namespace: '', name })
@@ -135,7 +139,7 @@ function extraFault({ extra = {} }: User): string | undefined {
   return undefined
 }
 
-/** Everybody belongs to those who have logged in, or to those who have not, unless the groups given say which. */
+/** Builds the impersonated user, and adds system:authenticated or system:unauthenticated unless the groups already include it. */
 function userOf(wanted: User, mode: Mode): User {
   const [, namespace = '', account] = accountOf(wanted, mode)
   const given = wanted.groups.length > 0 || account === undefined ? wanted.groups : serviceAccount(namespace, account).groups

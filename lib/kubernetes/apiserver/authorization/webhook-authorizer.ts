@@ -1,4 +1,4 @@
-// WebhookAuthorizer: another server says whether somebody may do something (apiserver, plugin/pkg/authorizer/webhook). What it says counts for a while.
+// Delegates authorization to a webhook, and caches its decisions (apiserver, plugin/pkg/authorizer/webhook).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { compileSettingExpression, type SettingExpression } from '../../cel/index.js'
@@ -27,7 +27,7 @@ interface ReviewStatus {
 const knownMax = 8192
 /** Total size of the cached requests. Anybody can submit a review of several megabytes. */
 const knownCharactersMax = 16 << 20
-/** Every outcome counts this long, a failure too: one request may have the same question several times. */
+/** Every outcome, even a failure, is cached for at least this long, because one request may repeat the same check. */
 const keptMsMin = 1_000
 
 export class WebhookAuthorizer implements Authorizer {
@@ -68,7 +68,7 @@ export class WebhookAuthorizer implements Authorizer {
     return this.#settings.onFailure === 'Deny' ? { decision: 'deny' } : noOpinion
   }
 
-  /** One condition that is false decides, whatever is wrong with the others. Undefined: it cannot be told. */
+  /** Returns false if any condition is false, even if others fail to evaluate. Otherwise an evaluation error gives undefined. */
   #isMeant(spec: object): boolean | undefined {
     const results = this.#conditions.map(condition => condition.evaluate(spec))
     if (results.some(result => 'value' in result && result.value === false)) return false
@@ -94,7 +94,7 @@ export class WebhookAuthorizer implements Authorizer {
   }
 }
 
-/** The old version has another name for groups. */
+/** In v1beta1, the field "groups" is called "group". */
 function specIn(spec: object, version: string): object {
   if (version === 'v1') return { spec, status: { allowed: false } }
   const { groups, ...rest } = spec as { groups?: unknown }
@@ -118,7 +118,7 @@ const operators: Readonly<Partial<Record<LabelOperator, string>>> = {
   '!': 'DoesNotExist'
 }
 
-/** Requirements that are not known are left out: those that stay allow no more. */
+/** Unsupported selector requirements are omitted. This is safe, because the remaining ones describe a broader request. */
 function resourceOf({ namespace, verb, group, version, resource, subresource, name, selector = '', labels = '' }: Attributes): object {
   const told = Object.entries({ namespace, verb, group, version, resource, subresource, name }).filter(([, value]) => value)
   const byField = selector.split(',').flatMap(part => {

@@ -1,5 +1,6 @@
-// Address repair: every address of a Service has its IPAddress, and the first range is the server's. Upstream's repair loop; here only data of
-// before there were such objects lacks them, and only a cluster that had to move has another range.
+// Ensures that every Service IP has an IPAddress object, and that the default ServiceCIDR matches the server's range,
+// like upstream's repair loop. Here, IPAddresses are only missing from data that predates them, and the range only
+// differs if the cluster had to move to another one.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
@@ -11,7 +12,7 @@ import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
 import { type BootstrapContext, firstRange, markRangeReady, rangesPath } from './bootstrap.js'
 
-/** Where earlier releases kept a key for each address and port that was taken. */
+/** Earlier releases stored one key per allocated address and port under these prefixes. */
 const formerPrefixes = ['/registry/ranges/serviceips/', '/registry/ranges/servicenodeports/']
 
 export function* repairAddresses(context: BootstrapContext, send: Send): Flow<void> {
@@ -32,7 +33,7 @@ export function* repairAddresses(context: BootstrapContext, send: Send): Flow<vo
   yield* store.txn({ compares: [], success: former, failure: [] }, ctx.nowMs + freshTimeoutMs, true)
 }
 
-/** Ranges cannot be changed: another takes its name. */
+/** The ranges of a ServiceCIDR are immutable, so it is deleted and recreated. */
 function* renewRange(context: BootstrapContext, send: Send): Flow<void> {
   const { serviceCidrs } = context
   const known = entriesOf(context, serviceCIDRKind).find(entry => entry.object().metadata.name === firstServiceRange)

@@ -1,4 +1,4 @@
-// Authentication info: how servers of other API groups know their clients: the ConfigMap that each of them reads when it starts (apiserver,
+// Builds the ConfigMap that aggregated API servers read at startup to authenticate their clients (apiserver,
 // pkg/controlplane/controller/clusterauthenticationtrust).
 
 import type { ProxySettings } from '../authentication/request-header.js'
@@ -7,14 +7,17 @@ import type { KubeletClient } from '../remote/call.js'
 const name = 'extension-apiserver-authentication'
 export const authenticationInfoPath = `/api/v1/namespaces/kube-system/configmaps/${name}`
 
-/** The authorities and proxies that this server believes. */
+/** The CAs and front proxies that this server trusts. */
 export interface ClientTrust {
   readonly clientCaPem: string | undefined
   readonly frontProxy: KubeletClient | undefined
   readonly proxies: ProxySettings | undefined
 }
 
-/** What this server knows, to be applied. Others believe its own proxy, and those that it believes itself. */
+/**
+ * Returns the ConfigMap to apply. It makes other servers trust this server's front proxy certificate, and the proxies
+ * that this server trusts.
+ */
 export function authenticationInfo({ clientCaPem, frontProxy, proxies }: ClientTrust): object {
   const lists = {
     'requestheader-allowed-names': proxies?.allowedNames.length === 0 ? [] : ['front-proxy-client', ...(proxies?.allowedNames ?? [])],

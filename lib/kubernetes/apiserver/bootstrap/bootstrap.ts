@@ -1,5 +1,6 @@
-// Bootstrap: what a cluster has before anybody made anything: upstream's system namespaces and priority classes, a class of
-// volumes, and the Service by which the API is reached from inside. Made by whichever apiserver comes first; the others find them there.
+// Creates a cluster's initial objects: upstream's system namespaces and priority classes, a storage class, and the
+// Service through which pods reach the API. The first apiserver to start creates them, and the others find that they
+// exist.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
@@ -19,29 +20,29 @@ import { ownEndpoints } from './own-endpoints.js'
 export interface BootstrapContext extends Storage {
   readonly serviceCidrs: readonly string[]
   readonly trust: ClientTrust
-  /** The server runs alone: what it makes is as kube-apiserver leaves it, not as a controller would. */
+  /** True for a standalone server. It creates objects as kube-apiserver would, without the changes that controllers make. */
   readonly isPlain: boolean
-  /** Servers of other processes may use its store. */
+  /** True if servers in other processes may use the same store. */
   readonly isShared: boolean
 }
 
 export const systemNamespaces = ['default', 'kube-node-lease', 'kube-public', 'kube-system']
 
-/** What it is made for. */
+/** The properties of the cluster that the initial objects depend on. */
 export interface Surroundings {
-  readonly nowMs: number // By the cluster's clock.
-  /** Where this server is reached. */
+  readonly nowMs: number // The time on the cluster's clock.
+  /** The address at which this server is reached. */
   readonly endpoint: { readonly address: string; readonly port: number }
-  /** By which address the cluster knows it. Default: that of `endpoint`. */
+  /** The address that the server advertises to the cluster. It defaults to that of `endpoint`. */
   readonly advertised?: string | undefined
-  /** The number of its kabuki. Present: other machines reach it at `advertised`. */
+  /** The index of this kabuki process. If it is set, other machines reach the server at `advertised`. */
   readonly member?: number | undefined
-  /** By which it is known. Absent: nobody is told. */
+  /** The CA of the server's certificate. Without it, the cluster-info ConfigMap is not published. */
   readonly rootCaPem?: string | undefined
   readonly nameServer?: NameServer | undefined
-  /** Else no claim would ever get a volume, and there is no class of them. */
+  /** Without nodes, no storage class is created, because no claim could ever get a volume. */
   readonly hasNodes: boolean
-  /** The handlers that get a RuntimeClass of their name. */
+  /** A RuntimeClass of the same name is created for each of these handlers. */
   readonly runtimeClasses?: readonly string[] | undefined
 }
 
@@ -78,19 +79,20 @@ export function* bootstrap(context: BootstrapContext, send: Send, around: Surrou
       sessionAffinity: 'None'
     }
   })
-  // Applied, since the address may be another than at the last start. Of several apiservers the last to start is named, unless they keep leases.
+  // Use apply, because the address may have changed since the last start. Without leases, the apiserver that started
+  // last is the only endpoint.
   if (!isShared) for (const { path, object } of ownEndpoints([advertised], endpoint.port)) yield* ensure(send, 'PATCH', path, object)
   if (nameServer !== undefined) yield* ensureClusterDns(send, serviceCidr)
   // If several kabuki processes form one cluster, only the first publishes its address in cluster-info.
   if (rootCaPem === undefined || (member === undefined ? !hasNodes : member > 0)) return
   if (member === undefined) return yield* ensure(send, 'PATCH', `${clusterInfoPath}&force=true`, clusterInfo(endpoint, rootCaPem))
-  // Without force: an administrator may have named a load balancer.
+  // Do not force the apply, because an administrator may have entered a load balancer's address.
   yield* ensure(send, 'PATCH', clusterInfoPath, clusterInfo({ ...endpoint, address: advertised }, rootCaPem))
 }
 
 const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info?fieldManager=kube-apiserver'
 
-/** How to reach the cluster, for who has a bootstrap token. As kubeadm makes it. */
+/** Builds the cluster-info ConfigMap as kubeadm does. It tells clients with a bootstrap token how to reach the cluster. */
 function clusterInfo({ address, port }: Surroundings['endpoint'], rootCaPem: string): object {
   const kubeconfig = [
     'apiVersion: v1',
@@ -111,13 +113,16 @@ function clusterInfo({ address, port }: Surroundings['endpoint'], rootCaPem: str
 
 export const rangesPath = '/apis/networking.k8s.io/v1/servicecidrs'
 
-/** Writes the status of the first range, where creating it has dropped that. */
+/** Writes the default ServiceCIDR's status separately, in versions that drop the status on creation. */
 export function* markRangeReady({ gates, serviceCidrs, isPlain }: BootstrapContext, send: Send, nowMs: number): Flow<void> {
   if (gates.has('ServiceCIDRStatusFieldWiping'))
     yield* send('PUT', `${rangesPath}/${firstServiceRange}/status`, firstRange(serviceCidrs, nowMs, isPlain))
 }
 
-/** Where addresses of services are from. It is made as its controller would leave it, who then need not start; a plain server has no controller. */
+/**
+ * Builds the default ServiceCIDR in its reconciled state, so that its controller need not start. A standalone server
+ * has no controller, so it omits the finalizer.
+ */
 export const firstRange = (cidrs: readonly string[], nowMs: number, isPlain = false): object => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'ServiceCIDR',

@@ -1,7 +1,8 @@
-// Plans the writes that keep the built-in DNS server behind the Service `kube-dns`, unless a user has replaced it. Pure.
+// Plans the writes that keep the built-in DNS server behind the Service `kube-dns`, unless a user has replaced it. The
+// functions are pure.
 //
-// It is replaced while the Service has a selector, or an EndpointSlice that somebody else wrote. Each kabuki process has a slice of its own.
-// Guarantee: endpoints that a user wrote are never changed, even in the built-in slice.
+// The server counts as replaced while the Service has a selector or a user-written EndpointSlice. Each kabuki process
+// has its own slice. Endpoints that a user wrote are never changed, even in a built-in slice.
 
 import { nameServerPort } from '../../../io/dns/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
@@ -85,7 +86,10 @@ function ownSliceWrites(slices: readonly EndpointSlice[], { address, member, adv
   return [old === undefined ? ['POST', `${slicesPath}?fieldManager=${manager}`, slice] : update(slicesPath, slice)]
 }
 
-/** A process that is gone cannot withdraw its server, so the others do. `living`: the advertised addresses whose API server has a lease. */
+/**
+ * A process that has died cannot mark its DNS server as not ready, so the others do. `living` holds the advertised
+ * addresses of the API servers that have a lease.
+ */
 export const planDnsReadiness = (slices: readonly EndpointSlice[], living: readonly string[]): DnsWrite[] =>
   slices.filter(isBuiltIn).flatMap(slice => {
     const machine = slice.metadata.annotations?.[machineAnnotation]

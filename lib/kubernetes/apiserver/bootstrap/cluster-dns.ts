@@ -1,5 +1,5 @@
-// Creates the Service `kube-dns` and the role of the DNS server, and keeps the Service's endpoints as cluster-dns-plan.ts says.
-// The API server does this, so that it also works with upstream's controller manager.
+// Creates the Service `kube-dns` and the role of the DNS server, and maintains the Service's endpoints as planned by
+// `cluster-dns-plan.ts`. The API server does this, so that it also works with upstream's controller manager.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import {
@@ -49,7 +49,10 @@ export function* ensureClusterDns(send: Send, serviceCidr: string): Flow<void> {
   })
 }
 
-/** If the Service range has changed, kubelets name another address, and a Service can only get one by being created again. */
+/**
+ * Recreates the Service if the Service range has changed. Kubelets then expect DNS at another address, and a cluster IP
+ * is immutable.
+ */
 export function* moveClusterDns(reader: CacheReader, send: Send, serviceCidr: string): Flow<void> {
   const { service } = dnsObjects(reader)
   const clusterIP = addressAt(parseCidr(serviceCidr), clusterDnsIndex)

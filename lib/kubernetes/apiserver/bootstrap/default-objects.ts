@@ -1,7 +1,8 @@
-// Default objects: what a cluster has that nobody waits for: flow control, and an APIService for each version of a group that is served. The latter follow
-// the kinds that come and go.
+// Creates the default objects that startup does not wait for: the flow control configuration, and an APIService for
+// each served group version. The APIServices are updated as kinds are added and removed.
 //
-// Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.
+// Every apiserver does this through loopback requests. A write that another server has already made is rejected or has
+// no effect.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { apiServiceKind, flowSchemaKind, priorityLevelConfigurationKind } from '../../kinds/index.js'
@@ -48,7 +49,7 @@ export class DefaultObjects {
     yield* this.#follow()
   }
 
-  /** At each start: authorities may be others by now. */
+  /** This runs at every startup, because the CAs may have changed. */
   *#applyAuthentication(): Flow<void> {
     for (let tries = 1; tries <= triesMax; tries++) {
       const path = `${authenticationInfoPath}?fieldManager=kube-apiserver&force=true`
@@ -67,13 +68,13 @@ export class DefaultObjects {
     }
   }
 
-  /** False: the store does not answer. */
+  /** Returns false if the store does not respond. */
   *#create({ resource: { kind, stored }, object }: Default): Flow<boolean> {
     if (cachedEntry(this.#context, stored, object.metadata.name ?? '') !== undefined) return true
     return (yield* this.#send('POST', `/apis/${kind.group}/${kind.version}/${kind.plural}`, object)) < 500
   }
 
-  /** By the name of their APIService; `custom`: those that definitions make, or all others. */
+  /** Returns the served group versions by APIService name. `custom` selects those of CRDs instead of the built-in ones. */
   #served(custom: boolean): Map<string, readonly [group: string, version: string]> {
     const kinds = this.#context.catalogue.all.filter(({ kind }) => (kind.schema !== undefined) === custom).map(({ kind }) => kind)
     const all = custom ? kinds : [...kinds, ...virtualResources].filter(({ group }) => hasLocalService(group))
@@ -81,7 +82,7 @@ export class DefaultObjects {
     return new Map(named.map(({ group, version }) => [`${version}.${group}`, [group, version]]))
   }
 
-  // Kinds that come and go --------------------------------------------------------------------------
+  // The methods below keep the APIServices in sync with the CRDs.
 
   #changed(): void {
     this.#isStale = true

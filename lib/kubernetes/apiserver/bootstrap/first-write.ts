@@ -1,4 +1,4 @@
-// First write: objects that every cluster has, written in one transaction if none of them is there yet.
+// Creates a batch of default objects in one transaction, provided that none of them exists yet.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreOp } from '../../../store/storage/index.js'
@@ -12,17 +12,17 @@ const writeTimeoutMs = 5_000
 
 export interface Default {
   readonly resource: Resource
-  /** As it is to be stored, but for what is different in each cluster. */
+  /** The object to store, without per-cluster fields such as the uid and the creation time. */
   readonly object: ApiObject
 }
 
-/** None of a kind that is not served. */
+/** Returns an empty list if the kind is not served. */
 export function defaultsOf({ catalogue }: Storage, kind: Kind, objects: readonly ApiObject[]): Default[] {
   const resource = catalogue.get(kind.group, kind.version, kind.plural)
   return resource === undefined ? [] : objects.map(object => ({ resource, object }))
 }
 
-/** False: some are there, or it cannot be known. */
+/** Returns false if any of the objects already exists, or if the outcome is unknown. */
 export function* createAll({ ctx, cache, store }: Storage, all: readonly Default[]): Flow<boolean> {
   const compares: StoreCompare[] = []
   const success: StoreOp[] = []

@@ -1,11 +1,11 @@
-// Kubernetes Service: the Service `kubernetes` comes back when somebody deletes it, as `kubectl delete services --all` does (upstream's kubernetesservice
-// controller). Without it no pod reaches the API.
+// Recreates the Service `kubernetes` if it is deleted, for example by `kubectl delete services --all` (upstream's
+// kubernetesservice controller). Pods need it to reach the API.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Kind, serviceKind } from '../../kinds/index.js'
 import type { CacheReader } from '../storage/storage.js'
 
-/** `make` makes what is missing: now, and whenever the Service is gone. */
+/** `make` creates any missing objects. It runs immediately, and again whenever the Service is deleted. */
 export function* keepOwnService({ cache, ctx }: CacheReader, make: () => Flow<void>): Flow<void> {
   yield* make()
   let isBusy = false

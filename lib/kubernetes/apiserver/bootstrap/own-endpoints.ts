@@ -1,4 +1,4 @@
-// Own endpoints: the Endpoints and the EndpointSlice of the Service `kubernetes`.
+// Builds and reconciles the Endpoints and the EndpointSlice of the Service `kubernetes`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
@@ -11,7 +11,7 @@ import type { CacheReader } from '../storage/storage.js'
 const name = 'kubernetes'
 const applied = `${name}?fieldManager=kube-apiserver&force=true`
 
-/** Each with the path to apply it to. There is at least one address. */
+/** Returns both objects, each with the path to apply it to. `addresses` must not be empty. */
 export function ownEndpoints(addresses: readonly string[], port: number) {
   const ports = [{ name: 'https', port, protocol: 'TCP' }]
   return [
@@ -40,7 +40,7 @@ export function ownEndpoints(addresses: readonly string[], port: number) {
   ]
 }
 
-/** Writes only what differs from the cache, and once: whoever calls it does so again. */
+/** Writes the objects that differ from the cache. It does not retry, because it is called periodically. */
 export function* reconcileEndpoints(reader: CacheReader, send: Send, addresses: readonly string[], port: number): Flow<void> {
   for (const { kind, path, object } of ownEndpoints(addresses, port)) {
     const stored = cachedEntry(reader, kind, name, 'default')?.object() as (ApiObject & Record<string, unknown>) | undefined

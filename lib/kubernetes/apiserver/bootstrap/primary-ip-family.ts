@@ -1,5 +1,6 @@
-// Primary IP family: of which family the first addresses of this cluster's Services are. They keep them for life, and components, nodes and pods
-// have addresses of the same: data of the one family cannot be served with a range of the other.
+// Checks that the server's Service range has the same primary IP family as the stored data. A Service keeps its primary
+// address for life, and components, nodes and pods use the same family. So data of one family cannot be served with a
+// range of the other.
 
 import { contains } from '../../../io/sockets/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -11,9 +12,9 @@ import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import type { BootstrapContext } from './bootstrap.js'
 
 const retryMs = 200
-const triesMax = 10 // A store that does not answer for so long is told of by itself.
+const triesMax = 10 // A longer outage of the store is reported elsewhere.
 
-/** What is wrong with this server's ranges for the objects that it found, once it has read them. */
+/** Waits for the cache to load, and returns an error message if the server's ranges do not fit the stored objects. */
 export function* awaitFamilyFault(context: BootstrapContext, isRouted: boolean, isAdvertised = false): Flow<string | undefined> {
   for (let tries = 0; tries < triesMax; tries++) {
     const loaded = yield* ask(context.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
@@ -30,7 +31,7 @@ export function* awaitFamilyFault(context: BootstrapContext, isRouted: boolean, 
 const unreachableServices = (address: string | undefined): string =>
   `the Services in this data have addresses such as ${address}, which other machines cannot reach, and keep them: start it without --advertise-address, or begin with other data`
 
-/** As `familyFault`, where only the server's own range has a route. */
+/** A stricter form of `familyFault`, for clusters in which only the configured range is routed. */
 export function rangeFault(
   address: string | undefined,
   before: readonly string[] | undefined,
@@ -41,7 +42,10 @@ export function rangeFault(
   return `the Services in this data have addresses such as ${address}, and keep them: start it ${how}, or begin with another data directory`
 }
 
-/** `address`: of the API's own Service; `before`: the ranges it was made with, if that is known; `now`: those that the server was given. */
+/**
+ * `address` is the cluster IP of the Service `kubernetes`, and `before` holds the ranges that it was created with, if
+ * they are known.
+ */
 export function familyFault(
   address: string | undefined,
   before: readonly string[] | undefined,
@@ -49,7 +53,8 @@ export function familyFault(
 ): string | undefined {
   const [first = ''] = now
   if (address === undefined || familyOf(address) === familyOf(first)) return undefined
-  const isChosen = before !== undefined && !before.some(range => range.startsWith('127.')) // Else kabuki chose it.
+  // A loopback range was chosen by kabuki, not by the user.
+  const isChosen = before !== undefined && !before.some(range => range.startsWith('127.'))
   const how = isChosen ? `with --service-cluster-ip-range ${before.join()}` : 'without --service-cluster-ip-range'
   return `the Services in this data have ${familyOf(address)} addresses first, and keep them: start it ${how}, or begin with another data directory`
 }

@@ -1,6 +1,6 @@
-// RBAC bootstrap: writes the default roles and bindings at the start of an apiserver. A new cluster gets them at once, in two transactions:
-// those of controllers and of namespaces, and then all others. One of etcd may hold 128 operations, and they are more. Where some are there
-// already, each is looked at.
+// Writes the default roles and bindings when an apiserver starts. They exceed etcd's limit of 128 operations per
+// transaction, so a new cluster gets them in two batches, with the controller and namespaced objects first. If some
+// already exist, each is reconciled separately.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { clusterRoleBindingKind, clusterRoleKind, type Kind, roleBindingKind, roleKind } from '../../kinds/index.js'
@@ -15,7 +15,7 @@ import type { BootstrapContext } from './bootstrap.js'
 import { type Default as Created, createAll, defaultsOf } from './first-write.js'
 
 const retryMs = 200
-const triesMax = 150 // Half a minute of a store that does not answer; each apiserver's start tries again.
+const triesMax = 150 // This allows for a store outage of 30 seconds. The next apiserver to start tries again.
 
 interface Default extends Created {
   readonly correct: (existing: never, expected: never) => Correction
@@ -33,7 +33,7 @@ export function* bootstrapRoles(context: BootstrapContext, send: Send): Flow<voi
   ]
   const ofNamespaces = [...defaults(roleKind, roles, correctedRole), ...defaults(roleBindingKind, roleBindings, correctedBinding)]
   const ofControllers = ofCluster.filter(({ object }) => isOfController(object))
-  // The role by which the index knows that all are there is among the last (role-index.ts).
+  // cluster-admin must be in the last batch, because `role-index.ts` takes it as proof that all defaults are stored.
   for (const all of [[...ofNamespaces, ...ofControllers], ofCluster.filter(one => !ofControllers.includes(one))]) {
     if (all.length > 0 && !(yield* createAll(context, all))) yield* reconcile(context, send, all)
   }
@@ -53,7 +53,7 @@ function* reconcile(context: BootstrapContext, send: Send, all: readonly Default
       const correction = existing === undefined ? undefined : correct(existing as never, object as never)
       if (existing !== undefined && correction === undefined) continue
       const status = yield* write(send, resource, correction, object)
-      // Somebody else wrote it, or the store did not answer: it is looked at again.
+      // Retry after a concurrent write, or if the store did not respond.
       if (status >= 500 || status === 409 || status === 404) failed.push(one)
     }
     left = failed

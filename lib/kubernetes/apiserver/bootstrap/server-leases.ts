@@ -1,9 +1,9 @@
-// Server leases: which apiservers of a shared store live, so that the Service `kubernetes` leads to all of them and to no other
+// Tracks which apiservers of a shared store are alive, so that the Service `kubernetes` routes to exactly those
 // (upstream's lease reconciler, pkg/controlplane/reconcilers/lease.go).
 //
-// Each server writes a key of its own again and again. Upstream lets etcd expire it; a storage has no leases, so here a server deletes a key
-// that it has seen unchanged for the whole duration. No two clocks are compared.
-// Guarantee: only time in which the store answered this server counts against another, so an outage of the store removes nobody.
+// Each server periodically rewrites its own key. Upstream lets etcd expire the key. Our storage interface has no
+// leases, so a server deletes any key that it has seen unchanged for the whole lease duration. Clocks of different
+// servers are never compared. Only time during which the store responded counts, so a store outage removes no server.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
@@ -19,9 +19,12 @@ interface Place {
   readonly port: number
 }
 
-/** Not `masterleases`: a kube-apiserver that reads this etcd later would take a key without a lease for a server that lives. */
+/**
+ * The prefix differs from `masterleases`, because a kube-apiserver that later uses this etcd would treat a key that
+ * never expires as a live server.
+ */
 const prefix = '/registry/apiserver-leases/'
-const leaseDurationMs = 15_000 // As upstream.
+const leaseDurationMs = 15_000 // Upstream uses the same duration.
 const renewEveryMs = 3_000
 const renewTimeoutMs = 3_000
 
@@ -30,7 +33,7 @@ export class ServerLeases {
   readonly #send: Send
   readonly #own: Place
   readonly #key: string
-  /** Since when each key has had its revision, on the real clock. */
+  /** The revision of each key, and the real time at which we first saw that revision. */
   #seen = new Map<string, { readonly revision: number; readonly sinceMs: number }>()
 
   constructor(storage: Storage, send: Send, own: Place) {
@@ -40,7 +43,7 @@ export class ServerLeases {
     this.#key = prefix + joinHostPort(own.address, own.port)
   }
 
-  /** After a first `renew`. `lapsed` is called each time that this server's own lease has gone a whole duration without a renewal. */
+  /** Call this after a first `renew`. `lapsed` is called whenever this server's lease has gone a whole duration without a renewal. */
   *keep(lapsed: () => void): Flow<void> {
     const { ctx } = this.#storage
     for (let sinceMs = ctx.nowMs; ; ) {
@@ -52,17 +55,17 @@ export class ServerLeases {
     }
   }
 
-  /** False: the store does not answer. */
+  /** Returns false if the store does not respond. */
   renew(): Flow<boolean> {
     return this.#round({ type: 'put', key: this.#key, value: new TextEncoder().encode(JSON.stringify(this.#own)) })
   }
 
-  /** The last server stays in the Endpoints, as upstream's does. */
+  /** Deletes this server's lease. As upstream, the last server stays in the Endpoints. */
   release(): Flow<boolean> {
     return this.#round({ type: 'delete', key: this.#key })
   }
 
-  /** Changes its own lease, reads all, and has the Endpoints follow. */
+  /** Writes this server's lease, reads all leases, and updates the Endpoints to match. */
   *#round(change: StoreOp): Flow<boolean> {
     const { ctx, store, ages } = this.#storage
     const success: StoreOp[] = [change, { type: 'range', key: prefix, end: prefixEnd(prefix) }]
@@ -81,7 +84,7 @@ export class ServerLeases {
     return true
   }
 
-  /** Deletes the leases that have run out. */
+  /** Deletes the expired leases and returns the others. */
   *#living(leases: readonly StoreKeyValue[]): Flow<StoreKeyValue[]> {
     const { ctx, store } = this.#storage
     const { nowMs } = ctx
@@ -103,14 +106,17 @@ export class ServerLeases {
   }
 }
 
-/** An EndpointSlice has one port for all its addresses: that of the oldest lease. Servers on another port wait for their turn. */
+/**
+ * An EndpointSlice has one port for all addresses, so we use that of the oldest lease. Servers on other ports are left
+ * out until one of them is the oldest.
+ */
 function endpointsOf(leases: readonly StoreKeyValue[]): { readonly addresses: readonly string[]; readonly port: number } {
   const places = leases.toSorted((a, b) => a.createRevision - b.createRevision).flatMap(placeOf)
   const port = places[0]?.port ?? 0
   return { addresses: places.flatMap(place => (place.port === port ? place.address : [])).sort(), port }
 }
 
-/** None: somebody else wrote that key. */
+/** Returns an empty list if the value is not a lease written by kabuki. */
 function placeOf({ value }: StoreKeyValue): Place[] {
   try {
     const { address, port } = JSON.parse(new TextDecoder().decode(value)) as Place

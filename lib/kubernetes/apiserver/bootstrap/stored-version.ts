@@ -1,4 +1,4 @@
-// Stored version: the server writes its version of Kubernetes into the store before it writes anything else.
+// Records the server's Kubernetes version in the store before any other write, unless it is the default version.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { defaultVersion, versionKey, versionOf } from '../../gates/index.js'

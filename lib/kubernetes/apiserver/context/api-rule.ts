@@ -1,7 +1,8 @@
-// ApiRule: a fault of the API: whose requests, which of them, when, and one effect (docs/reference/api-faults.md).
+// An `ApiRule` injects a fault into the API. It selects clients and requests, specifies when to fire, and has one
+// effect (docs/reference/api-faults.md).
 //
-// An apiserver only matches. Whether a rule fires is decided by one counter for the whole cluster, so that "the third" and "twice" hold across
-// several servers and their restarts.
+// An apiserver only matches requests against rules. One cluster-wide counter decides whether a rule fires, so that
+// `nth` and `times` hold across several servers and their restarts.
 
 import type { Ref, Stream } from '../../../runtime/actor/index.js'
 
@@ -19,7 +20,7 @@ export interface ApiRule {
   readonly name?: string | undefined
   /** Only writes that change something match. */
   readonly changes?: boolean | undefined
-  /** The first matching request that may be hit, counted from 1. */
+  /** The number of the first matching request that the rule may affect, counted from 1. */
   readonly nth?: number | undefined
   readonly times?: number | undefined
   readonly share?: number | undefined
@@ -40,25 +41,25 @@ export type StaleEffect = { readonly is: 'stale' } & ({ readonly changes: number
 export interface WatchEffect {
   readonly is: 'watch'
   readonly how: 'hold' | 'end' | 'reset' | 'silence' | 'expire' | 'gap' | 'drop'
-  /** With `expire`: only watches that start from a revision below this one. */
+  /** Restricts `expire` to watches that start from a revision below this one. */
   readonly before?: number | undefined
-  /** With `hold`: each event is held this long. Without it, all are held until they are released. */
+  /** How long `hold` delays each event. Without it, events are held until they are released. */
   readonly delayMs?: number | undefined
 }
 
-/** What an apiserver is told while rules can fire. */
+/** The configuration that an apiserver receives while any rule is active. */
 export interface ApiFaults {
   readonly rules: readonly ApiRule[]
   readonly counter: Ref<RuleCounterProtocol>
-  /** The counter wants to be told `missed`. */
+  /** Set if the server must send `missed` messages to the counter. */
   readonly countsMissed?: true
 }
 
 export interface RuleCounterProtocol {
-  /** One request or watch matches these rules. Answers the first that fires, and counts its hit. */
+  /** Reports the rules that a request or watch matches. Replies with the first rule that fires, and counts that firing. */
   draw(matched: { readonly ids: readonly string[] }): { readonly id: string | null }
-  /** A watch that this rule holds has missed its first event. */
+  /** Reports that a watch held by this rule has missed its first event. */
   missed(rule: { readonly id: string }): void
-  /** Stays open, without items, until what that rule holds is released or the rule ends. */
+  /** Opens an empty stream that ends when the rule releases its held requests or is removed. */
   hold(rule: { readonly id: string }): Stream<null>
 }

@@ -1,4 +1,5 @@
-// Context: the apiserver as an actor. A flow waits for the cache, a seat or a queue by asking its own actor.
+// Defines the apiserver's actor protocol. A flow waits for the cache, a flow control seat or a queue by sending a
+// request to its own actor.
 
 import type { HttpOwner } from '../../../io/http/index.js'
 import type { Context, JoinProtocol } from '../../../runtime/actor/index.js'
@@ -6,36 +7,45 @@ import type { ApiProtocol } from '../../client/index.js'
 import type { ApiFaults } from './api-rule.js'
 import type { OpenRequest } from './history-entry.js'
 
-/** What an apiserver accepts: the API by message, the http port's events, and its own flows' waiting. */
+/** The messages that an apiserver handles: API requests, events of the HTTP port, and the wait requests of its own flows. */
 export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
-  /** Answered when the cache holds all that was acknowledged before this was asked. Refused when the store cannot tell. */
+  /**
+   * Replies once the cache includes every write that was acknowledged before this request. Rejects if the store cannot
+   * confirm its revision.
+   */
   fresh(): Reached
-  /** Answered when the cache has reached that revision. */
+  /** Replies once the cache has reached the revision. */
   reach(target: Reached): Reached
-  /** Its supervisor tells it that nodes have come or gone. Refused while it starts. */
+  /** The supervisor sends this when nodes are added or removed. It is rejected while the server is starting. */
   revise(args: { readonly nameServer?: NameServer; readonly hasNodes?: boolean }): Record<string, never>
-  /** Its process is about to stop. Answered when the Service `kubernetes` leads to the other servers only. */
+  /** Announces that the process is about to stop. Replies once the Service `kubernetes` routes only to the other servers. */
   leave(): void
-  /** Who watches what, and up to where all of them have been told. */
+  /** Returns the open watches, and the revision up to which all of them have received events. */
   watches(): { readonly revision: number; readonly watches: readonly AskedWatch[] }
-  /** The requests that it serves now, if the cluster keeps a history. Answered when that has all the others. */
+  /**
+   * Returns the requests in progress, if the cluster records a history. Replies once the history has received all
+   * finished requests.
+   */
   open(): { readonly requests: readonly OpenRequest[] }
-  /** Answered when there are seats for that request. */
+  /** Replies when flow control has seats for the request. */
   seat(request: { readonly id: number }): void
-  /** Answered when that request, which has its seats, may begin. */
+  /** Replies when a request that already has its seats may start executing. */
   slice(request: { readonly id: number; readonly flow: string }): void
-  /** Answered when that ticket is the first of its line. */
+  /** Replies when the ticket reaches the front of its queue. */
   turn(ticket: Ticket): void
-  /** From now on these rules, and no others, are in force. */
+  /** Replaces the active fault rules. */
   setFaults(now: { readonly faults?: ApiFaults | undefined }): Record<string, never>
-  /** Values of the store as they are for clients; null: it cannot be decrypted. Only the root machine may ask, which judges what happened. */
+  /**
+   * Decrypts stored values, with null for those that cannot be decrypted. Only the root machine, which runs the
+   * checkers, may request this.
+   */
   reveal(values: readonly { readonly key: string; readonly value: Uint8Array }[]): readonly (Uint8Array | null)[]
 }
 
-/** Who answers the names of the cluster, on each node. */
+/** The built-in DNS server, which resolves the cluster's names. */
 export interface NameServer {
   readonly address: string
-  /** The number of its kabuki process, and that process's advertised address. */
+  /** The index of the DNS server's kabuki process, and that process's advertised address. */
   readonly member: number
   readonly advertised?: string
 }
@@ -47,18 +57,21 @@ export interface Reached {
   readonly revision: number
 }
 
-/** Who watches what, for people who look at the cluster. */
+/** Describes an open watch, for users who inspect the cluster. */
 export interface AskedWatch {
   readonly isTied?: boolean
-  /** Its address; over HTTP that of the port. */
+  /** The watcher's actor address, or that of the HTTP port for an HTTP watch. */
   readonly from: string
-  /** As messages are told: `GET /api/v1/pods?watch=true`; over HTTP with ` by kubectl (7)`. */
+  /**
+   * The request as it appears in traces, such as `GET /api/v1/pods?watch=true`. An HTTP watch has a suffix such as
+   * ` by kubectl (7)`.
+   */
   readonly text: string
-  /** Between actors: the number of its stream, as its consumer counts them. */
+  /** For a watch between actors, the stream number that the consumer assigned. */
   readonly stream?: number
 }
 
-/** One place in a line. */
+/** A position in one of the server's keyed queues. */
 export interface Ticket {
   readonly id: number
   readonly line: string

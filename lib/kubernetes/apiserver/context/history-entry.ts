@@ -1,6 +1,7 @@
-// HistoryEntry: one request, as the history of a cluster has it: who asked what, the answer's code, and what it stored (docs/reference/start-cluster.md).
+// Defines the entries of a cluster's request history. Each records the user, the request, the response code and the
+// stored changes (docs/reference/start-cluster.md).
 //
-// It holds nothing of an object but its name.
+// An entry contains the names of objects, but never their content.
 
 import type { PolicyRule } from '../../kinds/index.js'
 
@@ -38,7 +39,7 @@ export interface RecordedRequest extends Asked, Asker {
   readonly denied?: Asked
   /** For a write to a role or binding: the rules that the user needed in order to grant them. */
   readonly granted?: readonly PolicyRule[]
-  /** The ID of the fault rule that hit the request. */
+  /** The ID of the fault rule that affected the request. */
   readonly fault?: string
   /** Set if the body of a patch mentions a `resourceVersion`, which usually makes the patch conditional. */
   readonly versioned?: true
@@ -67,11 +68,14 @@ export interface StoredChange {
 }
 
 export interface OpenRequest extends Asked, Asker {
-  /** `streaming`: a watch, a log or a connection that has begun. `held`: a rule holds it, or its events. */
+  /**
+   * `streaming` means that a watch, a log or a connection has started. `held` means that a fault rule is holding the
+   * request or its events.
+   */
   readonly state: 'serving' | 'streaming' | 'held'
 }
 
-/** Who keeps the history of all apiservers. */
+/** The protocol of the actor that collects the history from all apiservers. */
 export interface HistoryProtocol {
   add(requests: readonly RecordedRequest[]): void
 }

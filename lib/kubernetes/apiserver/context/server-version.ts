@@ -1,4 +1,4 @@
-// Server version: what the server says it is.
+// Builds the version information that the server reports.
 
 import { type Gates, minorOf, versionOf } from '../../gates/index.js'
 export function serverVersion(gates: Gates) {

@@ -1,7 +1,8 @@
-// CrdReconciler: what becomes of CustomResourceDefinitions after they were written: one that is deleted goes once its objects have gone, and a name
-// that is free is given to whoever wants it.
+// Reconciles CustomResourceDefinitions. It finalizes a deleted CRD once all its objects are deleted, and accepts a
+// CRD's requested names once no other CRD uses them.
 //
-// Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.
+// Every apiserver runs this reconciler through loopback requests. If another apiserver has already made a write, the
+// duplicate is rejected or is a no-op.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import {
@@ -23,9 +24,9 @@ import type { CrdReader, Definition } from './crd-registry.js'
 
 const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const firstWaitMs = 20
-const waitMaxMs = 1000 // For objects that somebody holds.
+const waitMaxMs = 1000 // The backoff reaches this limit while finalizers block the deletion of objects.
 
-/** A definition may be deleted while it is being named. */
+/** Naming and deletion have separate keys, because a CRD can be deleted while its names are being reconciled. */
 const task = (uid: string, goes: boolean): string => `${goes ? 'empty' : 'name'} ${uid}`
 
 export class CrdReconciler {
@@ -38,7 +39,7 @@ export class CrdReconciler {
     this.#send = send
   }
 
-  /** Whenever definitions have changed. */
+  /** Updates the registry and starts any pending work. Call this whenever a CRD changes. */
   follow(cacher: Cacher): void {
     this.#reader.definitions.follow(cacher)
     for (const definition of this.#reader.definitions.all) {
@@ -74,13 +75,13 @@ export class CrdReconciler {
     }
   }
 
-  /** Deletes the objects of a definition, and then lets it go. */
+  /** Deletes all objects of a CRD, and then removes the CRD's cleanup finalizer. */
   *#empty(name: string, uid: string): Flow<void> {
     for (let round = 0; ; round++) {
       const found = this.#reader.definitions.get(name)
       const definition = this.#read(name)
       if (found?.uid !== uid || !found.holdsObjects || definition === undefined) return
-      // As it is stored: nobody else has to convert what only goes.
+      // Use the storage version, so that deleting the objects does not need a conversion webhook.
       const kind = found.kinds.find(({ version, viewOf }) => viewOf?.kind.version === version) ?? found.kinds[0]
       const places = kind === undefined ? [] : this.#placesOf(kind)
       if (places.length === 0) {
@@ -98,7 +99,7 @@ export class CrdReconciler {
     }
   }
 
-  /** Collections that are not empty. */
+  /** Returns the URL paths of the kind's collections that still contain objects, one per namespace. */
   #placesOf(kind: Kind): string[] {
     const { stored, prefix } = this.#reader.catalogue.of(kind)
     const namespaceOf = ({ key }: Entry): string => (kind.namespaced ? key.slice(prefix.length, key.lastIndexOf('/')) : '')
@@ -118,7 +119,7 @@ export class CrdReconciler {
     return entry?.object() as CustomResourceDefinition | undefined
   }
 
-  /** Only what was read is written over. */
+  /** The patch includes the `resourceVersion`, so it fails if the CRD has changed since it was read. */
   #write({ metadata }: CustomResourceDefinition, change: { readonly metadata?: object; readonly status: unknown }): Flow<number> {
     const { name = '', resourceVersion } = metadata
     return this.#send('PATCH', `${definitionsPath}/${name}/status`, { ...change, metadata: { ...change.metadata, resourceVersion } })
@@ -134,7 +135,7 @@ const underWay: Condition = {
 const done: Condition = { type: 'Terminating', status: 'False', reason: 'InstanceDeletionCompleted', message: 'removed all instances' }
 const never: Condition = { type: 'Terminating', status: 'False', reason: 'NeverEstablished', message: 'resource was never established' }
 
-/** The status with what is to be said of its names now; the same if that is said already. */
+/** Returns the CRD's status with up-to-date accepted names and conditions. Returns the existing status object if nothing changed. */
 export function judged({ ctx, definitions }: CrdReader, definition: CustomResourceDefinition): CustomResourceDefinition['status'] {
   const { name } = definition.metadata
   const others = [...definitions.all].filter(other => other.group === definition.spec.group && other.name !== name)
@@ -146,7 +147,7 @@ export function judged({ ctx, definitions }: CrdReader, definition: CustomResour
 const pauseMs = 2
 const pausesMax = 2500
 
-/** Waits until the definitions that are new now have their conditions. So who has made one can use its kind at once. */
+/** Waits until all newly created CRDs have their conditions, so that a client can use a kind immediately after creating its CRD. */
 export function* awaitJudged({ ctx, definitions }: CrdReader): Flow<void> {
   yield* ask(ctx.self, freshTimeoutMs, 'fresh')
   const waiting = [...definitions.all].filter(({ isNew }) => isNew)

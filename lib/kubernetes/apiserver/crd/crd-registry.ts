@@ -1,7 +1,8 @@
-// CrdRegistry: the CustomResourceDefinitions this server knows, and the kinds it serves for them. Every server follows them in its watch cache,
-// so that all serve the same, after a restart, too.
+// Tracks the CustomResourceDefinitions and the kinds that this server serves for them. Every apiserver reads the CRDs
+// from its watch cache, so all of them serve the same kinds, even after a restart.
 //
-// A definition may be a megabyte: its outline is read when it changes, and what is kept of it is what others ask for.
+// A CRD can be a megabyte in size. When one changes, the registry parses it without its schemas and keeps only the
+// fields that callers need.
 
 import type { Gates } from '../../gates/index.js'
 import { type CustomResourceDefinition, cleanupFinalizer, customKinds, isServed, type Kind, servedVersions } from '../../kinds/index.js'
@@ -18,18 +19,18 @@ export interface Definition {
   readonly name: string
   readonly uid: string
   readonly group: string
-  /** Where it is stored, as of which revision. */
+  /** The CRD's key in the store, and the revision at which it was read. */
   readonly key: string
   readonly revision: number
   readonly acceptedNames: Names
-  /** Nobody has judged its names yet. */
+  /** True if the CRD has no NamesAccepted condition yet and is not being deleted. */
   readonly isNew: boolean
-  /** Not all of the names it wants are its own. */
+  /** True if at least one of the requested names has not been accepted. */
   readonly isContested: boolean
   readonly isTerminating: boolean
-  /** Its objects have to be deleted first. */
+  /** True if the CRD's objects must be deleted before the CRD itself can be removed. */
   readonly holdsObjects: boolean
-  /** The names of all that it lists, served or not. */
+  /** The names of all versions in the spec, whether or not they are served. */
   readonly versions: readonly string[]
   readonly kinds: readonly Kind[]
 }
@@ -39,7 +40,7 @@ export interface CrdReader extends CacheReader {
 }
 
 interface Known extends Definition {
-  /** What its kinds were made of. */
+  /** Identifies the inputs from which `kinds` was built. The kinds are rebuilt only when this value changes. */
   readonly edition: string
   readonly source: { entry: Entry }
 }
@@ -47,8 +48,8 @@ interface Known extends Definition {
 export class CrdRegistry {
   readonly #catalogue: Catalogue
   readonly #gates: Gates
-  readonly #known = new Map<string, Known>() // By name.
-  readonly #ofKind = new Map<string, string>() // Names of definitions, by `group/plural`.
+  readonly #known = new Map<string, Known>() // Keyed by CRD name.
+  readonly #ofKind = new Map<string, string>() // Maps `group/plural` to the CRD name.
 
   constructor(catalogue: Catalogue, gates: Gates) {
     this.#gates = gates
@@ -63,12 +64,12 @@ export class CrdRegistry {
     return this.#known.get(name)
   }
 
-  /** That which makes the kind; undefined for one that is built in. */
+  /** Returns the CRD that defines the kind, or undefined for a built-in kind. */
   of({ group, plural }: Kind): Definition | undefined {
     return this.#known.get(this.#ofKind.get(`${group}/${plural}`) ?? '')
   }
 
-  /** Whenever one has changed. */
+  /** Updates the registry and the catalogue from the watch cache. Call this whenever a CRD changes. */
   follow(cacher: Cacher): void {
     const present = new Set<string>()
     const added: Kind[] = []
@@ -129,7 +130,7 @@ export class CrdRegistry {
     }
   }
 
-  /** What is built in stays as it is. */
+  /** Builds the kinds to serve for a CRD. It omits any kind that would replace a built-in one. */
   #kindsOf(definition: CustomResourceDefinition, source: { readonly entry: Entry }): readonly Kind[] {
     if (!isServed(definition)) return []
     const read = () => source.entry.object() as CustomResourceDefinition

@@ -1,4 +1,4 @@
-// Outline: a definition without its schemas, read from its text without making them: a fifth of the time that all of a megabyte takes.
+// Parses the JSON of a CRD but skips its schemas. For a one-megabyte CRD, this takes a fifth of the time of a full parse.
 
 import { endOfJsonString } from '../../../runtime/std/index.js'
 import type { CustomResourceDefinition } from '../../kinds/index.js'
@@ -8,11 +8,12 @@ const schemaName = '"openAPIV3Schema":'
 const quoteMark = 0x22
 const [opening, closing] = [0x7b, 0x7d]
 
-/** `text`: JSON as the server writes it, without spaces. */
+/** `text` must be compact JSON without whitespace, as the server writes it. */
 export function outlineOf(text: string): CustomResourceDefinition {
   let outline = ''
   let from = 0
-  // In a string its quotation marks would be escaped, and within a schema it is passed over.
+  // A plain text search is safe. Inside a string the key's quotes would be escaped, and a match inside a schema is
+  // skipped with that schema.
   for (let at = text.indexOf(schemaName); at >= 0; at = text.indexOf(schemaName, from)) {
     const start = at + schemaName.length
     const end = text.charCodeAt(start) === opening ? endOfObject(text, start) : start

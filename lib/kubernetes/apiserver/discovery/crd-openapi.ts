@@ -1,6 +1,7 @@
-// CRD OpenAPI: which OpenAPI documents are of kinds that brought their schema with them, and so are written here rather than by the build.
+// Lists the OpenAPI documents of custom resources, which are generated at runtime rather than at build time.
 //
-// They are written when they are asked for, and not kept: what is kept is a hash of what each kind says, by which clients know a document.
+// The documents are generated on request and are not cached. Only a hash of each kind's definition is cached. Clients
+// use the hashes to identify a document.
 
 import { crc32c, hexOf, sha256 } from '../../../runtime/std/index.js'
 import type { Kind } from '../../kinds/index.js'
@@ -21,7 +22,7 @@ const known = new WeakMap<Catalogue, Known>()
 const hashes = new WeakMap<Resource, string>()
 const encoder = new TextEncoder()
 
-/** By name: `apis/example.com/v1`. */
+/** Returns the documents keyed by name, such as `apis/example.com/v1`. */
 export function customDocumentsOf(catalogue: Catalogue): ReadonlyMap<string, CustomDocument> {
   const last = known.get(catalogue)
   if (last?.edition === catalogue.edition) return last.documents
@@ -48,7 +49,7 @@ function hashOfResource(resource: Resource): string {
   return hash
 }
 
-/** Ten times as fast as a hash of all that. */
+/** Returns the length and CRC of the kind's schema, which is ten times faster than hashing the schema. */
 function checksum({ schema, openApi }: Kind): string {
   const said = encoder.encode(JSON.stringify(openApi?.() ?? schema?.()))
   return `${said.length} ${crc32c(said)}`

@@ -1,6 +1,7 @@
-// Discovery: which groups, versions, resources and verbs the server has, in upstream's plain and aggregated forms.
+// Builds the discovery documents, which list the server's groups, versions, resources and verbs, in upstream's legacy
+// and aggregated formats.
 //
-// Only what is really served is named: subresources of a kind that are not built are left out.
+// The documents list only what is actually served, so unimplemented subresources are omitted.
 
 import { encodeBase64, sha256 } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, type Subresource } from '../../kinds/index.js'
@@ -25,7 +26,7 @@ export function wantsAggregated(accept: string | undefined): boolean {
 const isAggregated = ({ parameters }: MediaType): boolean =>
   parameters.as === aggregated.as && parameters.g === aggregated.g && parameters.v === aggregated.v
 
-/** `/api` (core) or `/apis`, aggregated. */
+/** Returns the aggregated discovery document for `/api` if `core` is true, or else for `/apis`. */
 export function aggregatedDiscovery(discovery: Discovery, core: boolean): object {
   const groups = groupsOf(discovery).filter(group => (group === '') === core)
   const items = groups.map(group => ({
@@ -72,21 +73,21 @@ function discoveredKind(kind: Kind): { readonly resource: string; readonly [name
 
 export const servedOf = (kind: Kind): readonly Subresource[] => kind.subresources.filter(one => handlerOf(kind, one) !== undefined)
 
-/** Empty: of the group and version that it stands in, as upstream writes it. */
+/** As upstream, an empty group and version stand for the group and version of the enclosing entry. */
 const responseKindOf = ({ group = '', version = '', kind }: Pick<Subresource, 'group' | 'version' | 'kind'>): object => ({
   group,
   version,
   kind
 })
 
-/** `/api` */
+/** Returns the document served at `/api`. */
 export const coreVersions = (): object => ({
   kind: 'APIVersions',
   versions: ['v1'],
   serverAddressByClientCIDRs: [{ clientCIDR: '0.0.0.0/0', serverAddress: '127.0.0.1:6443' }]
 })
 
-/** `/apis` */
+/** Returns the document served at `/apis`. */
 export const groupList = (discovery: Discovery): object => ({
   kind: 'APIGroupList',
   apiVersion: 'v1',
@@ -95,13 +96,13 @@ export const groupList = (discovery: Discovery): object => ({
     .map(group => groupOf(discovery, group))
 })
 
-/** `/apis/apps`, `/apis/apps/v1` and all others. */
+/** Returns the paths of all named groups and their versions, such as `/apis/apps` and `/apis/apps/v1`. */
 export const groupPaths = (discovery: Discovery): string[] =>
   groupsOf(discovery)
     .filter(group => group !== '')
     .flatMap(group => [`/apis/${group}`, ...versionsOf(discovery, group).map(version => `/apis/${group}/${version}`)])
 
-/** `/apis/apps`; undefined without such a group. */
+/** Returns the document for a group path such as `/apis/apps`, or undefined if the group does not exist. */
 export function groupDocument(discovery: Discovery, group: string): object | undefined {
   if (group === '' || !groupsOf(discovery).includes(group)) return undefined
   return { kind: 'APIGroup', apiVersion: 'v1', ...groupOf(discovery, group) }
@@ -112,7 +113,7 @@ function groupOf(discovery: Discovery, name: string): object {
   return { name, versions, preferredVersion: versions[0] }
 }
 
-/** `/api/v1`, `/apis/apps/v1`; undefined without such a version. */
+/** Returns the document for a path such as `/api/v1` or `/apis/apps/v1`, or undefined if the version does not exist. */
 export function resourceList(discovery: Discovery, group: string, version: string): object | undefined {
   if (!versionsOf(discovery, group).includes(version)) return undefined
   const entries = kindsOf(discovery, group, version).flatMap(kind => [
@@ -124,7 +125,7 @@ export function resourceList(discovery: Discovery, group: string, version: strin
       verbs: kind.verbs,
       ...(kind.shortNames.length === 0 ? {} : { shortNames: kind.shortNames }),
       ...(kind.categories.length === 0 ? {} : { categories: kind.categories }),
-      // What nobody can make is not stored, either.
+      // A kind that cannot be created is never stored, so it has no storage version.
       ...(kind.verbs.includes('create') ? { storageVersionHash: storageVersionHash(discovery.catalogue.of(kind).stored) } : {})
     },
     ...servedOf(kind).map(subresource => ({
@@ -144,7 +145,7 @@ export function resourceList(discovery: Discovery, group: string, version: strin
     verbs: verbsOf(one)
   }))
   const groupVersion = apiVersionOf({ group, version })
-  // Upstream names no version in the oldest of these documents.
+  // Upstream omits `apiVersion` from the resource list of the core group.
   return {
     kind: 'APIResourceList',
     ...(group !== '' && { apiVersion: 'v1' }),
@@ -155,7 +156,7 @@ export function resourceList(discovery: Discovery, group: string, version: strin
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1)
 
-/** As upstream (endpoints/discovery/storageversionhash.go): of the group, version and kind that are stored. */
+/** Hashes the stored group, version and kind, as upstream does in endpoints/discovery/storageversionhash.go. */
 function storageVersionHash({ group, version, kind }: Kind): string {
   const digest = sha256(`${group}/${version}/${kind}`)
   return encodeBase64(digest.subarray(0, hashBytes))
@@ -163,7 +164,7 @@ function storageVersionHash({ group, version, kind }: Kind): string {
 
 const hashBytes = 8
 
-/** The groups that clients should look into first come first: by the priorities of their APIServices, as upstream. */
+/** Returns the groups in the order in which clients should search them. As upstream, they are sorted by APIService priority. */
 function groupsOf(discovery: Discovery): string[] {
   const { catalogue, remotes, virtuals } = discovery
   const all = new Set([...catalogue.groups, ...virtuals.map(one => one.group), ...[...remotes.all].map(one => one.group)])

@@ -1,8 +1,9 @@
-// OpenAPI documents: as the build made them, or as they are written here for kinds that came while the server runs; in the form a client asks
-// for, once for each client that keeps them.
+// Serves the OpenAPI documents in the format that the client requests. Documents for built-in kinds come from the
+// build, and those for kinds added at runtime are generated here. A client that caches a document downloads it only
+// once.
 //
-// As upstream (kube-openapi, pkg/handler and pkg/handler3): the hash of a document is its ETag in every form, a document of version 3 that is
-// named with its hash never changes, and only that of version 2 is compressed.
+// As upstream (kube-openapi, pkg/handler and pkg/handler3), a document's hash is its ETag in every format, a v3
+// document requested by its hash is immutable, and only the v2 document is compressed.
 
 import { resourcesPort } from '../../../io/resources/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -36,19 +37,22 @@ const none = new Uint8Array(0)
 interface Form {
   readonly extension: 'json' | 'pb'
   readonly types: readonly string[]
-  /** What the answer says it is. */
+  /** The Content-Type of the response. */
   readonly contentType: string
 }
 
 const json: Form = { extension: 'json', types: [jsonType], contentType: jsonType }
-/** The spelling with `@` is the older one, which kubectl still sends. */
+/** The media type with `@` is the older spelling, which kubectl still sends. */
 const protobufOf = (version: string): Form => {
   const contentType = `application/com.github.proto-openapi.spec.${version}.v1.0+protobuf`
   return { extension: 'pb', types: [`application/com.github.proto-openapi.spec.${version}@v1.0+protobuf`, contentType], contentType }
 }
 const formsOf: Readonly<Record<string, readonly Form[]>> = { v2: [json, protobufOf('v2')], v3: [json, protobufOf('v3')] }
 
-/** `/openapi/v2`, `/openapi/v3`, `/openapi/v3/apis/apps/v1`: `parts` are those after `openapi`. */
+/**
+ * Serves `/openapi/v2`, `/openapi/v3` and paths such as `/openapi/v3/apis/apps/v1`. The last argument holds the path
+ * segments after `/openapi`.
+ */
 export function* answerOpenApi(aggregation: Aggregating, { accept, headers, query }: PathRequest, parts: readonly string[]): Flow<Reply> {
   const { catalogue, remotes } = aggregation
   const name = parts.join('/')
@@ -59,7 +63,7 @@ export function* answerOpenApi(aggregation: Aggregating, { accept, headers, quer
   const built = Object.hasOwn(hashes, name) ? hashes[name] : undefined
   const hash = isWritten ? writtenHash(name, built, custom, others) : built
   if (hash === undefined) throw errors.unknownPath()
-  // The index has one form, whatever is asked for.
+  // The v3 index is always JSON, regardless of the Accept header.
   const form = name === 'v3' ? json : negotiated(accept, formsOf[parts[0] as string] as readonly Form[])
   const compressed = name === 'v2' && !isWritten && acceptsGzip(headers['accept-encoding'])
   const asked = query.get('hash')
@@ -82,15 +86,15 @@ export function* answerOpenApi(aggregation: Aggregating, { accept, headers, quer
     return { ...reply, body: none, pieces: yield* writtenSwagger(aggregation, form, custom, others) }
   }
   if (isWritten) return { ...reply, body: yield* written(aggregation, name, form, custom, others) }
-  // Large, and asked for seldom: read when needed, not kept.
+  // These files are large and rarely requested, so they are read on demand and not cached.
   const file = name === 'v3' ? 'index.json' : `${name}.${form.extension}${compressed ? '.gz' : ''}`
   return { ...reply, body: yield* read(aggregation, file) }
 }
 
-/** What another server says of itself. */
+/** An aggregated API server and the OpenAPI document that it advertises. */
 interface Other {
   readonly remote: Remote
-  /** The OpenAPI v3 document. */
+  /** The relative URL of the server's OpenAPI v3 document. */
   readonly document: string | undefined
 }
 
@@ -128,7 +132,10 @@ function* written(
   return form.extension === 'pb' ? new OpenApiEncoder(3).encode(document) : encoder.encode(writeJson(document))
 }
 
-/** The one document of version 2 has all kinds, and so is written piece by piece. Whoever does not answer with a document is left out. */
+/**
+ * Generates the v2 document in chunks, because it contains every kind. Aggregated servers that do not return a document
+ * are omitted.
+ */
 function* writtenSwagger(
   aggregation: Aggregating,
   { extension }: Form,
@@ -163,7 +170,10 @@ const header: Schema = {
 }
 const anything: Json = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 
-/** Its schema is compiled only where nobody has written the document. */
+/**
+ * Converts a kind to the input of the document generator. The kind's schema is compiled only if it has no OpenAPI
+ * schema of its own.
+ */
 function statedBy({ schema, openApi, ...kind }: Kind): CustomKind {
   if (openApi !== undefined) return { ...kind, schema: header, openApi: openApi() ?? anything }
   return schema === undefined ? kind : { ...kind, schema: schema() }
@@ -190,6 +200,6 @@ function negotiated(accept: string | undefined, forms: readonly Form[]): Form {
 const acceptsGzip = (encodings: string | undefined): boolean =>
   encodings !== undefined && parseAccept(encodings).some(({ type }: MediaType) => type === 'gzip' || type === '*')
 
-/** Whether a client says that it has this document. Tags are compared weakly, as for every GET (RFC 9110, 13.1.2). */
+/** Returns whether an If-None-Match header matches the hash. Tags are compared weakly, as for every GET (RFC 9110, 13.1.2). */
 export const isKnown = (tags: string | undefined, hash: string): boolean =>
   tags?.split(',').some(tag => tag.trim() === '*' || tag.trim().replace(/^W\//, '') === `"${hash}"`) ?? false

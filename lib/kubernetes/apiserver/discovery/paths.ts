@@ -1,4 +1,4 @@
-// Paths: what the server answers outside resources: health, version, discovery, OpenAPI.
+// Serves the non-resource paths, such as health checks, version, discovery and OpenAPI.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { crc32c } from '../../../runtime/std/index.js'
@@ -80,7 +80,7 @@ function answerDiscovery(discovery: Discovery, { accept, headers }: PathRequest,
   if (rest.length === 0) {
     if (!wantsAggregated(accept)) return jsonReply(core ? coreVersions() : groupList(discovery))
     const body = encoder.encode(JSON.stringify(aggregatedDiscovery(discovery, core)))
-    // kubectl and client-go keep it, and ask whether it is still the same.
+    // kubectl and client-go cache this document and revalidate it with the ETag.
     const hash = hashOf(`${body.length} ${crc32c(body)}`)
     const reply = { contentType: aggregatedType, headers: { vary: 'Accept', etag: `"${hash}"`, 'cache-control': 'public' } }
     return isKnown(headers['if-none-match'], hash) ? { ...reply, status: 304, body: new Uint8Array(0) } : { ...reply, status: 200, body }

@@ -1,5 +1,5 @@
-// Issuer: by which others check tokens of this cluster's accounts: OpenID Connect's discovery and the public key, as upstream's
-// pkg/serviceaccount/openidmetadata.go.
+// Serves the OpenID Connect discovery document and the public key with which other systems verify this cluster's
+// service account tokens. It follows upstream's pkg/serviceaccount/openidmetadata.go.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
@@ -12,7 +12,10 @@ export const keysPath = '/openid/v1/jwks'
 const keysType = 'application/jwk-set+json'
 const headers = { 'cache-control': 'public, max-age=3600' }
 
-/** `host`: where the client found this server, and will find the keys. Upstream names the one address it was told to. */
+/**
+ * `host` is the address at which the client reached this server, and is used in the URL of the keys. Upstream uses a
+ * single configured address instead.
+ */
 export function* answerIssuer({ signingKey, issuers: [issuer] }: Authenticating, path: string, host: string): Flow<Reply> {
   const key = signingKey && (yield* signingKey.publicKey())
   if (key === undefined) throw errors.unknownPath()

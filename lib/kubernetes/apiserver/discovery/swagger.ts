@@ -1,6 +1,7 @@
-// Swagger: the document of version 2, which has all kinds, written piece by piece: each part is a kind, or what another server says of its own.
+// Encodes the OpenAPI v2 (Swagger) document in chunks. The document contains every kind, and each fragment is either
+// one kind or the API of an aggregated server.
 //
-// Hundreds of kinds make tens of megabytes, and clients of old ask for them at every start.
+// With hundreds of kinds the document is tens of megabytes, and older clients request it every time they start.
 
 import { writeJson } from '../../object/index.js'
 import { type Json, OpenApiEncoder, type Part } from '../../openapi/index.js'
@@ -30,7 +31,7 @@ function next(json: Json): string {
   return members === '' ? '' : `,${members}`
 }
 
-/** Messages one after the other are one message: their lists are joined (protobuf's encoding, "Last One Wins"). */
+/** Concatenated protobuf messages parse as one message with their repeated fields joined (protobuf encoding guide, "Last One Wins"). */
 export function* swaggerProtobuf(built: Uint8Array, parts: Iterable<Part>): Pieces {
   yield [built]
   const openApi = new OpenApiEncoder(2)

@@ -1,7 +1,7 @@
-// Matching: whether a rule is about a request, and which of the matching rules fires.
+// Decides whether a fault rule matches a request, and which of the matching rules fires.
 //
-// Guarantee: no rule matches what it takes to find and delete a Fault object: discovery and all other paths outside resources, and kabuki's own
-// API group.
+// No rule ever matches the requests needed to find and delete a Fault object. These are discovery, all other
+// non-resource paths, and kabuki's own API group.
 
 import { ask, type Flow, machineOf } from '../../../runtime/actor/index.js'
 import { matchesGlob } from '../../../runtime/std/index.js'
@@ -12,12 +12,15 @@ import type { ApiFaults, ApiRule } from '../context/api-rule.js'
 
 export interface Asked {
   readonly user: User
-  /** The address of the actor that asks. A client over HTTP has none. */
+  /** The address of the calling actor, or undefined for an HTTP client. */
   readonly from: string | undefined
   readonly attributes: Attributes
 }
 
-/** The page and the commands ask as this user. They have to work whatever is broken, so a rule hits them only if it names them. */
+/**
+ * The dashboard and the CLI commands send requests as this user. They must keep working during any fault, so a rule
+ * affects them only if it names this user.
+ */
 const toolsUser = 'system:root'
 export const counterTimeoutMs = 10_000
 
@@ -32,7 +35,7 @@ export function matches(rule: ApiRule, { user, from, attributes }: Asked): boole
   return rule.resource === undefined || isAmong(rule.resource.split(','), attributes)
 }
 
-/** Over HTTP a machine is known by the user of its kubelet. */
+/** An HTTP request has no actor address, so its machine is identified by the kubelet's user name. */
 const isFrom = (names: readonly string[], from: string | undefined, user: User): boolean =>
   from === undefined ? names.some(name => user.name === `system:node:${name}`) : names.includes(from) || names.includes(machineOf(from))
 
@@ -41,13 +44,13 @@ function isAmong(resources: readonly string[], attributes: Attributes): boolean 
   return resources.every(text => text.startsWith('-')) || resources.some(text => isResource(text, attributes))
 }
 
-/** As in RBAC, a resource does not stand for its subresources. */
+/** As in RBAC, a resource name does not match the resource's subresources. */
 function isResource(text: string, { resource, group, subresource }: Attributes): boolean {
   const [whole, part = ''] = text.split('/')
   return (whole === resource || whole === `${resource}.${group}`) && (part === '*' ? subresource !== '' : part === subresource)
 }
 
-/** The rule that fires, if any. None does if the counter is gone: then its rules have ended. */
+/** Returns the rule that fires, if any. No rule fires if the counter actor is gone, because its rules end with it. */
 export function* draw({ counter }: ApiFaults, matched: readonly ApiRule[]): Flow<ApiRule | undefined> {
   if (matched.length === 0) return undefined
   const drawn = yield* ask(counter, counterTimeoutMs, 'draw', { ids: matched.map(({ id }) => id) })

@@ -1,7 +1,9 @@
-// RequestFaults: the filter that refuses, delays or holds a request, loses its answer, or serves it a stale list.
+// The filter that injects faults into requests. It can reject, delay or hold a request, drop its response, or serve a
+// stale list.
 //
-// It stands around the verb, behind authorization: a rule counts only requests that would have been served, and the audit log and the metrics
-// show what the client was told. Errors have upstream's codes, reasons and headers.
+// It wraps the verb handler and runs after authorization. A rule therefore counts only requests that would have been
+// served, and the audit log and the metrics show the response that the client received. Errors use upstream's codes,
+// reasons and headers.
 
 import { type Flow, open } from '../../../runtime/actor/index.js'
 import { errors, type StatusError } from '../../object/index.js'
@@ -24,7 +26,7 @@ export interface FaultParts extends Routing {
   readonly flowControl: FlowControl
 }
 
-/** One request that rules match. */
+/** A request that at least one fault rule matches. */
 interface Matched {
   readonly parts: FaultParts
   readonly faults: ApiFaults
@@ -44,16 +46,16 @@ export const requestFaults =
     return matched.length === 0 ? serve() : befall({ parts, faults, exchange, asked, serve }, matched)
   }
 
-/** A name that is yet to be generated has a `?` for each character that chance will give it. */
+/** Returns the name of the object being created. For `generateName`, each character of the random suffix is represented by `?`. */
 function nameToMatch({ loaded }: FaultParts, { incoming }: Exchange): string {
   const { name, generateName } = createdNames(incoming, loaded.protobuf)
   return name === '' && generateName !== '' ? `${generateName.slice(0, generatedPrefixMax)}?????` : name
 }
 
-/** As upstream's SimpleNameGenerator. */
+/** The maximum prefix length in upstream's SimpleNameGenerator. */
 const generatedPrefixMax = 58
 
-/** A request that an effect cannot change is not counted. */
+/** Returns whether the rule's effect can apply to the request. If it cannot, the request does not count towards the rule. */
 function canBefall({ effect, changes }: ApiRule, exchange: Exchange): boolean {
   if (changes === true) return exchange.call !== undefined && exchange.response === 'answer' && !isRead(exchange.attributes.verb)
   switch (effect.is) {
@@ -70,7 +72,10 @@ function canBefall({ effect, changes }: ApiRule, exchange: Exchange): boolean {
   }
 }
 
-/** Rules about all requests are drawn when the request comes, and those about changes when it is known to be one. */
+/**
+ * Rules that apply to any request are evaluated on arrival. Rules limited to changes are evaluated once the request is
+ * known to change something.
+ */
 function* befall(matched: Matched, rules: readonly ApiRule[]): Flow<Answer | undefined> {
   const ofChanges = rules.filter(({ changes }) => changes === true)
   const rule = yield* draw(
@@ -94,13 +99,17 @@ function* befall(matched: Matched, rules: readonly ApiRule[]): Flow<Answer | und
 
 const after = (rule: ApiRule, rules: readonly ApiRule[]): readonly ApiRule[] => rules.slice(rules.indexOf(rule) + 1)
 
-/** A rule that only makes a request wait does not hide it from the other rules: they are drawn when it is served. */
+/**
+ * A rule that only delays a request does not exempt it from the other rules. Those are evaluated when the request is
+ * finally served.
+ */
 const passingOn = (matched: Matched, { effect }: ApiRule, others: readonly ApiRule[]): Matched =>
   effect.is === 'wait' && others.length > 0 ? { ...matched, serve: () => befall(matched, others) } : matched
 
 /**
- * A rule that acts before the commit ends the verb there, so that the request holds no place in any queue while it waits. If the rule lets it go
- * on, it is served anew.
+ * Applies the rules that are limited to changes. A rule that fires before the commit aborts the verb handler, so that
+ * the request does not block any queue while it waits. If the rule then lets the request continue, it is served again
+ * from the start.
  */
 function* befallChange(matched: Matched, rules: readonly ApiRule[]): Flow<Answer | undefined> {
   const { exchange, faults } = matched
@@ -125,7 +134,7 @@ function* befallChange(matched: Matched, rules: readonly ApiRule[]): Flow<Answer
   return seen.hasChanged ? yield* befallAnswer(matched, late, answer) : answer
 }
 
-/** For a request that has been served. */
+/** Applies rules to a request that has already been served. */
 function* befallAnswer(matched: Matched, rules: readonly ApiRule[], answer: Answer | undefined): Flow<Answer | undefined> {
   const rule = yield* draw(matched.faults, rules)
   if (rule === undefined) return answer
@@ -135,7 +144,7 @@ function* befallAnswer(matched: Matched, rules: readonly ApiRule[], answer: Answ
 
 const actsAfter = ({ effect }: ApiRule): boolean => effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')
 
-/** `served`: the answer, if its verb has given one already. */
+/** Applies the rule's effect. `served` is the response, if the verb handler has already produced one. */
 function* suffer(matched: Matched, rule: ApiRule, served?: Answer): Flow<Answer | undefined> {
   const { exchange, serve } = matched
   exchange.incoming.record?.hit(rule.id)
@@ -162,7 +171,10 @@ function* suffer(matched: Matched, rule: ApiRule, served?: Answer): Flow<Answer 
   }
 }
 
-/** While a request waited, its kind may have been defined anew, and the cacher that it was given is then no longer fed. */
+/**
+ * A kind can be redefined while a request waits. The request's cacher then no longer receives updates, so the request
+ * must be routed again.
+ */
 function routeAgain({ parts, exchange }: Matched): void {
   const before = exchange.call
   if (before === undefined || parts.storage.catalogue.has(before.resource)) return
@@ -171,14 +183,18 @@ function routeAgain({ parts, exchange }: Matched): void {
   exchange.call = { ...call, deadlineMs: before.deadlineMs }
 }
 
-/** False: the time of the request ran out first. It gives its seat back, so that other clients do not wait with it. */
+/**
+ * Holds the request until the delay or the rule ends, and returns false if the request times out first. It releases the
+ * flow control seat, so that other clients are not blocked.
+ */
 function* wait({ parts, faults, exchange }: Matched, id: string, delayMs = Number.POSITIVE_INFINITY): Flow<boolean> {
   const leftMs = exchange.call === undefined ? exchange.incoming.timeoutMs : exchange.call.deadlineMs - parts.ctx.nowMs
   parts.flowControl.leave(exchange.seat)
   const hold = yield* open(faults.counter, counterTimeoutMs, 'hold', { id })
   if (!hold.ok) return true
   const { record } = exchange.incoming
-  if (record !== undefined) record.isHeld = delayMs === Number.POSITIVE_INFINITY // A delay ends by itself.
+  // A finite delay ends by itself, so it does not count as a hold.
+  if (record !== undefined) record.isHeld = delayMs === Number.POSITIVE_INFINITY
   try {
     const { kind } = yield* hold.value.next(Math.max(1, Math.min(delayMs, leftMs)))
     return kind !== 'idle' || delayMs < leftMs
@@ -188,7 +204,7 @@ function* wait({ parts, faults, exchange }: Matched, id: string, delayMs = Numbe
   }
 }
 
-/** The revision at which a list with `resourceVersion=0` is to show what it asks about. Undefined: there is no older state to show. */
+/** Returns the older revision at which to serve a list with `resourceVersion=0`, or undefined if no older state is available. */
 function staleRevision({ call }: Exchange, effect: StaleEffect): number | undefined {
   if (call?.target.verb !== 'list' || call.query.get('resourceVersion') !== '0' || (call.query.get('continue') ?? '') !== '')
     return undefined
@@ -225,7 +241,7 @@ function errorOf(id: string, { code, retryAfterSeconds }: Extract<RequestEffect,
   }
 }
 
-/** As upstream's timeout filter (server/filters/timeout.go). */
+/** Returns the same error as upstream's timeout filter (server/filters/timeout.go). */
 const timedOut = (): StatusError => errors.timeout('request did not complete within the allotted timeout')
 
 function refused({ parts, exchange: { origin, target } }: Matched, error: StatusError): Answer {

@@ -1,7 +1,9 @@
-// WatchFaults: ends, resets, expires, silences or holds back the watches that rules match: those that are open, and those that come later.
+// Injects faults into the open and future watches that a rule matches. A fault can end, reset, expire or silence a
+// watch, or hold back its events.
 //
-// Guarantee: no event is dropped within a watch. A client gets a prefix of its events, in order; where the rest cannot follow, the watch ends.
-// Several rules can hold one watch. It continues when the last of them lets go, and their delays add up.
+// A watch never skips an event. The client receives a prefix of its events in order, and the watch ends if the rest
+// cannot be delivered. Several rules can hold the same watch. Their delays add up, and the watch continues when the
+// last rule releases it.
 
 import { type Flow, open, type Sink, type Source, sleep } from '../../../runtime/actor/index.js'
 import { binaryText } from '../../../runtime/std/index.js'
@@ -13,12 +15,15 @@ import { flag } from '../request/request-info.js'
 import type { OpenWatch } from '../verbs/open-watch.js'
 import { counterTimeoutMs, draw, matches } from './matching.js'
 
-/** Limit on the events that one watch holds back. Beyond it, the watch ends after them, as it does for a slow client. */
+/**
+ * The maximum size of the events held back for one watch. If it is exceeded, the watch ends after the held events are
+ * sent, as it does for a slow client.
+ */
 const heldBytesMax = 16 << 20
-/** A watch that holds nothing back looks no more often than this whether an event has come. */
+/** The minimum interval at which a delayed watch with an empty buffer polls for new events. */
 const lookMsMin = 10
 
-/** Undefined: none of these rules is about that watch. */
+/** Returns the flow that applies the matching rules, or undefined if no rule matches the watch. */
 export function watchFaults(ctx: ServerContext, faults: ApiFaults, rules: readonly ApiRule[], watch: OpenWatch): Flow<void> | undefined {
   const { user, target, query, inside } = watch.call
   const attributes = attributesOf('GET', { path: '', query, resource: target })
@@ -63,14 +68,14 @@ interface Holder {
 
 const heldOf = new WeakMap<OpenWatch, HeldEvents>()
 
-/** Stands in for the client of a watch, and keeps what that is to be told. */
+/** A sink that replaces the client of a watch and buffers the events for that client. */
 class HeldEvents implements Sink<Uint8Array> {
   readonly id = 0
   readonly to = ''
   readonly credit = 1
-  /** False: the watch has said all that it will. */
+  /** This is false once the watch has produced its last event. */
   open = true
-  /** A rule has dropped events, so the watch cannot continue. */
+  /** This is set if a rule has dropped events, in which case the watch cannot continue. */
   loss: 'silence' | 'gap' | undefined
   readonly holders = new Set<Holder>()
   readonly #ctx: ServerContext
@@ -88,12 +93,12 @@ class HeldEvents implements Sink<Uint8Array> {
     if (how === 'gap' || how === 'silence') this.loss = this.loss === 'gap' ? 'gap' : how
   }
 
-  /** Infinite while a rule without a delay holds the watch. */
+  /** The sum of all rules' delays. It is infinite while a rule without a delay holds the watch. */
   get delayMs(): number {
     return [...this.holders].reduce((sum, { effect }) => sum + (effect.delayMs ?? Number.POSITIVE_INFINITY), 0)
   }
 
-  /** When the oldest piece is to be sent. Undefined: there is none. */
+  /** The time at which the oldest chunk is due, or undefined if the buffer is empty. */
   get dueMs(): number | undefined {
     return this.#pieces[0] && this.#pieces[0].cameMs + this.delayMs
   }
@@ -116,7 +121,7 @@ class HeldEvents implements Sink<Uint8Array> {
     this.open = false
   }
 
-  /** Sends what is due, at the client's pace. Only one flow sends at a time, so the order is kept. */
+  /** Sends the chunks that are due, as fast as the client reads them. Only one flow sends at a time, which preserves the order. */
   *send(watch: OpenWatch): Flow<void> {
     while (this.#isSending) yield* sleep('real', lookMsMin)
     this.#isSending = true
@@ -129,7 +134,7 @@ class HeldEvents implements Sink<Uint8Array> {
   }
 }
 
-/** In JSON and in protobuf an event begins with its type. */
+/** Checking the first bytes is enough, because an event starts with its type in both JSON and protobuf. */
 const isBookmark = (event: Uint8Array): boolean => binaryText(event.subarray(0, 24)).includes('BOOKMARK')
 
 function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch: OpenWatch, held: HeldEvents, holder: Holder): Flow<void> {
@@ -141,19 +146,19 @@ function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch
     hold.value.close()
   }
   held.holders.delete(holder)
-  // After a loss a rule that only delays has nothing left to deliver.
+  // Once events have been dropped, the rules that only delay events have nothing left to deliver.
   if (held.loss !== undefined && Number.isFinite(held.delayMs)) held.holders.clear()
   if (held.holders.size > 0) return
   if (record !== undefined) record.isHeld = false
   yield* held.send(watch)
-  if (held.holders.size > 0) return // Another rule has begun meanwhile.
+  if (held.holders.size > 0) return // Another rule started to hold the watch during the send.
   if (held.loss === 'gap') return expire(watch)
-  // A silent watch has kept nothing, so it cannot go on: its client resumes from the last event that it saw.
+  // A silenced watch has dropped its events, so it must end. The client then resumes from the last event that it received.
   if (held.open && held.loss === undefined) watch.divert(undefined)
   else watch.close('end')
 }
 
-/** So long after its client has left, a watch may still count as held. */
+/** A watch may still count as held for this long after its client has disconnected. */
 const goneMsMax = 500
 
 function* untilReleased(ctx: ServerContext, hold: Source<null>, watch: OpenWatch, held: HeldEvents, holder: Holder): Flow<void> {

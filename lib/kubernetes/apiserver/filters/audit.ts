@@ -1,4 +1,5 @@
-// Audit: begins and ends the audit log's record of a request. Only requests over HTTP wait for the log, and only where its mode says so.
+// The filter that starts and completes the audit record of a request. Only HTTP requests wait for the audit log, and
+// only if the log is in a blocking mode.
 
 import { errors } from '../../object/index.js'
 import type { AuditLog } from '../audit/audit-log.js'
@@ -13,7 +14,7 @@ export function audit({ audit: log }: { audit: AuditLog | undefined }): Filter {
       if (audited !== undefined) exchange.marks = { 'audit-id': audited.id }
       incoming.audited = audited
       if (origin.by !== 'http' || (yield* log.settled())) return
-      incoming.audited = undefined // Nothing more is written of it.
+      incoming.audited = undefined // Write no further audit events for this request.
       throw errors.internalError('failed to store audit event')
     },
     *after({ origin, incoming, answer }) {

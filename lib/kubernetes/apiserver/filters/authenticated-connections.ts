@@ -1,4 +1,5 @@
-// Authenticated connections: tells the http port that a client from another machine has shown a good token. Until then its connection has a stranger's limits.
+// The filter that notifies the HTTP port when a client on another machine presents a valid token. Until then, the port
+// applies the limits for unauthenticated peers to the connection.
 
 import { httpPort } from '../../../io/http/index.js'
 import type { Context } from '../../../runtime/actor/index.js'

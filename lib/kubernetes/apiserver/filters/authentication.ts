@@ -1,6 +1,8 @@
-// Authentication: finds out who asks. Over HTTPS a certificate or a token says so; inside the process the sender's address does.
+// The filter that identifies the user. An HTTPS request is authenticated by its certificate or token, and an in-process
+// request by the sender's actor address.
 //
-// It refuses nobody: a request with bad credentials is still audited, and `authorization` answers it.
+// This filter rejects nothing. A request with bad credentials is still audited, and the `authorization` filter rejects
+// it.
 
 import { type Flow, machineOf } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -30,7 +32,7 @@ function* awaitUser({ incoming }: Exchange, user: Flow<User | undefined>): Flow<
 const knownMax = 8192
 const known = new Map<string, User>()
 
-/** Addresses cannot be forged: the host writes them. */
+/** Returns the user for an actor address. Sender addresses cannot be forged, because the host sets them. */
 export function userOfAddress(address: string): User {
   const user = known.get(address) ?? userAnew(address)
   if (known.size >= knownMax) known.clear()
@@ -45,7 +47,8 @@ function userAnew(address: string): User {
     case 'scheduler':
       return component('system:kube-scheduler')
     case 'controller-manager':
-    case 'serviceaccount-token-controller': // As upstream, whose other controllers could not do without it.
+    // As upstream, the token controller uses the controller manager's identity, because the other controllers depend on it.
+    case 'serviceaccount-token-controller':
       return component('system:kube-controller-manager')
     case 'apiserver':
       return { name: 'system:apiserver', groups: [mastersGroup, authenticated] }
@@ -53,10 +56,11 @@ function userAnew(address: string): User {
       return { name: `system:node:${machine}`, groups: [nodesGroup, authenticated] }
     case 'kube-proxy':
       return component('system:kube-proxy')
-    case 'reconciler': // A user's controller, which has a machine of its own.
+    case 'reconciler': // This is a user's controller, which runs on its own machine.
       return component(`kabuki:${machine}`)
   }
-  // Many nodes in one thread: `worker-1/kubelet-7` is the kubelet of the node of that name.
+  // When many nodes share a thread, the actor name contains the node name. For example, `worker-1/kubelet-7` is the
+  // kubelet of node `7`.
   const { node } = /^kubelet-(?<node>.+)$/.exec(actor)?.groups ?? {}
   if (node !== undefined) return { name: `system:node:${node}`, groups: [nodesGroup, authenticated] }
   if (actor.startsWith('scheduler-plugin-')) return component('system:kube-scheduler')
@@ -66,7 +70,7 @@ function userAnew(address: string): User {
   return hasController(controller) ? serviceAccount('kube-system', controller) : anonymous
 }
 
-/** Service accounts of the controllers that are called otherwise here: upstream's, whose roles they have. */
+/** Maps a controller to the upstream service account whose roles it uses, where the two names differ. */
 const accounts: Readonly<Record<string, string>> = {
   'daemonset-controller': 'daemon-set-controller',
   'garbage-collector': 'generic-garbage-collector',

@@ -1,4 +1,4 @@
-// Authorization: refuses a request whose user is not known, or may not do what it asks for.
+// The filter that rejects a request if its user is unauthenticated or lacks the permission.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors, type StatusError } from '../../object/index.js'
@@ -15,14 +15,15 @@ export function authorization({ ctx, authorization }: { ctx: ServerContext; auth
     audited?.annotate('authorization.k8s.io/reason', verdict.reason ?? '')
     if (verdict.decision === 'allow') return undefined
     const denial = denialOf(user, attributes, verdict)
-    // A component would try for ever, and nobody would see why nothing happens.
+    // Log the denial, because a component would otherwise retry forever with no visible cause.
     if (inside) ctx.log('component denied', { why: denial.message })
     return denial
   }
   function* settle(exchange: Exchange, user: User, verdict: Verdict | Flow<Verdict>): Flow<void> {
     let denial = judged(exchange, user, yield* awaited(verdict))
     if (denial !== undefined && mayBeRelated(denial)) {
-      yield* ask(ctx.self, freshTimeoutMs, 'fresh') // A kubelet's pod may have been made a moment ago, through another server.
+      // Let the cache catch up, because the kubelet's pod may have just been created through another apiserver.
+      yield* ask(ctx.self, freshTimeoutMs, 'fresh')
       denial = judged(exchange, user, yield* decide(authorization, user, exchange.attributes))
     }
     if (denial === undefined) return

@@ -1,4 +1,5 @@
-// Chain: the way of every request, whether it comes over HTTP, as a message or as a watch by message (upstream's DefaultBuildHandlerChain).
+// The filter chain that every request passes through, whether it arrives over HTTP, as an actor message or as an
+// in-process watch. It corresponds to upstream's DefaultBuildHandlerChain.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
@@ -21,7 +22,10 @@ import { routing } from './routing.js'
 const clients = ['http', 'message', 'watch'] as const
 const all = [...clients, 'loopback'] as const
 
-/** Each filter, and the requests that it sees. Then `dispatch` hands a request to its verb: 5. Decode, 6. Admit, 7. Validate, 8. Store. */
+/**
+ * The filters in order, each with the request origins that it applies to. Afterwards `dispatch` passes the request to
+ * its verb handler, which continues with 5. Decode, 6. Admit, 7. Validate and 8. Store.
+ */
 export const filters = [
   [readiness, ['http']],
   [authentication, all], // 1. Authenticate.
@@ -31,20 +35,23 @@ export const filters = [
   [requestInfo, all],
   [history, ['http', 'message']],
   [laterVersions, ['http']],
-  [flowControl, clients], // 2. Wait for a seat.
-  [metrics, ['message']], // A message counts as in flight while it is authorized and routed; a request over HTTP does not.
+  [flowControl, clients], // 2. Wait for a flow control seat.
+  [metrics, ['message']], // An in-process request counts as in flight during authorization and routing, but an HTTP request does not.
   [authorization, all], // 3. Authorize.
   [routing, all], // 4. Route.
   [metrics, ['http']]
 ] as const
 
-/** Each filter declares what it needs of the server; the chain needs what any of them does. */
+/** The combined dependencies of all filters and of `dispatch`, inferred from their parameter types. */
 type ChainParts = (typeof filters)[number][0] | typeof dispatch extends (parts: infer Needs, ...more: never[]) => unknown ? Needs : never
 
 type Hooks = { readonly [Name in keyof Filter]-?: readonly NonNullable<Filter[Name]>[] }
 
 export class Chain {
-  /** The last filter, which is there only while rules are in force (../faults). It spares the server's own requests. */
+  /**
+   * The fault injection filter (../faults), which runs last and is set only while fault rules are active. It does not
+   * apply to loopback requests.
+   */
   faults: Around | undefined
   readonly #parts: ChainParts
   readonly #hooks = new Map<Origin['by'], Hooks>()
@@ -60,7 +67,10 @@ export class Chain {
     }
   }
 
-  /** The answer or the refusal, which a client over HTTP has been sent. Undefined: it was a stream or a relay, or its answer was lost. */
+  /**
+   * Serves a request and returns the response or rejection, which has already been sent if the client uses HTTP.
+   * Returns undefined if the response was streamed, relayed, or dropped by a fault.
+   */
   *serve(exchange: Exchange): Flow<Answer | undefined> {
     const { origin } = exchange
     const { before, after, end } = this.#hooks.get(origin.by) as Hooks
@@ -100,7 +110,7 @@ export class Chain {
       isSeatless && origin.by === 'http'
         ? { reply: error.reply, warnings: [], form: 'forwarded' }
         : { reply: errorReply(ctx, error), warnings: [] }
-    // The audit log has only the arrival of a message that found no seat.
+    // If flow control rejects an in-process request, the audit log records only its arrival.
     if (!isSeatless || origin.by !== 'message') incoming.audited?.answers(answer.reply)
     if (origin.by !== 'http') return answer
     if (origin.stream.hasBegun) origin.stream.abort()

@@ -1,4 +1,5 @@
-// Dispatch: the end of the chain. It hands a routed request to the verb, subresource or other server that answers it.
+// The last step of the filter chain. It passes a routed request to the verb handler, subresource handler or aggregated
+// server that serves it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
@@ -31,7 +32,7 @@ type Serve = (exchange: Exchange) => Flow<Answer | undefined>
 export const dispatch = (parts: Dispatching, exchange: Exchange, serve: Serve): Flow<Answer | undefined> =>
   exchange.response === 'answer' ? answered(parts, exchange, serve) : stream(parts, exchange)
 
-/** An error of the verb is an answer like any other. */
+/** Serves a request that has a single response. An error thrown by the handler is returned as an ordinary response. */
 function* answered(parts: Dispatching, exchange: Exchange, serve: Serve): Flow<Answer> {
   const { ctx, loaded } = parts
   const { origin, target } = exchange
@@ -50,13 +51,13 @@ function* answered(parts: Dispatching, exchange: Exchange, serve: Serve): Flow<A
   } catch (error) {
     return { reply: errorReply(ctx, error), warnings: call?.warnings ?? warnings, form: undefined, asked }
   }
-  // Messages have no pieces, and the audit log reads what it keeps.
+  // Join a chunked body, because a reply to an actor cannot be chunked and the audit log needs the whole body.
   if (reply.pieces !== undefined && (origin.by === 'message' || incoming.audited?.wants('RequestResponse'))) reply = yield* gathered(reply)
   if (isForwarded) return { reply, warnings, form: 'forwarded', asked }
   return { reply, warnings: call?.warnings ?? warnings, form: call?.accepted.form, asked }
 }
 
-/** Answers what is no stored resource: another server's group, a path such as /version, or a review. */
+/** Serves a request that is not for a stored resource, such as an aggregated API, a path like /version, or a review. */
 function unstored(parts: Dispatching, { target, remote }: Exchange, incoming: Incoming, serve: Serve, warnings: string[]): Flow<Reply> {
   if (remote !== undefined) return askRemote(parts.aggregation, remote, incoming)
   const virtual = virtualOf(parts.virtual, target)
@@ -71,12 +72,15 @@ function unstored(parts: Dispatching, { target, remote }: Exchange, incoming: In
   return answerVirtual(parts.virtual, virtual, target, incoming, again, warnings)
 }
 
-/** From this size on, what is made of a body takes ten times as much and more. */
+/** A body of at least this size counts as large. Processing it takes ten or more times its size in memory. */
 const largeBytes = 256 << 10
-/** So many at a time keep a thread busy while others are written. */
+/** This many concurrent large requests keep the thread busy while some of them wait for the store. */
 const largeLines = 3
 
-/** Hundreds of large objects may come at once, and all of them would fill the thread: they are read a few at a time. */
+/**
+ * Serves large requests a few at a time. Hundreds may arrive together, and decoding them all at once would exhaust the
+ * thread's memory.
+ */
 function* answerLarge(parts: Dispatching, call: Call): Flow<Reply> {
   const ticket = yield* parts.keyedQueue.take(`large bodies ${call.body.length % largeLines}`)
   try {
@@ -86,7 +90,7 @@ function* answerLarge(parts: Dispatching, call: Call): Flow<Reply> {
   }
 }
 
-/** Whoever answers the request. */
+/** Calls the subresource handler if the request has one, or else the verb handler. */
 function served(parts: Dispatching, call: RoutedCall, incoming: Incoming): Flow<Reply> {
   const { handler } = call
   if (handler === undefined) return call.body.length < largeBytes ? answer(parts.registry, call) : answerLarge(parts, call)

@@ -1,7 +1,8 @@
-// Filter: one step on the way of a request, and the exchange that it works on. A new one is a file here and a line in `chain.ts`.
+// Defines a filter, which is one step in the handling of a request, and the exchange that it operates on. To add a
+// filter, create a file in this folder and list it in `chain.ts`.
 //
-// A hook refuses by throwing a Status, and delays or holds the request by returning a flow. One that has nothing to wait for returns nothing: every
-// request comes this way, and a generator costs more than most steps do.
+// A hook rejects a request by throwing a Status, and delays it by returning a flow. A hook that does not need to wait
+// returns nothing, because hooks run for every request and a generator costs more than most hooks do.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow, Sink } from '../../../runtime/actor/index.js'
@@ -18,37 +19,46 @@ import type { RoutedCall } from '../subresources/handlers.js'
 export interface Filter {
   /** Runs before the request is served, in the order of the chain. */
   before?(exchange: Exchange): Flow<void> | void
-  /** Runs once it was served, in the same order. An answer, which may be an error of its verb, has not left yet; a stream is over. */
+  /**
+   * Runs after the request is served, in the order of the chain. A single response, which may be an error from the verb
+   * handler, has not been sent yet. A stream has already ended.
+   */
   after?(exchange: Exchange): Flow<void> | void
-  /** Runs last, in reverse order, however the request ended: also if it never reached this filter, or its client is gone. */
+  /** Runs last, in reverse order. It always runs, even if the request never reached this filter or the client disconnected. */
   end?(exchange: Exchange): void
 }
 
-/** A filter that stands around the verb, which `serve` calls. Its answer is undefined if the client was sent a stream, or is to get none. */
+/**
+ * A filter that wraps the verb handler, which it invokes through `serve`. It returns undefined if the response was
+ * streamed or must be dropped.
+ */
 export type Around = (exchange: Exchange, serve: () => Flow<Answer | undefined>) => Flow<Answer | undefined>
 
-/** How a request came. `loopback`: the server asks itself. */
+/** Describes how a request arrived. A loopback request is one that the server sends to itself. */
 export type Origin =
   | { readonly by: 'http'; readonly request: HttpRequest; readonly stream: StreamedAnswer }
   | { readonly by: 'message' | 'loopback'; readonly from: string }
   | { readonly by: 'watch'; readonly from: string; readonly open: () => Sink<Uint8Array> }
 
-/** A request, and what the filters have found out so far. */
+/** A request together with the state that the filters have added to it so far. */
 export class Exchange {
   readonly origin: Origin
-  /** It has the user, from `authentication` on. */
+  /** The request. The `authentication` filter sets its user. */
   readonly incoming: Incoming
-  /** Both are there from `requestInfo` on. The attributes say the verb, the resource and the name. */
+  /** The `requestInfo` filter sets both of these fields. The attributes include the verb, the resource and the name. */
   target!: RequestTarget
   attributes!: Attributes
   marks: Marks = noMarks
   seat: Seat | undefined
-  /** What the client gets, from `routing` on. A connection goes on to a kubelet or a pod, a relay to the server of another API group. */
+  /**
+   * The type of response, set by the `routing` filter. A connection is proxied to a kubelet or a pod, and a relay to an
+   * aggregated API server.
+   */
   response: 'answer' | 'watch' | 'log' | 'connection' | 'relay' = 'answer'
-  /** Undefined: it asks for no stored resource. */
+  /** This is undefined if the request is not for a stored resource. */
   call: RoutedCall | undefined
   remote: Remote | undefined
-  /** Since when it counts as in flight, while it does. */
+  /** The time at which the request started to count as in flight, or undefined if it is not in flight. */
   inflightMs: number | undefined
   answer: Answer | undefined
 

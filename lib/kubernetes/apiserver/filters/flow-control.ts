@@ -1,4 +1,5 @@
-// FlowControl: takes a seat for a request, or waits for one. It is kept until the answer has left; a watch gives it back earlier (streams.ts).
+// The filter that acquires a flow control seat for a request, waiting if necessary. The seat is held until the response
+// has been sent, but a watch releases it earlier (see `streams.ts`).
 
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import { isLongRunning } from '../request/request-info.js'
@@ -7,7 +8,7 @@ import type { Filter } from './filter.js'
 export const flowControl = ({ flowControl: seats }: { flowControl: FlowControl }): Filter => ({
   before(exchange) {
     const { incoming, target, attributes, marks } = exchange
-    // As upstream: what goes on for long is not counted, but for the beginning of a watch.
+    // As upstream, long-running requests take no seat, except for the initialization of a watch.
     if (incoming.user === undefined || isLongRunning(attributes.subresource)) return
     const seat = seats.arrive(incoming.user, target, attributes)
     exchange.seat = seat

@@ -1,7 +1,8 @@
-// History: records requests of resources for whoever keeps the cluster's history, and knows which are open. Without a keeper it does nothing.
+// The filter that reports resource requests to the cluster's history actor and tracks which requests are open. It does
+// nothing if the cluster has no history actor.
 //
-// Guarantee: a request is recorded once: when it ends, or when its stream begins. Of components only writes are, and not those of their Leases,
-// which would crowd out all else.
+// Each request is recorded once, when it ends or when its response stream starts. For components, only writes are
+// recorded. Their Lease writes are skipped, because they would crowd out everything else.
 
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
 import { binaryText } from '../../../runtime/std/index.js'
@@ -46,14 +47,17 @@ export class Recorder {
     this.#unsent.push(request)
   }
 
-  /** To be called after each batch of messages, so that the server's death takes nothing along that it has answered. */
+  /**
+   * Sends the buffered records. Call this after each batch of messages, so that a server crash loses no record of a
+   * completed request.
+   */
   send(): void {
     if (this.#unsent.length === 0) return
     this.ctx.tell(this.#keeper, 'add', this.#unsent)
     this.#unsent = []
   }
 
-  /** What is open now. It returns when the keeper has all that has ended before. */
+  /** Returns the requests that are currently open, once the history actor has received all requests that ended earlier. */
   *report(): Flow<readonly OpenRequest[]> {
     const open = [...this.open].map(recording => recording.shown)
     this.send()
@@ -129,7 +133,7 @@ class Recording implements HistoryRecord {
     const { incoming, attributes, target } = this.#exchange
     const { verb, resource, subresource } = attributes
     if (incoming.inside && (isRead(verb) || resource === 'leases')) return
-    // It was refused before its verb had read its body.
+    // The create was rejected before the handler decoded its body, so extract the name here.
     if (verb === 'create' && attributes.name === '' && this.#name === undefined) {
       const { name, generateName } = createdNames(incoming, this.#recorder.loaded.protobuf)
       this.names(name, generateName)
@@ -145,7 +149,7 @@ class Recording implements HistoryRecord {
       changed: revision !== undefined,
       changes,
       ...(revision !== undefined && { revision }),
-      ...(this.committing > 0 && code !== 503 && { uncertain: true }), // 503: the store has said that it took nothing.
+      ...(this.committing > 0 && code !== 503 && { uncertain: true }), // A 503 means that the store definitely did not apply the write.
       ...this.#notes,
       ...((verb === 'list' || verb === 'watch') && { resourceVersion: query.get('resourceVersion') ?? '' }),
       ...(verb === 'patch' && !incoming.inside && binaryText(incoming.body).includes('resourceVersion"') && { versioned: true }),

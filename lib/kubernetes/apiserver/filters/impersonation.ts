@@ -1,4 +1,5 @@
-// Impersonation: a user who asks as another one (`kubectl --as`). If that is allowed, the request is the other user's from here on.
+// The filter that handles impersonation (`kubectl --as`). If the impersonation is allowed, the rest of the chain sees
+// the impersonated user.
 
 import { fieldValues } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'

@@ -1,11 +1,12 @@
-// Later versions: notices requests for a resource, or with a field, that this version does not know. It changes no response.
+// The filter that detects requests for a resource or field that the served Kubernetes version does not have. It never
+// changes a response.
 
 import { gatedFields } from '../../gates/index.js'
 import type { Registry } from '../verbs/registry.js'
 import type { Filter } from './filter.js'
 
 const scannedBytesMax = 8_192
-/** The last name in the path of such a field, in the words of the decoder and of server-side apply. */
+/** Matches the unknown field errors of the decoder and of server-side apply, and captures the last segment of the field path. */
 const unknownField = /unknown field \\?"[^"]*\.(\w+)\\?"|\.(\w+): field not declared in schema/g
 
 export const laterVersions = ({ registry: { later, schemas } }: { registry: Registry }): Filter => ({

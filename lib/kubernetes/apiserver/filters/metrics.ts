@@ -1,4 +1,5 @@
-// Metrics: counts a request and its time for /metrics: one that is answered, and one that stays, as a watch or a log does.
+// The filter that counts requests and measures their duration for /metrics. It covers both ordinary requests and
+// long-running ones, such as watches and logs.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { StatusError } from '../../object/index.js'
@@ -27,7 +28,7 @@ export function metrics({ ctx, metrics }: Measuring): Filter {
     after(exchange) {
       const { incoming, answer, inflightMs = 0 } = exchange
       if (answer?.asked !== undefined) metrics.request(incoming, answer.asked, answer.reply.status, ctx.nowMs - inflightMs)
-      end(exchange) // The time that a client takes to read does not count.
+      end(exchange) // The time that the client takes to read the response is not counted.
     },
     end
   }
@@ -45,7 +46,7 @@ export function* measuredStay({ ctx, metrics }: Measuring, incoming: Incoming, {
     throw error
   } finally {
     metrics.long(incoming, target, -1)
-    if (code === 200) incoming.audited?.over() // Else whoever caught it says what was answered.
+    if (code === 200) incoming.audited?.over() // On an error, the code that catches it audits the response.
     metrics.request(incoming, target, code, ctx.nowMs - startMs)
   }
 }

@@ -1,4 +1,5 @@
-// Readiness: holds a request over HTTP until the server has what its answer depends on. Components have the default roles at once, and speak JSON.
+// The filter that holds an HTTP request until the server has loaded what it needs to respond. In-process components
+// need not wait, because their default roles apply immediately and they use JSON.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -10,9 +11,9 @@ import { loadProtobuf, type ProtobufForm } from '../request/protobuf/protobuf.js
 import { type Feed, freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import type { Filter } from './filter.js'
 
-/** What a server gets only after it has begun to listen. */
+/** State that becomes available only after the server has started listening. */
 export interface Loaded {
-  /** What every cluster has is in the store. */
+  /** True once the default objects that every cluster has are in the store. */
   hasBegun: boolean
   hasRoles: boolean
   protobuf: ProtobufForm | undefined
@@ -26,7 +27,7 @@ export function readiness({ ctx, gates, feed, loaded }: { ctx: ServerContext; ga
   function* wait({ path, client, headers }: HttpRequest): Flow<void> {
     const needsRoles = /^\/apis?\//.test(path) && client?.organizations.includes(mastersGroup) !== true
     if (!feed.ready && needsRoles) yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
-    // Only a client that looks at the roles of a new cluster waits until they are written.
+    // Only requests for RBAC resources wait until the default roles of a new cluster are written.
     for (let tries = 0; !loaded.hasRoles && tries < pausesMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pauseMs)
     if (mentionsProtobuf(headers)) loaded.protobuf ??= yield* loadProtobuf(ctx, gates)
   }

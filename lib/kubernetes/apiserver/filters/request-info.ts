@@ -1,4 +1,4 @@
-// RequestInfo: reads from the method and the path what a request asks for. A path that cannot be read is refused.
+// The filter that derives a request's target and attributes from its method and path. It rejects a path that cannot be parsed.
 
 import { attributesOf } from '../authorization/authorizer.js'
 import { parseTarget } from '../request/request-info.js'

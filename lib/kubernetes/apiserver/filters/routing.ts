@@ -1,4 +1,5 @@
-// Routing: finds the resource that a request names, who serves its subresource, and what the client gets. It refuses as upstream does.
+// The filter that resolves a request's resource, its subresource handler and the type of response. It rejects invalid
+// requests with the same errors as upstream.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import type { Verb } from '../../kinds/index.js'
@@ -31,7 +32,7 @@ export function routing(parts: Routing): Filter {
     if (exchange.call === undefined) exchange.remote = parts.aggregation.remotes.serving(exchange.target.path)
     exchange.response = responseOf(exchange)
   }
-  /** A kind may have been made a moment ago, through another server. */
+  /** Retries after the cache has caught up, because the kind may have just been created through another apiserver. */
   function* routeAgain(exchange: Exchange): Flow<void> {
     yield* ask(parts.storage.ctx.self, freshTimeoutMs, 'fresh')
     route(exchange)
@@ -58,7 +59,7 @@ function responseOf({ origin: { by }, incoming, call, remote, target }: Exchange
   return call !== undefined && wayOf(call, incoming) !== undefined ? 'connection' : 'answer'
 }
 
-/** Undefined: it asks for no stored resource. */
+/** Returns undefined if the request is not for a stored resource. */
 export function callOf(
   { storage, aggregation, virtual, loaded }: Routing,
   incoming: Incoming,
@@ -67,7 +68,8 @@ export function callOf(
   if (incoming.tooLarge) throw errors.requestEntityTooLarge(`limit is ${bodyBytesMax}`)
   const wanted = target.resource
   if (wanted === undefined || aggregation.remotes.serving(target.path) !== undefined || virtualOf(virtual, target) !== undefined) {
-    if (wanted?.verb !== 'watch' && !isLongRunning(wanted?.subresource ?? '')) timeoutOf(target.query) // Refused if it is none.
+    // This throws if the timeout parameter is invalid.
+    if (wanted?.verb !== 'watch' && !isLongRunning(wanted?.subresource ?? '')) timeoutOf(target.query)
     return undefined
   }
   const { resource, handler } = routed(storage.catalogue, wanted)
@@ -76,7 +78,7 @@ export function callOf(
   const isText = handler !== undefined && !('answer' in handler)
   const { query } = target
   if (!isForwarded) checkQuery(wanted, query, incoming.contentType)
-  // As upstream, a watch goes on: `timeoutSeconds` ends it.
+  // As upstream, a watch ignores the request timeout and is limited by `timeoutSeconds` instead.
   const askedMs = wanted.verb === 'watch' || isForwarded || isRelayed ? Number.POSITIVE_INFINITY : timeoutOf(query)
   const form = incoming.heads === 'tied' ? tiedForm : incoming.heads === true ? headsForm : insideForm
   const inside = incoming.light ? { ...form, light: true } : form
@@ -105,13 +107,13 @@ export function callOf(
   }
 }
 
-/** The resource a request names; 404 if there is none of it, 405 if it cannot do that. */
+/** Resolves the requested resource. Throws 404 if it does not exist, and 405 if it does not support the verb. */
 function routed(catalogue: Catalogue, target: ResourceRequest): Pick<RoutedCall, 'resource' | 'handler'> {
   const resource = catalogue.get(target.group, target.version, target.resource)
   if (resource === undefined) throw errors.unknownPath()
   const { kind } = resource
   const clusterScoped = !kind.namespaced && target.namespace !== '' && kind.plural !== 'namespaces'
-  // Objects of a namespace are named under it; all namespaces together can only be listed and watched.
+  // A namespaced object must be addressed through its namespace. Only list and watch work across all namespaces.
   const isCustom = kind.schema !== undefined
   const outside =
     kind.namespaced &&
@@ -120,7 +122,7 @@ function routed(catalogue: Catalogue, target: ResourceRequest): Pick<RoutedCall,
   if (clusterScoped || outside) throw errors.unknownPath()
   if (target.subresource === '') {
     const verbs: readonly string[] = kind.verbs
-    // POST goes to collections, PUT and PATCH to objects.
+    // POST is valid only on a collection, and PUT and PATCH only on a single object.
     const onObject = target.name !== ''
     const misplaced =
       (kind.namespaced && target.namespace === '' && target.verb === 'create') ||

@@ -1,4 +1,4 @@
-// Streams: serves what goes on for a while: a watch or a log, over HTTP or by message, and what is relayed to another server.
+// Serves long-running requests. These are watches and logs, over HTTP or in process, and requests that are relayed to another server.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { credit, doubt, type Flow, type Sink } from '../../../runtime/actor/index.js'
@@ -94,12 +94,12 @@ function httpChannel(
   const listener = { id: request.id }
   const close: Channel['close'] = how => {
     stream[how]()
-    ctx.tell(ctx.self, 'httpClosed', listener) // This ends its flow.
+    ctx.tell(ctx.self, 'httpClosed', listener) // This message ends the flow that serves the request.
   }
   return { asked: { from: `${ctx.self}:http`, text }, listener, begin, joined, tell: stream.tell, send: stream.send, close, direct }
 }
 
-/** The stream is opened when it is first used: until then the request can be refused. */
+/** The stream is opened on first use, so that the request can still be rejected until then. */
 function messageChannel({ incoming }: Exchange, { from, open }: ByWatch, joined: () => void): Channel & LogChannel {
   let opened: Sink<Uint8Array> | undefined
   const listener = {

@@ -1,4 +1,5 @@
-// Counts: what became of the requests of each flow schema, and the seats of each level, for /metrics, under upstream's names.
+// Flow control metrics under upstream's names. They report the request outcomes of each flow schema and the seat limits
+// of each priority level.
 
 import type { Family, Sample } from '../../../runtime/std/index.js'
 import type { Share } from './shares.js'

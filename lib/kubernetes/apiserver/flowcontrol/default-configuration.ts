@@ -1,16 +1,19 @@
-// Default configuration: the FlowSchemas and PriorityLevelConfigurations that upstream makes at its start (apiserver,
+// The default FlowSchemas and PriorityLevelConfigurations that upstream creates at startup (apiserver,
 // pkg/apis/flowcontrol/bootstrap/default.go).
 
 import type { ApiObject } from '../../object/index.js'
 
 const apiVersion = 'flowcontrol.apiserver.k8s.io/v1'
-/** Upstream keeps what says so as it was made. */
+/** Upstream resets the spec of an object with this annotation to its default. */
 const annotations = { 'apf.kubernetes.io/autoupdate-spec': 'true' }
 
 interface LevelRow {
   readonly shares: number
   readonly lendable: number
-  /** Queues, the hand of a flow, and the length of each queue. Absent: what is too much is refused. */
+  /**
+   * The number of queues, the hand size and the queue length limit. If this is absent, excess requests are rejected
+   * instead of queued.
+   */
   readonly queues?: readonly [number, number, number]
 }
 
@@ -83,7 +86,7 @@ const schemas: readonly SchemaRow[] = [
   ['catch-all', 10_000, 'catch-all', 'ByUser', everybody, anything]
 ]
 
-/** `now`: since when their levels are known to be there. */
+/** `now` becomes the transition time of each schema's Dangling condition. */
 export const flowSchemas = (now: string): readonly ApiObject[] =>
   schemas.map(([name, matchingPrecedence, levelName, by, subjects, rules]) => {
     const spec = {

@@ -1,13 +1,15 @@
-// Fair queuing: the seats of one priority level, and the requests that wait for them (apiserver, pkg/util/flowcontrol/fairqueuing).
+// Fair queuing for one priority level. It tracks the level's seats and the requests that wait for them (apiserver,
+// pkg/util/flowcontrol/fairqueuing).
 //
-// Guarantee: no request waits while there are seats for it and nobody waits longer; flows that wait get seats in equal measure, by the time for which
-// they keep them. While nobody waits, a request costs a comparison and a sum: it is given no queue.
+// A request never waits if enough seats are free and no other request is ahead of it. Waiting flows get equal shares of
+// seat time. While no request is waiting, a new request bypasses the queues and costs only a comparison and an
+// addition.
 
 import { shuffleShard } from './shuffle-sharding.js'
 
-/** A request at its level. */
+/** The state of one request within its priority level. */
 export interface Entrant {
-  /** Requests of one flow share a hand of queues. */
+  /** Requests of the same flow share one shuffle-sharded set of queues, called a hand. */
   readonly flow: string
   readonly seats: number
   state: 'new' | 'waiting' | 'served' | 'gone'
@@ -25,7 +27,7 @@ interface Queue {
   readonly waiting: Set<Entrant>
   seatsWaiting: number
   served: number
-  /** Which queue is next: the work it was given so far, in milliseconds of a seat. */
+  /** The work that this queue has dispatched so far, in seat-milliseconds. It determines which queue is served next. */
   start: number
 }
 
@@ -33,24 +35,27 @@ export interface Clock {
   readonly nowMs: number
 }
 
-/** What a request is taken to need until it is over. */
+/** The duration that is assumed for a request until it finishes. */
 const estimateMs = 3
 const handsMax = 4096
 
 export class Level {
   readonly #clock: Clock
-  /** Infinite: it is exempt. */
+  /** The seat limit, which is infinite for an exempt level. */
   #limit: number
-  /** Undefined: what finds no seat is refused. */
+  /** If this is undefined, a request that finds no free seat is rejected. */
   #queuing: Queuing | undefined
   readonly #queues = new Map<number, Queue>()
   readonly #hands = new Map<string, readonly number[]>()
-  /** The start of the queue that was last served: who comes anew begins there, and has nothing saved. */
+  /**
+   * The virtual start time of the queue that was served last. A newly active queue starts from here, so it earns no
+   * credit while idle.
+   */
   #reached = 0
   #waiting = 0
   #seatsWaiting = 0
   #seatsInUse = 0
-  /** The most seats that were in use and wanted since somebody asked. */
+  /** The highest number of seats in use or waited for since the last call to `takePeak`. */
   #peak = 0
 
   constructor(clock: Clock, limit: number, queuing?: Queuing) {
@@ -77,7 +82,7 @@ export class Level {
     return peak
   }
 
-  /** Who is served now that waited. */
+  /** Applies a new configuration, and returns the waiting requests that were dispatched as a result. */
   configure(limit: number, queuing: Queuing | undefined): readonly Entrant[] {
     this.#limit = limit
     if (queuing?.queues !== this.#queuing?.queues || queuing?.handSize !== this.#queuing?.handSize) this.#hands.clear()
@@ -85,7 +90,7 @@ export class Level {
     return this.#serveWaiting()
   }
 
-  /** False: refused. */
+  /** Dispatches or queues a request. Returns false if the request is rejected. */
   arrive(entrant: Entrant): boolean {
     if (this.#waiting === 0 && this.#hasRoom(entrant.seats)) {
       this.#serve(entrant)
@@ -106,7 +111,7 @@ export class Level {
     return true
   }
 
-  /** It is over, or waits no longer. Who is served now that waited. */
+  /** Removes a request that has finished or stopped waiting. Returns the waiting requests that were dispatched as a result. */
   leave(entrant: Entrant): readonly Entrant[] {
     const { state, queue, seats } = entrant
     if (state === 'gone' || state === 'new') return nobody
@@ -116,13 +121,14 @@ export class Level {
       this.#seatsInUse -= seats
       if (queue !== undefined) {
         queue.served--
-        queue.start += seats * (this.#clock.nowMs - (entrant.servedMs ?? 0) - estimateMs) // It was charged by estimate.
+        // Replace the estimated duration with the actual one.
+        queue.start += seats * (this.#clock.nowMs - (entrant.servedMs ?? 0) - estimateMs)
       }
     }
     return this.#waiting === 0 ? this.#forget() : this.#serveWaiting()
   }
 
-  /** As upstream: what is wider than the level goes alone. */
+  /** As upstream, a request that needs more seats than the level has may run when no other request is running. */
   #hasRoom(seats: number): boolean {
     return this.#seatsInUse + seats <= this.#limit || this.#seatsInUse === 0
   }
@@ -145,7 +151,7 @@ export class Level {
     const served: Entrant[] = []
     while (this.#waiting > 0 && (this.#seatsInUse < this.#limit || this.#seatsInUse === 0)) {
       const [index, queue, first] = this.#next()
-      if (!this.#hasRoom(first.seats)) break // Else what is wide would never be served.
+      if (!this.#hasRoom(first.seats)) break // Do not skip to a smaller request, or requests that need many seats would starve.
       this.#unqueue(first)
       this.#serve(first)
       first.servedMs = this.#clock.nowMs
@@ -160,7 +166,7 @@ export class Level {
     return served
   }
 
-  /** The queue whose first request would be done first, if each had a seat of its own. */
+  /** Returns the queue whose first request has the earliest virtual finish time. */
   #next(): readonly [number, Queue, Entrant] {
     let best: readonly [number, Queue, Entrant] | undefined
     let bestEnd = Number.POSITIVE_INFINITY
@@ -190,7 +196,7 @@ export class Level {
     return queue
   }
 
-  /** Nobody waits: who had how much no longer matters. */
+  /** Discards the queues. When no request is waiting, their past usage no longer matters. */
   #forget(): readonly Entrant[] {
     if (this.#queues.size > 0) this.#queues.clear()
     this.#reached = 0

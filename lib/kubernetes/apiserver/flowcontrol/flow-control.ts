@@ -1,7 +1,9 @@
-// FlowControl: how requests come in: as many at once as their priority level has seats, and of those who wait one flow after the other.
+// Implements API Priority and Fairness. A priority level runs as many requests at once as it has seats, and serves the
+// waiting flows in turn.
 //
-// What it decides is in `fair-queuing.ts` and `shares.ts`. Here it is found out which level a request is of, and whoever has to wait is held up. A request
-// for which there are seats passes in the same turn, unless the thread is behind (`time-slices.ts`).
+// The algorithms are in `fair-queuing.ts` and `shares.ts`. This file assigns each request to a level and suspends the
+// requests that must wait. A request that finds free seats continues in the same turn, unless the thread is overloaded
+// (see `time-slices.ts`).
 
 import { ask, type Flow, type Later } from '../../../runtime/actor/index.js'
 import type { Family } from '../../../runtime/std/index.js'
@@ -30,20 +32,23 @@ import { widthOf } from './width.js'
 /** The share of its timeout that a request may wait in a queue, as upstream. */
 const waitShare = 1 / 4
 const waitMsMax = 60_000
-/** With the wait for the thread. What begins later would not be answered in time, and its client could not know what became of it. */
+/**
+ * The share of its timeout that a request may spend waiting for seats and for the thread together. A request that
+ * started later would time out, and its client would not know the outcome.
+ */
 const waitsShare = 2 / 3
-/** Seats are borrowed when somebody has to wait, and no more often than this. */
+/** The minimum interval between redistributions of seats. They are triggered when a request has to wait. */
 const borrowEveryMs = 10_000
 const widthMax = 100
-/** How much of the peak of a moment ago still counts after each. */
+/** The weight that the previous smoothed demand keeps at each redistribution of seats. */
 const peakKept = 0.977
 const classesMax = 4096
 
-/** What a request is of. */
+/** The flow schema and priority level that a request belongs to. */
 interface Class {
   readonly schema: FlowSchema
   readonly level: OpenLevel
-  /** Says in each answer which they were. */
+  /** The response headers that identify the flow schema and the priority level. */
   readonly headers: Readonly<Record<string, string>>
   readonly counts: Counts
 }
@@ -53,7 +58,7 @@ interface OpenLevel {
   readonly seats: Level
   readonly retryAfter: RetryAfter
   share: Share
-  /** Seats that it has now; those of an exempt level are only counted. */
+  /** The current seat limit. For an exempt level it is reported but not enforced. */
   limit: number
   queuing: Queuing | undefined
   widthMax: number
@@ -67,7 +72,10 @@ export interface Seat extends Entrant {
   later?: Later<void>
 }
 
-/** Those who never wait for the thread: the exempt, and whoever takes part in an election. Nodes are too many, and have time. */
+/**
+ * Exempt requests and leader election requests never wait for the thread. Node leases do wait, because there are many
+ * and they are less urgent.
+ */
 const isUrgent = (seat: Seat, { resource, namespace }: Attributes): boolean =>
   seat.class.level.share.isExempt || (resource === 'leases' && namespace !== 'kube-node-lease')
 
@@ -79,7 +87,7 @@ export class FlowControl {
   #schemas: readonly { readonly schema: FlowSchema; readonly of: Class }[] = []
   #levels = new Map<string, OpenLevel>()
   readonly #classes = new Map<string, Class>()
-  readonly #names = new WeakMap<User, string>() // With their groups.
+  readonly #names = new WeakMap<User, string>() // Caches a key made of each user's name and groups.
   readonly #waiting = new Map<number, Seat>()
   #borrowedMs = Number.NEGATIVE_INFINITY
   #lastId = 0
@@ -94,20 +102,25 @@ export class FlowControl {
       })
   }
 
-  /** Whether a request that has arrived may begin at once. If not, it has to `wait`. */
+  /** Returns whether the request can start immediately. If not, the caller must call `wait`. */
   mayBegin(seat: Seat, attributes: Attributes): boolean {
     return seat.state !== 'waiting' && (this.slices.hasRoom() || isUrgent(seat, attributes))
   }
 
-  /** Waits for seats, and then for the thread, for a part of the time that the request has. Throws `TooManyRequests` if that is not enough. */
+  /**
+   * Waits for seats and then for the thread, for a fraction of the request's timeout. Throws `TooManyRequests` if that
+   * time runs out.
+   */
   *wait(seat: Seat, user: User, attributes: Attributes, timeoutMs: number): Flow<void> {
     const untilMs = this.#ctx.nowMs + timeoutMs * waitsShare
     if (seat.state === 'waiting') yield* this.#waitInQueue(seat, timeoutMs)
     if (this.mayBegin(seat, attributes)) return
-    // By user, whatever its schema distinguishes: each controller has its turn. By level too: a kubelet's Lease does not wait behind its pods.
+    // The key includes the user, regardless of the schema's distinguisher, so that every controller gets a turn. It
+    // includes the level so that a kubelet's Lease renewal does not wait behind its pod requests.
     const flow = `${seat.class.level.name} ${user.name}`
     if (yield* this.slices.wait(seat.id, flow, Math.max(1, untilMs - this.#ctx.nowMs))) return
-    throw this.#refusal(seat.class, 'time-out', 1) // It has waited for long already: a longer pause would leave the thread idle.
+    // Ask for a retry after one second. The request has already waited a long time, and a longer pause would leave the thread idle.
+    throw this.#refusal(seat.class, 'time-out', 1)
   }
 
   *#waitInQueue(seat: Seat, timeoutMs: number): Flow<void> {
@@ -122,11 +135,14 @@ export class FlowControl {
     } finally {
       this.#waiting.delete(seat.id)
       counts.waiting--
-      if (!isIn) this.leave(seat) // Refused, or its client is gone.
+      if (!isIn) this.leave(seat) // The request was rejected, or its client disconnected.
     }
   }
 
-  /** The seat is either taken, or the request has to `wait` for it. Throws `TooManyRequests` if there is no place to wait. */
+  /**
+   * Returns a seat that is either granted or queued. If it is queued, the caller must call `wait`. Throws
+   * `TooManyRequests` if the request cannot be queued.
+   */
   arrive(user: User, target: RequestTarget, attributes: Attributes): Seat {
     if (this.#isStale) this.#configure()
     const found = this.#classOf(user, attributes)
@@ -142,7 +158,7 @@ export class FlowControl {
     return seat
   }
 
-  /** Answered when there are seats for it. */
+  /** Registers a deferred reply, which is sent when the request gets its seats. */
   announce(id: number, later: Later<void>): void {
     const seat = this.#waiting.get(id)
     if (seat?.state === 'waiting') seat.later = later
@@ -158,12 +174,12 @@ export class FlowControl {
     )
   }
 
-  /** How full a level is. */
+  /** Returns the current load of a priority level. */
   stateOf(name: string): Pick<Level, 'seatsInUse' | 'waiting' | 'isIdle'> | undefined {
     return this.#levels.get(name)?.seats
   }
 
-  /** As often as one likes. */
+  /** Releases the seat. It is safe to call this more than once. */
   leave(seat: Seat | undefined): void {
     if (seat !== undefined) this.#call(seat.class.level.seats.leave(seat))
   }
@@ -184,7 +200,7 @@ export class FlowControl {
     const key = `${this.#nameOf(user)} ${verb} ${asked}`
     let found = this.#classes.get(key)
     if (found === undefined) {
-      // The last one takes everybody.
+      // The last schema is the catch-all.
       found = (this.#schemas.find(({ schema }) => matches(schema, user, attributes)) ?? this.#schemas.at(-1))?.of as Class
       if (this.#classes.size >= classesMax) this.#classes.clear()
       this.#classes.set(key, found)
@@ -222,13 +238,13 @@ export class FlowControl {
       return { schema, of: { schema, level, headers, counts } }
     })
     this.#lend()
-    this.#borrowedMs = Number.NEGATIVE_INFINITY // That was for nobody's sake.
+    this.#borrowedMs = Number.NEGATIVE_INFINITY // No waiting request caused this redistribution, so it must not delay the next one.
   }
 
   #opened({ metadata: { name = '' }, spec: { limited } }: PriorityLevelConfiguration, share: Share): OpenLevel {
     const given = limited?.limitResponse?.queuing
     const queuing = given && { queues: given.queues ?? 1, handSize: given.handSize ?? 1, queueLengthLimit: given.queueLengthLimit ?? 1 }
-    // As upstream: no request takes more than a seventh of its level, nor more than one of its flow's queues would have.
+    // As upstream, a request takes at most 15% of its level's seats, and at most the level's seats divided by the hand size.
     const most = queuing === undefined ? widthMax : Math.min(Math.ceil(share.nominal * 0.15), Math.floor(share.nominal / queuing.handSize))
     const width = Math.min(widthMax, Math.max(1, most))
     const known = this.#levels.get(name)
@@ -241,7 +257,7 @@ export class FlowControl {
     if (this.#ctx.nowMs - this.#borrowedMs >= borrowEveryMs) this.#lend()
   }
 
-  /** Seats that one level does not need are another's for a while. */
+  /** Recomputes the seat limits, so that busy levels temporarily borrow the seats that other levels do not need. */
   #lend(): void {
     this.#borrowedMs = this.#ctx.nowMs
     const levels = [...this.#levels.values()]

@@ -1,4 +1,5 @@
-// Flow schemas: which flow schema a request is of: the first that matches, by precedence (apiserver, pkg/util/flowcontrol/rule.go).
+// Matches requests against FlowSchemas. A request belongs to the first matching schema in order of precedence
+// (apiserver, pkg/util/flowcontrol/rule.go).
 
 import type { FlowSchema, PolicyRules } from '../../kinds/index.js'
 import type { User } from '../authentication/user.js'
@@ -6,7 +7,7 @@ import type { Attributes } from '../authorization/authorizer.js'
 
 const accountsOf = 'system:serviceaccount:'
 
-/** In the order in which they are asked. */
+/** Returns the schemas in the order in which they are matched. */
 export const inOrder = (schemas: readonly FlowSchema[]): readonly FlowSchema[] =>
   [...schemas].sort(
     (a, b) =>
@@ -16,7 +17,7 @@ export const inOrder = (schemas: readonly FlowSchema[]): readonly FlowSchema[] =
 export const matches = ({ spec: { rules = [] } }: FlowSchema, user: User, attributes: Attributes): boolean =>
   rules.some(rule => isOf(user, rule.subjects) && (attributes.path === undefined ? isResource(rule, attributes) : isPath(rule, attributes)))
 
-/** What tells the flows of a schema apart. */
+/** Returns the flow distinguisher, which divides a schema's requests into flows. */
 export function distinguisherOf({ spec }: FlowSchema, user: User, { namespace }: Attributes): string {
   switch (spec.distinguisherMethod?.type) {
     case 'ByUser':

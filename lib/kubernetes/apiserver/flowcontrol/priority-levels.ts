@@ -1,4 +1,4 @@
-// Priority levels: the flow schemas and priority levels that count now: those of the store, and those without which no request would have one.
+// Reads the flow schemas and priority levels that are in effect. These are the stored ones plus any mandatory ones that are missing.
 
 import {
   type FlowSchema,
@@ -13,7 +13,7 @@ import type { CacheReader } from '../storage/storage.js'
 import { flowSchemas, priorityLevels } from './default-configuration.js'
 import { inOrder } from './flow-schemas.js'
 
-/** Without them some request would be of no level. */
+/** Without the schemas and levels of these names, some requests would have no priority level. */
 export const mandatory: readonly string[] = ['exempt', 'catch-all']
 
 export interface Configured {
@@ -21,7 +21,7 @@ export interface Configured {
   readonly levels: readonly PriorityLevelConfiguration[]
 }
 
-/** Until the store has any, the default ones count. Schemas come in the order in which they are asked. */
+/** The defaults apply until the store has objects of the kind. The schemas are returned in matching order. */
 export function configured(reader: CacheReader): Configured {
   const levels = withDefaults(stored<PriorityLevelConfiguration>(reader, priorityLevelConfigurationKind), priorityLevels)
   const schemas = withDefaults(stored<FlowSchema>(reader, flowSchemaKind), flowSchemas(''))

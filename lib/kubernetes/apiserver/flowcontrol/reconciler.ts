@@ -1,7 +1,9 @@
-// Reconciler: what flow schemas say of their priority level, `Dangling`; and the objects without which some request would have no level, made again if somebody
-// deletes them. The other default objects come back after a minute, as they were (apiserver, pkg/util/flowcontrol and pkg/registry/flowcontrol/ensurer).
+// Maintains the Dangling condition of FlowSchemas and restores the default flow control objects. A deleted mandatory
+// object is recreated immediately, and the other defaults are restored after a minute (apiserver, pkg/util/flowcontrol
+// and pkg/registry/flowcontrol/ensurer).
 //
-// Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.
+// Every apiserver runs this reconciler through loopback requests. If another apiserver has already made a write, the
+// duplicate is rejected or is a no-op.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import {
@@ -38,7 +40,7 @@ export class FlowControlReconciler {
     this.#send = send
   }
 
-  /** To be called once the default objects are there. */
+  /** Call this once the default objects have been created. */
   start(): void {
     for (const kind of kinds) this.#reader.cache.follow(kind, () => this.#changed())
     this.#changed()
@@ -64,7 +66,7 @@ export class FlowControlReconciler {
     }
   }
 
-  /** False: the store does not answer. */
+  /** Returns false if a write failed because the store is unavailable. */
   *#reconcile(): Flow<boolean> {
     const [schemas, levels] = this.#read()
     const now = formatTime(this.#reader.ctx.clusterMs)
@@ -114,7 +116,10 @@ interface Repair {
 
 type Specified = ApiObject & { readonly spec?: unknown }
 
-/** Whoever wants to keep a change of a default object sets its annotation to `false`. */
+/**
+ * Returns the writes that restore the default objects. A user can keep a change by setting the object's autoupdate
+ * annotation to `false`.
+ */
 function repairsOf(plural: string, found: readonly Specified[], defaults: readonly Specified[]): readonly Repair[] {
   return defaults.flatMap((wanted): Repair[] => {
     const { name } = wanted.metadata
@@ -125,7 +130,7 @@ function repairsOf(plural: string, found: readonly Specified[], defaults: readon
   })
 }
 
-/** Whether the level of a schema is there. */
+/** Returns the Dangling condition, which is true if the schema's priority level does not exist. */
 export function danglingOf(schema: FlowSchema, levels: readonly PriorityLevelConfiguration[]): Condition {
   const isThere = levels.some(level => isOf(schema, level))
   const name = JSON.stringify(schema.spec.priorityLevelConfiguration?.name ?? '')

@@ -1,14 +1,15 @@
-// RetryAfter: when those who were refused shall come again: later the more of them there are (apiserver, pkg/util/flowcontrol/dropped_requests_tracker.go).
+// Computes the Retry-After value for rejected requests. The value grows with the number of rejections (apiserver,
+// pkg/util/flowcontrol/dropped_requests_tracker.go).
 
 const secondsMax = 32
 
 export class RetryAfter {
   #seconds = 1
   #raisedAt = 0
-  /** Refusals by second, the latest last. */
+  /** The number of rejections in each second, oldest first. */
   #history: { readonly at: number; count: number }[] = []
 
-  /** Counts a refusal. The seconds to tell whoever is refused. */
+  /** Counts a rejection and returns the Retry-After value in seconds. */
   refuse(nowMs: number): number {
     const at = Math.floor(nowMs / 1000)
     const latest = this.#history.at(-1)
@@ -16,7 +17,7 @@ export class RetryAfter {
       latest.count++
       return this.#seconds
     }
-    // Once a second, by the seconds before.
+    // Adjust the value once per second, based on the rejections in the preceding seconds.
     const count = this.#history.filter(one => at - one.at <= this.#seconds).reduce((sum, one) => sum + one.count, 0)
     if (count >= 3 * this.#seconds && at - this.#raisedAt >= this.#seconds) {
       this.#seconds = Math.min(secondsMax, this.#seconds * 2)

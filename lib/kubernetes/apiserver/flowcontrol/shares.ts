@@ -1,17 +1,18 @@
-// Shares: how many requests each priority level may serve at once: by its configuration, and by what it may borrow while others need less (apiserver,
-// pkg/util/flowcontrol/apf_controller.go, updateBorrowingLocked, and conc_alloc.go).
+// Computes how many requests each priority level may serve at once, from its configuration and from the seats that it
+// can borrow from less busy levels (apiserver, pkg/util/flowcontrol/apf_controller.go, updateBorrowingLocked, and
+// conc_alloc.go).
 
 import type { PriorityLevelConfiguration } from '../../kinds/index.js'
 
-/** As upstream's --max-requests-inflight and --max-mutating-requests-inflight together. */
+/** The sum of upstream's defaults for --max-requests-inflight and --max-mutating-requests-inflight. */
 export const seatsTotal = 600
 
-/** In seats. */
+/** The concurrency limits of a priority level, in seats. */
 export interface Share {
   readonly nominal: number
-  /** What it never lends. */
+  /** The number of seats that the level never lends. */
   readonly least: number
-  /** What it may have with all it borrows. */
+  /** The maximum number of seats, including borrowed ones. */
   readonly most: number
   readonly isExempt: boolean
 }
@@ -33,15 +34,18 @@ export function sharesOf(levels: readonly PriorityLevelConfiguration[]): readonl
 }
 
 export interface Demand extends Share {
-  /** The most that was in use and wanted of late. */
+  /** The highest number of seats recently in use or waited for. */
   readonly peak: number
-  /** The same, falling slowly. */
+  /** The peak demand, smoothed so that it decays slowly. */
   readonly smoothed: number
 }
 
 const targetLeast = 0.001
 
-/** The seats that each level has from now on; those of exempt levels are for others to know, not for it. */
+/**
+ * Returns the new seat limit of each level. The value for an exempt level is used only for accounting and does not
+ * limit that level.
+ */
 export function allotted(levels: readonly Demand[]): readonly number[] {
   const sumOf = (part: (level: Demand) => number, isExempt = false): number =>
     levels.reduce((sum, level) => sum + (level.isExempt === isExempt ? part(level) : 0), 0)
@@ -64,7 +68,7 @@ export function allotted(levels: readonly Demand[]): readonly number[] {
 const factorMax = seatsTotal / targetLeast
 const steps = 60
 
-/** By which what levels want fills the total. The more it is, the more they get. */
+/** Finds by bisection the factor at which the levels' scaled demands add up to `total`. `sumBy` must grow with the factor. */
 function factorFor(total: number, sumBy: (factor: number) => number): number {
   let [low, high] = [0, factorMax]
   for (let step = 0; step < steps; step++) {

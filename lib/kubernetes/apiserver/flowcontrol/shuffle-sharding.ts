@@ -1,10 +1,11 @@
-// Shuffle sharding: which queues a flow may use, so that two flows seldom share all of theirs (apiserver, pkg/util/shufflesharding).
+// Shuffle sharding picks the queues that a flow may use, so that two flows rarely share all their queues (apiserver,
+// pkg/util/shufflesharding).
 
 import { sha256 } from '../../../runtime/std/index.js'
 
 const hashBytes = 8
 
-/** `size` different ones of that many queues, always the same for a flow. */
+/** Returns `size` distinct queue indexes. The result is always the same for a given flow. */
 export function shuffleShard(flow: string, queues: number, size: number): readonly number[] {
   let entropy = 0n
   for (const byte of sha256(flow).subarray(0, hashBytes)) entropy = (entropy << 8n) | BigInt(byte)

@@ -1,14 +1,17 @@
-// TimeSlices: requests that have a seat take turns at the server's one thread, when it is behind.
+// Shares the server's single thread fairly among requests that have a seat, when the thread is overloaded.
 //
-// Upstream's requests run side by side, so one with a seat never waits for all the others. Here they run one after the other, and on a
-// starved machine the seats' worth of them takes longer than a Lease lasts. So requests begin only for `sliceMs` on end. The others wait
-// until the thread has read what came meanwhile, and then begin one of each flow in turn.
-// A slice is measured by the clock, not counted in requests: a server that keeps up holds nobody, however long its webhooks or its store take.
+// Upstream runs requests in parallel, so a request with a seat never waits for all the others. Here they run one after
+// another, and on a CPU-starved machine running all seated requests can take longer than a Lease lasts. The server
+// therefore starts requests for at most `sliceMs` at a time. The remaining requests wait until the thread has read new
+// input, and then start round-robin by flow.
+//
+// A slice is measured in time rather than in requests. A server that keeps up delays no request, however slow its
+// webhooks or its store are.
 
 import { ask, type Flow, type Later, type Ref, sleep } from '../../../runtime/actor/index.js'
 import type { ServerProtocol } from '../context/context.js'
 
-/** A renewal passes the thread two or three times, and has five seconds. */
+/** The length of a slice. A Lease renewal needs the thread two or three times and must finish within five seconds. */
 export const sliceMs = 200
 
 interface Host {
@@ -20,7 +23,7 @@ interface Host {
 
 export class TimeSlices {
   readonly #host: Host
-  /** Who waits, by flow and number. The flow that is next comes first. */
+  /** The waiting requests, keyed by flow and request ID. The first flow in the map is served next. */
   readonly #flows = new Map<string, Map<number, Later<void>>>()
   #beganMs: number | undefined
   #isPausing = false
@@ -29,12 +32,12 @@ export class TimeSlices {
     this.#host = host
   }
 
-  /** Whether a request that comes now may begin. If not, it has to `wait`. */
+  /** Returns whether a new request can start immediately. If not, the caller must call `wait`. */
   hasRoom(): boolean {
     return this.#flows.size === 0 && this.#hasTime()
   }
 
-  /** False: its turn did not come in time. */
+  /** Waits until the request can start. Returns false on timeout. */
   *wait(id: number, flow: string, timeoutMs: number): Flow<boolean> {
     try {
       const answer = yield* ask(this.#host.self, timeoutMs, 'slice', { id, flow })
@@ -46,18 +49,18 @@ export class TimeSlices {
     }
   }
 
-  /** Answered when that request may begin. */
+  /** Registers a deferred reply, which is sent when the request can start. */
   announce(id: number, flow: string, later: Later<void>): void {
     this.#flows.set(flow, (this.#flows.get(flow) ?? new Map()).set(id, later))
   }
 
-  /** To be called when a batch of messages is over. */
+  /** Call this after each batch of messages. */
   settled(): void {
     this.#beganMs = undefined
     if (this.#flows.size > 0 && !this.#isPausing) this.#host.run(this.#pause())
   }
 
-  /** A timer fires only after the thread has read its links and sockets. */
+  /** Yields to the event loop before the next slice. The timer fires only after the thread has read its links and sockets. */
   *#pause(): Flow<void> {
     this.#isPausing = true
     try {

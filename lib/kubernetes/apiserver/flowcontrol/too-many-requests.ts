@@ -1,11 +1,11 @@
-// TooManyRequests: what a client is told for whom there is no seat, nor a place to wait: as upstream, in plain text.
+// The 429 error for a request that can get neither a seat nor a place in a queue. As upstream, the HTTP response is plain text.
 
 import { errors, StatusError } from '../../object/index.js'
 import type { Reply } from '../request/call.js'
 import { plainError } from '../request/presentation.js'
 
 export class TooManyRequests extends StatusError {
-  /** Over HTTP. Components get the Status. */
+  /** The response for HTTP clients. In-process components receive the Status instead. */
   readonly reply: Reply
 
   constructor(headers: Readonly<Record<string, string>>, retryAfterSeconds: number) {

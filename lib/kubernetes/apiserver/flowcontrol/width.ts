@@ -1,11 +1,11 @@
-// Width: how many seats a request takes: one, but for lists, and watches that begin with one, by how much they read (apiserver,
-// pkg/util/flowcontrol/request/list_work_estimator.go).
+// Estimates how many seats a request takes. Most requests take one. Lists, and watches that send initial events, take
+// seats in proportion to the data that they read (apiserver, pkg/util/flowcontrol/request/list_work_estimator.go).
 
 import type { RequestTarget } from '../request/request-info.js'
 import type { CacheReader } from '../storage/storage.js'
 
 const seatBytes = 100_000
-/** A list is written piece by piece: no more than this of it is in memory at once. */
+/** A list is written in chunks, so at most this much of it is in memory at once. */
 const listBytesMax = 1_000_000
 
 export function widthOf({ catalogue, cache }: CacheReader, { resource, query }: RequestTarget, most: number): number {

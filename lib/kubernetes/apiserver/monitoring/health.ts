@@ -1,10 +1,16 @@
-// Health: `/healthz`, `/livez` and `/readyz`: whether a server serves, with the checks that monitors and upstream's tests ask for by name.
+// Serves `/healthz`, `/livez` and `/readyz`, with the individual checks that monitoring tools and upstream's tests
+// request by name.
 //
-// What upstream's server starts in hooks of its own is here part of one start. It ends when the watch cache has every object, and what every
-// cluster has is stored: whoever waited for `/healthz` or `/readyz` finds the namespace `default`. So these checks fail and pass together.
-// `/livez` passes before, as upstream's does within its grace period: the components ask it whether a server answers at all.
-// A real etcd is asked at each `/healthz` and `/readyz`, so that a load balancer leaves a server that is cut off from it.
-// There is no check of what is not here: identities and peers of apiservers, a loopback certificate, tracking of legacy tokens.
+// Upstream has separate post-start hooks, but this server has a single startup, so all hook checks pass or fail
+// together. Startup ends when the watch cache is filled and the default objects are stored. A client that waited for
+// `/healthz` or `/readyz` therefore finds the `default` namespace. `/livez` passes earlier, as upstream's does during
+// its grace period, because components use it to see whether a server responds at all.
+//
+// An external etcd is queried on each `/healthz` and `/readyz`, so that a load balancer avoids a server that cannot
+// reach it.
+//
+// There are no checks for features that kabuki lacks: apiserver identities and peers, the loopback certificate, and
+// legacy token tracking.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { expositionType, type Family, formatFamilies, type Sample } from '../../../runtime/std/index.js'
@@ -30,23 +36,23 @@ const lastHooks = [
   'poststarthook/apiservice-openapi-controller',
   'poststarthook/apiservice-openapiv3-controller'
 ]
-const always = ['ping', 'log', 'etcd', 'shutdown'] // Who answers has these.
-const etcdTimeoutMs = 2_000 // As upstream's --etcd-healthcheck-timeout.
+const always = ['ping', 'log', 'etcd', 'shutdown'] // These checks can pass before startup has finished.
+const etcdTimeoutMs = 2_000 // The default of upstream's --etcd-healthcheck-timeout.
 
 const probes = ['healthz', 'livez', 'readyz'] as const
 type Probe = (typeof probes)[number]
 
 interface Check {
   readonly name: string
-  /** Empty: all is well. */
+  /** The reason why the check failed, or an empty string if it passed. */
   readonly whyNot: string
 }
 
-/** Under which each check stands alone. */
+/** Returns the paths of the three probes and of each individual check. */
 export const checkPaths = (gates: Gates): readonly string[] =>
   probes.flatMap(probe => [`/${probe}`, ...namesOf(probe, false, gates).map(name => `/${probe}/${name}`)])
 
-/** `name`: one of the checks, or '' for all. */
+/** `name` selects a single check. An empty name selects all checks. */
 export function* answerHealth(monitoring: Monitoring, probe: Probe, name: string, query: Query, hasBegun: boolean): Flow<Reply> {
   const checks = yield* checksOf(monitoring, probe, hasBegun)
   if (name !== '') {
@@ -64,7 +70,7 @@ export function* answerHealth(monitoring: Monitoring, probe: Probe, name: string
   return textReply(isWell ? 200 : 500, `${lines.join('\n')}\n${probe} check ${isWell ? 'passed' : 'failed'}\n`)
 }
 
-/** `/metrics/slis`: what the checks say now, and how often each was made. */
+/** Serves `/metrics/slis`, which reports the current result of each check and how often it has run. */
 export function* answerSlis(monitoring: Monitoring, hasBegun: boolean): Flow<Reply> {
   const now: Sample[] = []
   for (const type of probes)

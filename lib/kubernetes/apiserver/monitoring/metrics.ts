@@ -1,7 +1,7 @@
-// Metrics: what /metrics says, under upstream's names and labels. Only what is true here is said.
+// Serves /metrics with upstream's metric names and labels. It reports only the metrics that are meaningful in kabuki.
 //
-// Counted are requests that reach a resource, as upstream does, whether they come over HTTP or from a component by message. Labels are those of
-// served resources; beyond `seriesMax` combinations of them new ones are not counted.
+// As upstream, it counts the requests that reach a resource. This includes both HTTP and in-process requests. Label
+// values come from the served resources, and new label combinations beyond `seriesMax` are not counted.
 
 import { processPort } from '../../../io/process/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -20,7 +20,7 @@ const seriesMax = 4096
 const inflightWindowMs = 1000
 const usageTimeoutMs = 1000
 
-/** The parts whose state /metrics and the health checks report. */
+/** The components whose state /metrics and the health checks report. */
 export interface Monitoring extends Storage {
   readonly metrics: Metrics
   readonly flowControl: FlowControl
@@ -29,12 +29,12 @@ export interface Monitoring extends Storage {
   readonly startedMs: number
 }
 
-/** Requests of one kind. */
+/** The metrics of the requests that share one set of labels. */
 interface Series {
   readonly labels: Labels
   readonly codes: Map<number, number>
   readonly durations: Durations
-  /** Watches, logs and connections that are open. */
+  /** The number of open watches, log streams and connections. */
   open: number
   isLong: boolean
 }
@@ -47,13 +47,13 @@ export class Metrics {
   readonly #readOnly = new Inflight()
   readonly #mutating = new Inflight()
 
-  /** A request is being answered, or no longer: counted by whether it may change something. */
+  /** Counts a request as in flight (+1) or finished (-1). Read-only and mutating requests are counted separately. */
   inflight({ method }: Incoming, change: 1 | -1, nowMs: number): void {
     const of = method === 'GET' || method === 'HEAD' ? this.#readOnly : this.#mutating
     of.change(change, nowMs)
   }
 
-  /** One that was answered with that code. */
+  /** Records the status code and duration of a completed request. */
   request(incoming: Incoming, target: ResourceRequest, code: number, ms: number): void {
     const series = this.#seriesOf(incoming, target)
     if (series === undefined) return
@@ -61,7 +61,7 @@ export class Metrics {
     series.durations.observe(ms)
   }
 
-  /** A request that stays: +1 when it begins, -1 when it ends. */
+  /** Counts a long-running request as started (+1) or ended (-1). */
   long(incoming: Incoming, target: ResourceRequest, change: 1 | -1): void {
     const series = this.#seriesOf(incoming, target)
     if (series === undefined) return
@@ -89,7 +89,7 @@ export class Metrics {
     }
   }
 
-  /** A check of the server's health, of which there are few. */
+  /** Counts the result of a health check. There are few checks, so these series need no limit. */
   checked(type: string, name: string, isWell: boolean): void {
     const status = isWell ? 'success' : 'error'
     const key = `${type} ${name} ${status}`
@@ -152,11 +152,11 @@ export class Metrics {
 
 const reported: Partial<Record<ResourceRequest['verb'], string>> = { get: 'GET', list: 'LIST', watch: 'WATCH' } // HEAD counts as GET.
 
-/** Requests under way, and the most there were within a window of time. */
+/** Tracks the number of requests in flight and its peak within a time window. */
 class Inflight {
   #now = 0
   #most = 0
-  #before = 0 // The most of the window before.
+  #before = 0 // The peak of the previous window.
   #sinceMs = 0
 
   change(change: 1 | -1, nowMs: number): void {
@@ -182,7 +182,7 @@ class Inflight {
 const counter = (name: string, help: string, samples: readonly Sample[]): Family => ({ name, type: 'counter', help, samples })
 const gauge = (name: string, help: string, samples: readonly Sample[]): Family => ({ name, type: 'gauge', help, samples })
 
-/** The document. */
+/** Returns the response to a request for /metrics. */
 export function* answerMetrics(monitoring: Monitoring): Flow<Reply> {
   const { ctx, flowControl, metrics } = monitoring
   const families = [
@@ -203,7 +203,7 @@ function featuresOf({ gates }: Monitoring): Family {
     const labels = { name, stage: stage === 'stable' ? '' : stage.toUpperCase() }
     return stage === 'removed' ? [] : { labels, value: Number(gates.has(name)) }
   })
-  // What these two switch shows in the gates themselves.
+  // AllAlpha and AllBeta always report 0. Their effect shows in the values of the individual gates.
   const stages = ['Alpha', 'Beta'].map(stage => ({ labels: { name: `All${stage}`, stage: stage.toUpperCase() }, value: 0 }))
   return gauge('kubernetes_feature_enabled', 'Whether a feature gate is on.', [...stages, ...samples])
 }

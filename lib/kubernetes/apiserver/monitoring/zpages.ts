@@ -1,4 +1,4 @@
-// Z-pages: `/flagz` and `/statusz`, as text for people or as objects of config.k8s.io (apiserver, pkg/server/flagz and statusz).
+// Serves `/flagz` and `/statusz`, either as human-readable text or as config.k8s.io objects (apiserver, pkg/server/flagz and statusz).
 
 import { type Gates, versionOf } from '../../gates/index.js'
 import { errors, formatTime } from '../../object/index.js'
@@ -23,7 +23,7 @@ export const zpagePaths = (gates: Gates): string[] => [
   ...(gates.has('ComponentStatusz') ? ['/statusz'] : [])
 ]
 
-/** `path` is one of `zpagePaths`. An object is sent only to a client that names its kind and version. */
+/** `path` must be one of `zpagePaths`. A structured object is sent only if the Accept header names its kind and version. */
 export function answerZpage(monitoring: Monitoring, path: string, accept = ''): Reply {
   const name = path.slice(1)
   const { kind, fields, lines } = name === 'flagz' ? flagz(monitoring) : statusz(monitoring)

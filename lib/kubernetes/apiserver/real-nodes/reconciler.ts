@@ -1,8 +1,8 @@
-// RealNodes: what a cluster that other machines can join does for them by itself: it judges the serving certificates that kubelets ask for,
-// and taints kabuki's own nodes once a real one is expected.
+// Supports real nodes that join the cluster from other machines. It approves or denies the kubelets' serving
+// certificate requests, and taints kabuki's own nodes once a real node is expected.
 //
-// It is the API server's work, so that it is also done beside upstream's controller manager, which does neither. Every apiserver does it:
-// each write names the version that it was decided on.
+// This runs in the API server so that it also works with upstream's controller manager, which does neither task. Every
+// apiserver runs it, which is safe because each write includes the resource version that it was based on.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import {
@@ -29,9 +29,9 @@ import { type Claimed, isOpenServingRequest, judgeServingRequest, type Verdict }
 import { isTainting, needsTaint, tainted } from './stand-in-taint.js'
 
 const requestsPath = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
-/** On a request that is left to a person: why. */
+/** The annotation that explains why a CSR was left for manual approval. */
 const waitsAnnotation = 'kabuki.dev/not-approved'
-/** Between two looks at all nodes, of which thousands may change all the time. */
+/** The pause between two passes over all nodes. Thousands of nodes may be changing constantly. */
 const restMs = 200
 
 const factsOf = oncePerEntry(entry => {
@@ -47,7 +47,7 @@ export class RealNodes {
   #isBusy = false
   #isStale = false
 
-  /** `send` patches by merging. `address`: at which other machines reach this server. */
+  /** `send` must send patches as merge patches. `address` is the address at which other machines reach this server. */
   constructor(reader: CacheReader, send: Send, address: string) {
     this.#reader = reader
     this.#send = send
@@ -79,7 +79,7 @@ export class RealNodes {
     }
   }
 
-  /** After a conflict the change that caused it is heard of; after a failure of the store nothing may be. */
+  /** Schedules a retry after a store failure. A conflict needs no retry, because the conflicting change triggers another pass. */
   *#write(...request: Parameters<Send>): Flow<void> {
     if ((yield* this.#send(...request)) >= 500) this.#isStale = true
   }

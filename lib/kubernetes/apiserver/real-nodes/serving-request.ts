@@ -1,44 +1,52 @@
-// Serving request: whether a kubelet may have the serving certificate that it asks for. Pure.
+// Pure functions that decide whether a kubelet may have the serving certificate that it requests. Upstream leaves this
+// decision to the cluster provider.
 //
-// Whoever trusts the cluster's authority believes such a certificate, and a kubelet writes the addresses of its Node itself. So these count
-// only where nothing else in the cluster has them. Upstream leaves this judgement to the cluster's provider.
+// Every client that trusts the cluster CA accepts such a certificate, and a kubelet writes its own Node's addresses. An
+// address is therefore approved only if nothing else in the cluster uses it.
 //
-// A kubelet on an API server's machine shares that server's address. It gets a certificate for it only if its request came from there.
+// A kubelet on an API server's machine shares that server's address. It gets a certificate for that address only if its
+// request came from there.
 
 import { formatIp, type Ip, isInRange, parseIp, parseIpRange, scopeOf } from '../../../runtime/std/index.js'
 import { type CertificateSigningRequest, type Node, parseRequest, type Service } from '../../kinds/index.js'
 import { isOwnNodeName } from '../../names/index.js'
 
-/** What the cluster has when a request is judged. */
+/** The objects and addresses that exist in the cluster when a request is reviewed. */
 export interface Claimed {
   readonly nodes: readonly Node[]
   readonly services: readonly Service[]
   readonly apiAddresses: readonly string[]
-  /** The Service and pod ranges. */
+  /** The Service and pod CIDR ranges. */
   readonly ranges: readonly string[]
 }
 
-/** `wait`: it may be right, and is left to a person, or until the cluster has changed. */
+/** A `wait` verdict means that the request may be legitimate. It stays pending until a person decides or the cluster changes. */
 export type Verdict = { readonly is: 'approve' } | { readonly is: 'deny' | 'wait'; readonly why: string }
 
 const nodePrefix = 'system:node:'
 const signerName = 'kubernetes.io/kubelet-serving'
 const sourceAnnotation = 'kabuki.dev/requested-from'
 const usagesAllowed = ['server auth', 'digital signature', 'key encipherment']
-/** The API's, all that the cluster's DNS answers, and the one by which kabuki's own kubelets are known. */
+/** Matches the names of the API server, all names in the cluster's DNS, and the name that kabuki's own kubelets use. */
 const clusterNames = /^(localhost|kubelet|kubernetes|kubernetes\.default)$|\.(svc|svc\.cluster|cluster\.local|localhost)$/
 
 const deny = (why: string): Verdict => ({ is: 'deny', why })
 const wait = (why: string): Verdict => ({ is: 'wait', why })
 
-/** Whether a node asks, and nobody has decided yet. What others ask of this signer is a person's to decide. */
+/**
+ * Returns whether this is an undecided serving certificate request from a node. Requests from other users are left for
+ * manual approval.
+ */
 export const isOpenServingRequest = ({ spec, status }: CertificateSigningRequest): boolean =>
   spec.signerName === signerName &&
   spec.username?.startsWith(nodePrefix) === true &&
   spec.groups?.includes('system:nodes') === true &&
   (status?.conditions ?? []).length === 0
 
-/** Called when a request is created. It overwrites what the client claims, and nodes cannot update requests. */
+/**
+ * Records the client's address when a CSR is created. A node cannot forge it, because this overwrites any value from
+ * the client and nodes cannot update CSRs.
+ */
 export function recordSource({ metadata, spec }: CertificateSigningRequest, address = ''): void {
   if (spec?.signerName === signerName) metadata.annotations = { ...metadata.annotations, [sourceAnnotation]: address }
 }
@@ -85,7 +93,7 @@ function judgeIp(ip: Ip, own: Node | undefined, { nodes, services, apiAddresses,
   const other = nodes.find(node => isAmong(addressesOf(node)))
   if (other !== undefined) return deny(`${text} is an address of the node ${other.metadata.name}`)
   if (own === undefined || !isAmong(addressesOf(own))) return wait(`${text} is not among the addresses of its Node`)
-  // A Service may well be published at a node's address.
+  // A Service can legitimately be exposed at a node's address, so do not deny the request.
   const service = services.find(one => isAmong(publishedAt(one)))
   return service && wait(`${text} is also an address of the Service ${service.metadata.namespace}/${service.metadata.name}`)
 }

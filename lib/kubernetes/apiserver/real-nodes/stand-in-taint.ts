@@ -1,11 +1,11 @@
-// Stand-in taint: once real nodes are expected, kabuki's own nodes are tainted, so that a real workload does not land on a stand-in.
+// Once real nodes are expected, kabuki's own nodes are tainted, so that real workloads are not scheduled on a stand-in node.
 
 import { configMapKind, type Node } from '../../kinds/index.js'
 import { isStandIn, standInSettings, standInTaint, standInTainted } from '../../names/index.js'
 import { cachedEntry } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
 
-/** Undefined: no real node is expected yet. False: an administrator has turned the taint off. */
+/** Returns undefined if no real node is expected yet, and false if an administrator has disabled the taint. */
 export function isTainting(reader: CacheReader): boolean | undefined {
   const entry = cachedEntry(reader, configMapKind, standInSettings.name, standInSettings.namespace)
   return entry && (entry.object() as { readonly data?: { readonly taint?: string } }).data?.taint !== 'false'

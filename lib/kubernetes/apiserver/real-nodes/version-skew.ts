@@ -1,10 +1,10 @@
-// Version skew: which kubelets fit this API server. By upstream's policy, none that is newer, and none more than three minor versions older.
+// Checks upstream's version skew policy. A kubelet must not be newer than the API server, or more than three minor versions older.
 
 import { type Gates, minorOf, versionOf } from '../../gates/index.js'
 
 const olderMax = 3
 
-/** Undefined: it fits, or does not say what it is. */
+/** Returns an error message, or undefined if the version is supported or cannot be parsed. */
 export function skewFault(kubeletVersion: string, gates: Gates): string | undefined {
   const [, major, minor] = /^v?(\d+)\.(\d+)\b/.exec(kubeletVersion) ?? []
   const newest = minorOf(versionOf(gates))

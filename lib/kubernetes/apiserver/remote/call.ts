@@ -1,8 +1,8 @@
-// Call: an HTTPS request of this server to another one that a configuration names by its URL or its Service: a webhook, or who serves a group of
-// the API.
+// Sends HTTPS requests from this server to a webhook or an aggregated API server, which a configuration identifies by
+// URL or by Service.
 //
-// Guarantee: it ends in time, and an answer has at most `answerBytesMax`. Why there is none is said as Go's client says it, since people look for
-// those words.
+// Every call ends within its timeout, and a response has at most `answerBytesMax` bytes. Error messages match those of
+// Go's HTTP client, because users search for that text.
 
 import { type FetchResponse, fetchFault, type SentHeaders, socketsPort, type Trust } from '../../../io/sockets/index.js'
 import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
@@ -13,27 +13,30 @@ import { failureText, followRetries, type Hop } from './following.js'
 import { coreObject, type Place, placeOfService } from './service-place.js'
 import { authorityOf, cleanPath, isSameServer, parseUrl, type Url } from './url.js'
 
-/** What a call needs: the cache, for the endpoints of Services, and the certificate that kubelets know. */
+/**
+ * The dependencies of an outgoing call. These are the cache, which resolves Service endpoints, and the client
+ * certificate for kubelets.
+ */
 export interface Egress extends CacheReader {
   readonly kubeletClient: KubeletAccess | undefined
 }
 
-/** A client certificate, and the authority of the servers that it is presented to. */
+/** A client certificate, and the CA that verifies the servers to which it is presented. */
 export interface KubeletClient {
   readonly certPem: string
   readonly keyPem: string
   readonly caPem: string
 }
 
-/** The certificate that kubelets know, and where they may be. */
+/** The client certificate for kubelets, and a restriction on the addresses that kubelets may have. */
 export interface KubeletAccess extends KubeletClient {
-  /** Other machines reach the API, so no kubelet of another process is on the loopback of this one. */
+  /** True if other machines can reach the API. An external kubelet then cannot be at a loopback address. */
   readonly isAdvertised?: boolean
 }
 
-/** As webhooks and APIServices say whom to ask. */
+/** The target of a call, as webhook configurations and APIServices specify it. */
 export interface ClientConfig {
-  /** PEM in base64. */
+  /** The CA certificates, as base64-encoded PEM. */
   readonly caBundle?: string
   readonly url?: string
   readonly service?: { readonly name?: string; readonly namespace?: string; readonly path?: string; readonly port?: number }
@@ -41,7 +44,7 @@ export interface ClientConfig {
 
 export interface RemoteRequest {
   readonly method: string
-  /** What comes after the path of the configuration. */
+  /** A suffix that is appended to the configured path. */
   readonly path?: string
   readonly query?: string
   readonly headers: SentHeaders
@@ -54,13 +57,13 @@ export interface RemoteRequest {
 
 export type Called = { readonly ok: true; readonly response: FetchResponse } | { readonly ok: false; readonly why: string }
 
-/** In the certificate that all of kabuki's kubelets share. */
+/** The server name in the certificate that all of kabuki's kubelets share. */
 export const kubeletName = 'kubelet'
 export const answerBytesMax = 16 << 20
 const httpsPort = 443
-const graceMs = 1000 // The port itself says that time is over.
+const graceMs = 1000 // Extra time, so that the sockets port reports the timeout first.
 
-/** One request, whatever its answer is: a server of other groups has its answers passed on. */
+/** Sends a single request without redirects or retries, because the responses of an aggregated API server are passed on unchanged. */
 export function* callRemote(egress: Egress, config: ClientConfig, request: RemoteRequest): Flow<Called> {
   const hop = firstHop(config, request)
   if (hop === undefined) return unparsable(config)
@@ -68,7 +71,7 @@ export function* callRemote(egress: Egress, config: ClientConfig, request: Remot
   return typeof answer === 'string' ? { ok: false, why: failureText(hop, answer) } : { ok: true, response: answer }
 }
 
-/** With redirects and `Retry-After`, as client-go calls a webhook. */
+/** Calls a webhook and, like client-go, follows redirects and honours `Retry-After`. */
 export function* callWebhook(egress: Egress, config: ClientConfig, request: RemoteRequest): Flow<Called> {
   const first = firstHop(config, request)
   if (first === undefined) return unparsable(config)
@@ -78,7 +81,10 @@ export function* callWebhook(egress: Egress, config: ClientConfig, request: Remo
 
 const unparsable = ({ url = '' }: ClientConfig): Called => ({ ok: false, why: `unparsable URL ${JSON.stringify(url)}` })
 
-/** `named`: where the configuration leads. A redirect to another server may reach the host only if that may: a pod cannot lead there. */
+/**
+ * Sends one request. `named` is the URL from the configuration. A redirect may reach the host machine only if the
+ * configured target may, so a pod cannot redirect a call to the host.
+ */
 function* send(egress: Egress, config: ClientConfig, request: RemoteRequest, named: Url, hop: Hop): Flow<FetchResponse | string> {
   const { headers, trustsAnybody = false, client } = request
   const { url, method, body, timeoutMs } = hop
@@ -112,15 +118,16 @@ function* send(egress: Egress, config: ClientConfig, request: RemoteRequest, nam
   return answerOf(fetched, place)
 }
 
-/** A text says why there is none. */
+/** Returns the response, or an error message if the fetch failed or the body is too large. */
 export function answerOf(fetched: Outcome<FetchResponse>, place: Place): FetchResponse | string {
   if (!fetched.ok) return fetchFault(fetched.error, place)
   return fetched.value.body.length >= answerBytesMax ? `its answer is longer than ${answerBytesMax} bytes` : fetched.value
 }
 
 /**
- * Sends something to whom a configuration trusts. One that names no authority waits for its program to write one. A program that is only simulated
- * never does: it shows its kubelet's certificate, which is good enough then.
+ * Calls `send` with the configuration's TLS trust settings. A Service configuration without a CA bundle normally waits
+ * for the server's program to inject one. A simulated program never does so and presents its kubelet's certificate,
+ * which is accepted in that case.
  */
 export function* trusting<T>(
   { kubeletClient }: Pick<Egress, 'kubeletClient'>,
@@ -135,7 +142,7 @@ export function* trusting<T>(
   return yield* send(trust)
 }
 
-// Where it goes ----------------------------------------------------------------------------------------
+// Resolving the destination ----------------------------------------
 
 function firstHop(
   { url: text = '', service }: ClientConfig,
@@ -147,7 +154,7 @@ function firstHop(
   return url && { method, body, timeoutMs, url: { ...url, path: (cleanPath(url.path) + path || '/') + query } }
 }
 
-/** Throws a StatusError: nobody is behind the service. */
+/** Throws a `StatusError` if the Service has no ready endpoint. */
 export function placeBehind(egress: Egress, { name = '', namespace = '', port = httpsPort }: NonNullable<ClientConfig['service']>): Place {
   const { spec } = coreObject<Service>(egress, 'services', namespace, name) ?? {}
   if (spec?.type === 'ExternalName') return { address: spec.externalName ?? '', port, allowsHost: true }

@@ -1,7 +1,7 @@
-// Configured: a server that a file in kubeconfig's form names, which this server asks by its flags: where events of the audit log go, and who knows
-// whose a token is (apiserver, pkg/util/webhook).
+// Calls the servers that the apiserver's flags configure through kubeconfig files, such as the audit webhook and the
+// token authentication webhook (apiserver, pkg/util/webhook).
 //
-// Guarantee: it ends in time, and an answer has at most `answerBytesMax`.
+// Every call ends within its timeout, and a response has at most `answerBytesMax` bytes.
 
 import { type FetchResponse, socketsPort, type Trust } from '../../../io/sockets/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -19,9 +19,12 @@ export interface ConfiguredServer extends Url {
 type Context = Pick<ServerContext, 'port' | 'nowMs'>
 
 export const configuredTimeoutMs = 30_000
-const graceMs = 1000 // The port itself says that time is over.
+const graceMs = 1000 // Extra time, so that the sockets port reports the timeout first.
 
-/** Sends JSON to a webhook, as client-go does. A text says why there is no answer; one with any status is one. */
+/**
+ * Posts JSON to a webhook, as client-go does. Returns the response regardless of its status, or an error message if
+ * there is no response.
+ */
 export function postConfigured(
   ctx: Context,
   server: ConfiguredServer,
@@ -32,7 +35,7 @@ export function postConfigured(
   return followRetries(ctx, { url, method: 'POST', body: new TextEncoder().encode(json), timeoutMs }, senderTo(ctx, server))
 }
 
-/** Reads a document of an issuer, as Go's plain client does: the path stays as it is, and nobody waits for `Retry-After`. */
+/** Fetches a document from a token issuer. Like Go's plain HTTP client, it leaves the path unchanged and ignores `Retry-After`. */
 export const getConfigured = (ctx: Context, server: ConfiguredServer, timeoutMs: number): Flow<FetchResponse | string> =>
   followRedirects(ctx, { url: server, method: 'GET', body: undefined, timeoutMs }, senderTo(ctx, server))
 
@@ -40,7 +43,7 @@ const senderTo = (ctx: Context, server: ConfiguredServer): Send =>
   function* ({ url, method, body, timeoutMs }) {
     const place = { address: url.host, port: url.port, allowsHost: true } as const
     const isOwn = url.host === server.host
-    // A redirect takes the credentials neither to another host nor out of TLS.
+    // Do not send the credentials after a redirect to another host, or from HTTPS to HTTP.
     const authorization = isOwn && (url.scheme === 'https' || server.scheme === 'http') ? server.authorization : undefined
     const fetched = yield* ask(ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
       ...place,
@@ -66,7 +69,10 @@ const reviewTriesMax = 5
 const reviewRetryMs = 500
 const growth = 1.5
 
-/** Returns the status of a TokenReview or a SubjectAccessReview, or a text that says why there is none. A webhook in trouble is asked again. */
+/**
+ * Posts a TokenReview or SubjectAccessReview and returns its status, or an error message. It retries after network
+ * errors, 429 and 5xx.
+ */
 export function* postReview<Status>(
   ctx: Context,
   server: ConfiguredServer,

@@ -1,6 +1,6 @@
-// Following: what Go's clients do with an answer that sends them elsewhere, or asks them to come again (net/http; client-go, rest/with_retry.go).
+// Follows redirects and `Retry-After` responses as Go's clients do (net/http; client-go, rest/with_retry.go).
 //
-// Guarantee: all requests of one call together end within its time.
+// All requests of one call share that call's timeout.
 
 import type { FetchResponse } from '../../../io/sockets/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -8,7 +8,7 @@ import { isMap, readJson } from '../../object/index.js'
 import type { ServerContext } from '../context/context.js'
 import { authorityOf, resolveUrl, type Url } from './url.js'
 
-/** One request. */
+/** One request in a chain of redirects or retries. */
 export interface Hop {
   readonly url: Url
   readonly method: string
@@ -16,7 +16,7 @@ export interface Hop {
   readonly timeoutMs: number
 }
 
-/** A text says why there is no answer. */
+/** Sends one request, and returns the response or an error message. */
 export type Send = (hop: Hop) => Flow<FetchResponse | string>
 
 type Clock = Pick<ServerContext, 'nowMs'>
@@ -24,12 +24,12 @@ type Clock = Pick<ServerContext, 'nowMs'>
 const requestsMax = 10 // Limit for one chain of redirects, as in Go.
 const retriesMax = 10
 const redirects = [301, 302, 303, 307, 308]
-/** After the others, a POST goes on as a GET. */
+/** These redirects preserve the method and body. The other redirects turn a POST into a GET. */
 const keepingBody = [307, 308]
 
-/** `Post "https://…": why`, as Go's client says it, since people look for those words. */
+/** Formats an error as Go's HTTP client does (`Post "https://…": reason`), because users search for that text. */
 export const failureText = ({ method, url }: Pick<Hop, 'method' | 'url'>, why: string): string => {
-  // The port of a Service is always told.
+  // The URL of a Service always includes the port.
   const authority = url.host.endsWith('.svc') ? `${url.host}:${url.port}` : authorityOf(url)
   return `${method.charAt(0)}${method.slice(1).toLowerCase()} "${url.scheme}://${authority}${url.path}": ${why}`
 }
@@ -50,7 +50,7 @@ export function* followRedirects(clock: Clock, first: Hop, send: Send): Flow<Fet
   }
 }
 
-/** The same, and again from the beginning after a 429 or a 5xx that says in seconds when. */
+/** Follows redirects, and retries from the first URL after a 429 or 5xx response that has a `Retry-After` in seconds. */
 export function* followRetries(clock: Clock, first: Hop, send: Send): Flow<FetchResponse | string> {
   const deadlineMs = clock.nowMs + first.timeoutMs
   for (let retries = 0; ; retries++) {
@@ -63,7 +63,7 @@ export function* followRetries(clock: Clock, first: Hop, send: Send): Flow<Fetch
   }
 }
 
-// Answers that are no success ---------------------------------------------------------------------------
+// Error responses ----------------------------------------
 
 const textCharactersMax = 2048
 const meanings: Readonly<Record<number, string>> = {
@@ -78,7 +78,10 @@ const meanings: Readonly<Record<number, string>> = {
   504: 'the server was unable to return a response in the time allotted, but may still be processing the request'
 }
 
-/** What client-go makes of it: the message of its Status, or the meaning of its code. Undefined: it is a success. */
+/**
+ * Returns the error that client-go would report for a response, or undefined on success. This is the message of the
+ * Status in the body, or else a standard text for the code.
+ */
 export function statusFault({ status, headers, body }: FetchResponse): string | undefined {
   if (status >= 200 && status <= 206) return undefined
   const text = new TextDecoder().decode(body)

@@ -1,4 +1,4 @@
-// ServicePlace: where one of the pods behind a Service answers, for requests that this server makes itself.
+// Resolves a Service to the address of one of its pods, for the requests that this server sends itself.
 
 import type { Destination } from '../../../io/sockets/index.js'
 import { type EndpointSlice, type Endpoints, endpointSliceKind, type Service } from '../../kinds/index.js'
@@ -13,11 +13,11 @@ export type Place = Destination
 interface ServiceName {
   readonly namespace: string
   readonly name: string
-  /** A number, or the name of a port. */
+  /** A port number or a port name. */
   readonly port: string
 }
 
-/** As the cache has it; undefined: there is none. */
+/** Returns a core/v1 object from the watch cache, or undefined if it does not exist. */
 export function coreObject<T extends ApiObject>(reader: CacheReader, plural: string, namespace: string, name: string): T | undefined {
   const resource = reader.catalogue.get('', 'v1', plural)
   const cacher = resource && reader.cache.cacherOf(resource.stored)
@@ -26,7 +26,10 @@ export function coreObject<T extends ApiObject>(reader: CacheReader, plural: str
 
 export const portNumber = (text: string): number | undefined => (/^\d{1,5}$/.test(text) ? Number(text) : undefined)
 
-/** One of those that are ready, by chance. Throws a StatusError that says what is missing; `called`: how the client named the service. */
+/**
+ * Picks a random ready endpoint, or throws a `StatusError` that says what is missing. `called` is the Service name as
+ * the client wrote it.
+ */
 export function placeOfService(reader: CacheReader, { namespace, name, port }: ServiceName, called = name): Place {
   const found = placesOfService(reader, { namespace, name, port })
   const place = found?.[Math.floor(reader.ctx.random() * found.length)]
@@ -34,7 +37,10 @@ export function placeOfService(reader: CacheReader, { namespace, name, port }: S
   return place
 }
 
-/** All that are ready. Undefined: nobody has said yet who is behind it. Throws a StatusError: there is no such service, or port. */
+/**
+ * Returns all ready endpoints, or undefined if the Service has neither Endpoints nor EndpointSlices yet. Throws a
+ * `StatusError` if the Service or port does not exist.
+ */
 export function placesOfService(reader: CacheReader, { namespace, name, port }: ServiceName): readonly Place[] | undefined {
   const service = coreObject<Service>(reader, 'services', namespace, name)
   if (service === undefined) throw errors.notFound({ group: '', resource: 'services' }, name)
@@ -60,7 +66,7 @@ export function placesOfService(reader: CacheReader, { namespace, name, port }: 
   })
 }
 
-/** Whoever writes slices by hand has no Endpoints. */
+/** Lists a Service's EndpointSlices. A Service with manually managed slices has no Endpoints object. */
 const slicesOf = (reader: CacheReader, namespace: string, name: string): readonly EndpointSlice[] =>
   entriesOf(reader, endpointSliceKind, namespace)
     .filter(entry => entry.labels?.['kubernetes.io/service-name'] === name)

@@ -1,4 +1,4 @@
-// URL: where a request to another server goes, and where a redirect leads from there (RFC 3986, section 5).
+// Parses the URLs of outgoing requests and resolves redirect locations against them (RFC 3986, section 5).
 
 export interface Url {
   readonly scheme: 'http' | 'https'
@@ -13,7 +13,7 @@ const usualPorts = { http: 80, https: 443 }
 const portMax = 65_535
 const form = /^(https?):\/\/(?:\[([\da-f:.]+)\]|([^\s:/?#@[\]]+))(?::(\d{1,5}))?([/?][^#]*)?(?:#.*)?$/i
 
-/** Undefined: it is none of HTTP, or has a user in it. */
+/** Returns undefined if the text is not an HTTP or HTTPS URL, or if it contains user information. */
 export function parseUrl(text: string): Url | undefined {
   const [, given, address, name, port, rest = ''] = form.exec(text) ?? []
   const host = address ?? name
@@ -23,13 +23,13 @@ export function parseUrl(text: string): Url | undefined {
   return { scheme, host, port: port === undefined ? usualPorts[scheme] : Number(port), path: path.startsWith('/') ? path : `/${path}` }
 }
 
-/** As the field `Host` has it. */
+/** Returns the host and port in the format of the Host header. */
 export const authorityOf = ({ scheme, host, port }: Url): string =>
   `${host.includes(':') ? `[${host}]` : host}${port === usualPorts[scheme] ? '' : `:${port}`}`
 
 export const isSameServer = (a: Url, b: Url): boolean => a.host === b.host && a.port === b.port
 
-/** What `reference` means to somebody who is at `base`. */
+/** Resolves a possibly relative `reference` against `base`. */
 export function resolveUrl(base: Url, reference: string): Url | undefined {
   const [own = ''] = base.path.split('?', 1)
   const origin = `${base.scheme}://${authorityOf(base)}`
@@ -52,7 +52,7 @@ function withoutDots(path: string): string {
 }
 
 /**
- * As client-go joins the path of a webhook: without double slashes, and without one at the end. envtest writes
- * `https://127.0.0.1:9443//validate`, and would be sent elsewhere by its own server.
+ * Removes duplicate and trailing slashes, as client-go does for a webhook path. envtest configures URLs such as
+ * `https://127.0.0.1:9443//validate`, which its own server would otherwise redirect.
  */
 export const cleanPath = (path: string): string => withoutDots(`/${path}`.replace(/\/+/g, '/')).replace(/\/$/, '')

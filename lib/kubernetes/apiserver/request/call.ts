@@ -1,4 +1,4 @@
-// Call: one request of a stored resource, as verbs and admission plugins see it, and its reply.
+// Defines a request for a stored resource, as verb handlers and admission plugins see it, and its response.
 
 import type { SentHeaders } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -13,7 +13,7 @@ import type { Accepted } from './negotiation.js'
 import type { ProtobufForm } from './protobuf/protobuf.js'
 import type { Query, ResourceRequest } from './request-info.js'
 
-/** One request of a resource being served. */
+/** A resource request that is being served. */
 export interface Call {
   readonly user: User
   readonly resource: Resource
@@ -21,29 +21,32 @@ export interface Call {
   readonly target: ResourceRequest
   readonly query: Query
   readonly accepted: Accepted
-  /** Absent: the request is not written down. */
+  /** This is undefined if the request is not audited. */
   readonly audited: AuditRecord | undefined
-  /** Absent: the cluster keeps no history. */
+  /** This is undefined if the cluster records no history. */
   readonly record: HistoryRecord | undefined
-  /** There while a rule is about this request if it changes something. */
+  /** This is set if the request matches a fault rule that applies only to requests that change something. */
   readonly commits: CommitHooks | undefined
-  /** There if the client asks for it. */
+  /** The protobuf codec. It is always set if the client uses protobuf. */
   readonly protobuf: ProtobufForm | undefined
   readonly contentType: string | undefined
   readonly body: Uint8Array
   readonly deadlineMs: number
-  /** Whoever the fields written are attributed to, unless the query says. */
+  /** The default field manager, which applies unless the query specifies one. */
   readonly agent: string
-  /** The whole header, with the program's version; '' if there is none. */
+  /** The full User-Agent header including the version, or an empty string if it is missing. */
   readonly userAgent: string
   /** The source address of the connection, which no header can change. */
   readonly remoteAddress?: string | undefined
   readonly warnings: string[]
-  /** It came by message: from a part of this cluster, not from a client. */
+  /** True if the request came as an actor message from a cluster component, rather than from an HTTP client. */
   readonly inside: boolean
 }
 
-/** What the audit log says of a request. Whoever serves the request notes here what they know (audit/audited-request.ts). */
+/**
+ * The audit record of a request. Filters and handlers add information to it while they serve the request (see
+ * `audited-request.ts`).
+ */
 export interface AuditRecord {
   wants(level: 'Request' | 'RequestResponse'): boolean
   impersonates(user: User, constraint: string | undefined): void
@@ -55,33 +58,36 @@ export interface AuditRecord {
   over(): void
 }
 
-/** What the history says of a request. Whoever serves the request notes here what they know (filters/history.ts). */
+/**
+ * The history record of a request. Filters and handlers add information to it while they serve the request (see
+ * filters/history.ts).
+ */
 export interface HistoryRecord {
-  /** A rule holds it, or its events. */
+  /** True while a fault rule holds back the request or its watch events. */
   isHeld: boolean
-  /** So many writes of it the store has, and has not said what became of them. */
+  /** The number of this request's writes that were sent to the store and whose outcome is unknown. */
   committing: number
-  /** What the body of a create calls its object. */
+  /** Records the object name from the body of a create request. */
   names(name: string | undefined, generateName: string | undefined): void
   stored(change: StoredChange): void
   lacks(right: Readonly<Record<'verb' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name', string>>): void
   grants(rules: readonly PolicyRule[]): void
   hit(rule: string): void
-  /** Its answer is a stream, or another server's. */
+  /** Records the start of a response that is streamed or relayed from another server. */
   begins(code: number): void
   ends(): void
 }
 
 export interface CommitHooks {
-  /** Runs before a write that the store would take as it is now. If it throws, nothing is written. */
+  /** Runs before a write that the store would accept in its current state. If the hook throws, nothing is written. */
   before: (() => Flow<void>) | undefined
   after(): void
 }
 
-/** More than the header of an answer has room for. */
+/** The limit on collected warnings, which is already more than fit in the response headers. */
 const warningsMax = 256
 
-/** Each is said once, however often a write is decided anew. */
+/** Adds warnings to the response. Duplicates are skipped, because a retried write produces the same warnings again. */
 export function warn({ warnings }: Call, texts: readonly string[]): void {
   for (const text of texts) if (warnings.length < warningsMax && !warnings.includes(text)) warnings.push(text)
 }
@@ -90,7 +96,7 @@ export interface Reply {
   readonly status: number
   readonly contentType: string
   readonly body: Uint8Array
-  /** Instead of `body`: it may be long. */
+  /** A chunked body, which replaces `body` for a response that may be large. */
   readonly pieces?: Pieces
   readonly headers?: SentHeaders
 }

@@ -1,8 +1,9 @@
-// Conversion: an object of one version as another one shows it. Most kinds convert by themselves; the objects of a definition with
-// `conversion: Webhook` are converted by whoever it names (apiextensions-apiserver, pkg/apiserver/conversion/webhook_converter.go).
+// Converts objects between API versions. Most kinds are converted in process. Objects of a CRD with
+// `conversion: Webhook` are converted by its webhook (apiextensions-apiserver,
+// pkg/apiserver/conversion/webhook_converter.go).
 //
-// What was converted is kept with its entry, as long as the cache has that. So those who read wait once (`prepare`), and after that an entry is shown
-// at once, in every version (`entryAs`).
+// A webhook's result is cached for as long as the watch cache holds the entry. A reader therefore waits once, in
+// `prepare`, and can then get the converted object synchronously from `entryAs`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { apiVersionOf } from '../../kinds/index.js'
@@ -14,7 +15,7 @@ import { makeUid } from '../resources/uid.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 
-const timeoutMs = 30_000 // As upstream's client of these webhooks.
+const timeoutMs = 30_000 // The timeout of upstream's conversion webhook client.
 const objectsMax = 500
 const versions = ['v1', 'v1beta1']
 
@@ -22,7 +23,7 @@ const known = new WeakMap<Entry, Map<Resource, ApiObject>>()
 
 const versionOf = (entry: Entry, { stored }: Resource): string => entry.writtenAs ?? apiVersionOf(stored)
 
-/** Whether it can be shown in that version without asking anybody. */
+/** Returns whether the entry is available in the resource's version without a webhook call. */
 export const isAtHand = (resource: Resource, entry: Entry): boolean =>
   resource.convert?.webhook === undefined ||
   versionOf(entry, resource) === resource.apiVersion ||
@@ -34,7 +35,7 @@ function convertedOf(resource: Resource, entry: Entry): ApiObject | undefined {
   return before === undefined ? own : { ...before, metadata: { ...before.metadata, resourceVersion: String(entry.revision) } }
 }
 
-/** As that version shows it: a copy. It has to be at hand. */
+/** Returns a copy of the entry's object in the resource's version. `isAtHand` must be true for the entry. */
 export function entryAs(resource: Resource, entry: Entry): ApiObject {
   const { convert } = resource
   const object = entry.object()
@@ -45,14 +46,17 @@ export function entryAs(resource: Resource, entry: Entry): ApiObject {
   return cloneJson(converted)
 }
 
-/** What was just written is what its writer sent. */
+/**
+ * Caches `object` as the entry's form in the resource's version. After a write, this is the object that the client
+ * sent, so no webhook call is needed.
+ */
 export function learn(resource: Resource, entry: Entry, object: ApiObject): void {
   if (resource.convert?.webhook === undefined) return
   const metadata = { ...object.metadata, resourceVersion: String(entry.revision) }
   known.set(entry, (known.get(entry) ?? new Map<Resource, ApiObject>()).set(resource, { ...object, metadata }))
 }
 
-/** Brings these entries to hand. Throws if they cannot be converted. */
+/** Converts and caches the entries that need a webhook call. Throws if the conversion fails. */
 export function* prepare(egress: Egress, resource: Resource, entries: readonly Entry[]): Flow<void> {
   if (resource.convert?.webhook === undefined) return
   const missing = entries.filter(entry => !isAtHand(resource, entry))
@@ -64,7 +68,7 @@ export function* prepare(egress: Egress, resource: Resource, entries: readonly E
   }
 }
 
-/** All that are there, of which others may write more while it waits. */
+/** Converts all cached entries under the prefix. It loops, because more may be written while it waits for the webhook. */
 export function* prepareCacher(egress: Egress, resource: Resource, cacher: Cacher, prefix: string): Flow<void> {
   if (resource.convert?.webhook === undefined) return
   for (;;) {
@@ -75,7 +79,7 @@ export function* prepareCacher(egress: Egress, resource: Resource, cacher: Cache
   }
 }
 
-/** As it is to be stored. */
+/** Converts an object to the form in which it is stored. */
 export function* storedAs(egress: Egress, resource: Resource, object: ApiObject): Flow<ApiObject> {
   const { convert, stored, apiVersion } = resource
   if (convert === undefined) return resource.withZeros(object)
@@ -86,7 +90,7 @@ export function* storedAs(egress: Egress, resource: Resource, object: ApiObject)
   return convert.toStored(converted as ApiObject)
 }
 
-/** The same object if it need not be converted. Both are views of one storage. */
+/** Converts an object between two resources that share one storage. Returns the same object if no conversion is needed. */
 export function* shownAs(egress: Egress, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
   if (from === to) return object
   if (to.convert?.webhook === undefined) {
@@ -97,7 +101,7 @@ export function* shownAs(egress: Egress, object: ApiObject, from: Resource, to: 
   return to.convert.fromStored(converted as ApiObject)
 }
 
-/** As `shownAs`, but a custom object is not pruned and gets no defaults: a field that was taken away must stay away. */
+/** Like `shownAs`, but does not prune or default a custom object, so that a removed field stays removed. */
 export function* convertedAs(egress: Egress, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
   if (to.kind.schema === undefined) return yield* shownAs(egress, object, from, to)
   if (to.convert?.webhook === undefined) return { ...object, apiVersion: to.apiVersion }
@@ -161,7 +165,10 @@ function responseOf(body: Uint8Array): ReviewResponse | undefined {
   }
 }
 
-/** It is the same object; of its metadata only labels and annotations may change. */
+/**
+ * Returns an error message if the webhook returned the wrong version or a different object. Within the metadata, it may
+ * change only labels and annotations.
+ */
 function faultOf(object: ApiObject | null, before: ApiObject, wanted: string): string | undefined {
   if (object?.apiVersion !== wanted) return `invalid groupVersion (expected ${wanted}, received ${object?.apiVersion ?? ''})`
   if (object.kind !== before.kind) return `invalid kind (expected ${before.kind}, received ${object.kind})`

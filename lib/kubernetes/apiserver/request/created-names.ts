@@ -1,16 +1,17 @@
-// CreatedNames: what a create calls its object, for those who need to know before its verb does. That stands only in the body.
+// Reads the object name from the body of a create request, for filters that need it before the verb handler runs. The
+// URL of a create does not contain the name.
 
 import { parseBody } from './decoding.js'
 import type { Incoming } from './incoming.js'
 import { protobufType } from './negotiation.js'
 import type { ProtobufForm } from './protobuf/protobuf.js'
 
-/** The longest name of an object. Nobody has validated these. */
+/** The maximum length of an object name. Names are truncated to it, because they have not been validated yet. */
 const lengthMax = 253
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value.slice(0, lengthMax) : '')
 
-/** '' where there is none. A body that cannot be read is the verb's to refuse. */
+/** Returns an empty string for a missing field. It ignores a malformed body, which the verb handler rejects later. */
 export function createdNames(
   { body, contentType }: Incoming,
   protobuf: ProtobufForm | undefined

@@ -1,4 +1,5 @@
-// Decoding: from the bytes of a request to an object of the kind the path names, pruned, checked against its schema, with defaults.
+// Decodes a request body into an object of the kind that the path names. The object is pruned, validated against its
+// schema and defaulted.
 
 import { hexOf, savedText, textIn } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind } from '../../kinds/index.js'
@@ -24,10 +25,10 @@ import { parseYaml } from './yaml.js'
 
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict'
 
-/** What a body is expected to be. */
+/** The type that a request body must have. */
 export interface Expected {
   readonly apiVersion: string
-  /** An older version of the same form, which is taken for it. */
+  /** An older API version with the same structure, which is accepted in place of `apiVersion`. */
   readonly former?: string
   readonly kind: string
   readonly schemaName: string
@@ -61,7 +62,7 @@ export function fieldValidationOf(query: Query, options: string): FieldValidatio
   }
 }
 
-/** `dryRun=All`, the only kind there is. */
+/** Returns whether the request is a dry run. Throws for any `dryRun` value other than `All`. */
 export function isDryRun(values: readonly string[], options: string): boolean {
   for (const value of values) {
     if (value !== 'All') throw errors.invalid({ group: 'meta.k8s.io', kind: options }, '', [field.notSupported('dryRun', values, ['All'])])
@@ -74,14 +75,17 @@ export interface ParsedBody {
   readonly faults: TextFaults
 }
 
-/** What a strict validation says of the text: fields that stand twice, and those that are not known, by their paths. */
+/** Returns the strict validation errors for a body, which report duplicate and unknown fields by path. */
 export type TextFaults = (unknown: readonly string[], isCustom: boolean) => readonly string[]
 
 const unknownTexts: TextFaults = unknown => unknown.map(unknownFieldText)
 
-/** What has a Go type is read once, so its faults are told as they come; all else is looked at twice. */
+/**
+ * Upstream decodes a built-in type in one pass, so it reports errors in document order. A custom object takes two
+ * passes, so duplicates come first.
+ */
 function jsonFaults(text: string, value: unknown): TextFaults {
-  const mayRepeat = mayHaveDuplicates(text, value) // Now, before the value is changed.
+  const mayRepeat = mayHaveDuplicates(text, value) // Check this before decoding modifies the value.
   return (unknown, isCustom) => {
     if (!mayRepeat && unknown.length === 0) return unknown
     if (isCustom) return [...findDuplicateFields(text).map(duplicateFieldText), ...unknown.map(unknownFieldText)]
@@ -89,7 +93,7 @@ function jsonFaults(text: string, value: unknown): TextFaults {
   }
 }
 
-/** The text of a body as plain data. */
+/** Parses a JSON or YAML body into plain data. */
 export function parseBody(body: Uint8Array, contentType: string | undefined, expectedKind: string): ParsedBody {
   const isYaml = bodyType(contentType) === yamlType
   try {
@@ -110,7 +114,7 @@ export function parseBody(body: Uint8Array, contentType: string | undefined, exp
 const unrecognized = (kind: string, why: string): StatusError =>
   errors.badRequest(`the object provided is unrecognized (must be of type ${kind}): ${why}`)
 
-/** The beginning of a body: as it is if it looks like JSON, otherwise in hexadecimal digits (summarizeData). */
+/** Formats the start of a body for an error message, as text if it looks like JSON and otherwise as hex (upstream's summarizeData). */
 function summary(body: Uint8Array): string {
   if (body.length === 0) return '<empty>'
   const first = body.subarray(0, shownBytesMax)
@@ -119,7 +123,7 @@ function summary(body: Uint8Array): string {
   return body.length > shownBytesMax ? `${text} ...` : text
 }
 
-/** An object of the kind expected. `warnings` get what a lenient validation found. */
+/** Decodes a body into an object of the expected kind. Problems that non-strict field validation finds are appended to `warnings`. */
 export function decodeObject(
   body: Uint8Array,
   contentType: string | undefined,
@@ -129,7 +133,7 @@ export function decodeObject(
   warnings: string[]
 ): ApiObject {
   const { value: parsed, faults } = parseBody(body, contentType, expected.kind)
-  const value = parsed ?? {} // Nothing is an object without fields, as Go has it.
+  const value = parsed ?? {} // As in Go, null decodes to an empty object.
   checkNamed(value, expected, body)
   return checkObject(value, expected, validation, decoders, warnings, faults)
 }
@@ -139,7 +143,10 @@ function notRecordText(value: unknown): string {
   return `couldn't get version/kind; json parse error: json: cannot unmarshal ${what} into Go value of type struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }`
 }
 
-/** What an object says that it is, is read before all else of it. What has no type of its own must say it (unstructuredJSONScheme). */
+/**
+ * Checks `apiVersion` and `kind`, which upstream reads before all other fields. A custom object must specify its kind
+ * (unstructuredJSONScheme).
+ */
 function checkNamed(value: unknown, { kind: expectedKind, isCustom }: Expected, body: Uint8Array): void {
   if (!isMap(value)) throw unrecognized(expectedKind, `${notRecordText(value)} (${summary(body)})`)
   for (const name in value) {
@@ -153,7 +160,10 @@ function checkNamed(value: unknown, { kind: expectedKind, isCustom }: Expected, 
   throw unrecognized(expectedKind, `Object 'Kind' is missing in '${JSON.stringify(value)}' (${summary(body)})`)
 }
 
-/** That a custom object is of another kind is found by the rules of that kind (customResourceValidator.ValidateTypeMeta). */
+/**
+ * Rejects a custom object of the wrong kind. Upstream reports this as a validation error
+ * (customResourceValidator.ValidateTypeMeta).
+ */
 export function checkIsKind({ kind, metadata }: { kind?: unknown; metadata?: unknown }, expected: Expected): void {
   const given = textOf(kind) || expected.kind
   if (given === expected.kind) return
@@ -163,13 +173,13 @@ export function checkIsKind({ kind, metadata }: { kind?: unknown; metadata?: unk
   ])
 }
 
-/** Versions that upstream still knows, though it serves them no more. */
+/** Matches alpha and beta versions, which upstream still recognizes after it has stopped serving them. */
 const outgrown = /^[a-z0-9.]+\/v\d+(alpha|beta)\d+$/
 
-/** Why a body of that kind is not the one expected; undefined: it is another version of it. */
+/** Returns the error message for a body of an unexpected kind, or undefined if it is another version of the expected kind. */
 function whyOther(apiVersion: string, kind: string, expected: Expected, decoders: Decoder): string | undefined {
   const version = apiVersion.slice(apiVersion.indexOf('/') + 1)
-  // `kind: pod` comes as far as this: kubectl finds the resource of a kind in lower case, too.
+  // A body with `kind: pod` can get here, because kubectl also resolves lower-case kinds to their resource.
   const isServed = decoders.isKind(apiVersion, kind)
   if (kind === expected.kind && (isServed || outgrown.test(apiVersion))) return undefined
   if (!isServed) return `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)}`
@@ -177,7 +187,10 @@ function whyOther(apiVersion: string, kind: string, expected: Expected, decoders
   return `converting (${version}.${kind}) to (${internal}.${expected.kind}): unknown conversion`
 }
 
-/** The same for what is already plain data: the result of a patch. `textFaults`: of the text that it was read from. */
+/**
+ * Like `decodeObject`, but for a value that is already parsed, such as the result of a patch. `textFaults` reports the
+ * strict errors of the source text.
+ */
 export function checkObject(
   value: unknown,
   expected: Expected,
@@ -208,7 +221,7 @@ export function checkObject(
   warnings.push(...faults)
   const object = (checked?.object ?? value) as ApiObject
   object.metadata ??= {}
-  // The schema walk drops empty lists, but this one asks to forget who owns what.
+  // Schema validation drops empty lists, but an empty `managedFields` is a request to reset field ownership.
   if (forgetsManagers(given.metadata)) object.metadata.managedFields = []
   return object
 }

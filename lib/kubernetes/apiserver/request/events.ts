@@ -1,4 +1,4 @@
-// Events: how one event of a watch is written in JSON: a line of its own. In protobuf it is a frame (protobuf.ts).
+// Encodes a watch event as one line of JSON. For protobuf frames, see `protobuf.ts`.
 
 import { concatBytes } from '../../../runtime/std/index.js'
 
@@ -16,7 +16,7 @@ export type EventType = keyof typeof heads
 
 export const eventLine = (type: EventType, object: Uint8Array): Uint8Array => concatBytes([heads[type], object, tail])
 
-/** `since`: the revision of the state that the delta is from. */
+/** `since` is the revision of the object to which the delta applies. */
 export function deltaLine(type: EventType, delta: Uint8Array, since: number): Uint8Array {
   const head = heads[type]
   const end = `,"since":"${since}"}\n`

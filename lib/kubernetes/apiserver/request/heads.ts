@@ -1,20 +1,23 @@
-// Heads: the header fields of answers, and the form in which a stream is refused.
+// Builds the headers of a response, and the rejection of an in-process stream.
 
 import type { SentHeaders as Headers } from '../../../io/sockets/index.js'
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
 import type { Reply } from './call.js'
 
 const baseHeaders = { 'cache-control': 'no-cache, private' }
-// As upstream (endpoints/filters/warning.go): over so many characters in all, each is cut.
+// As upstream (endpoints/filters/warning.go), each warning is truncated if all of them together exceed this many characters.
 const warningsCharactersMax = 4096
 const warningCharactersMax = 256
 
-/** Fields that say how the request was dealt with, whatever the answer is. */
+/** Headers that filters add to any response to describe how the request was handled, such as the audit ID. */
 export type Marks = Readonly<Record<string, string>>
 
 export const noMarks: Marks = {}
 
-/** The last ones without anything of their own: one answer after the other has the same, and who writes them need not do it anew. */
+/**
+ * The headers of the last response without warnings or custom headers. Consecutive responses share this object, so the
+ * HTTP port need not encode it again.
+ */
 let last: { readonly contentType: string; readonly marks: Marks; readonly headers: Headers } | undefined
 
 export function headersOf(reply: Pick<Reply, 'contentType' | 'headers'>, warnings: readonly string[], marks: Marks = noMarks): Headers {
@@ -32,7 +35,7 @@ function newHeaders(reply: Pick<Reply, 'contentType' | 'headers'>, warnings: rea
   return headers
 }
 
-/** RFC 7234, 5.5, as upstream's NewWarningHeader: quotes and backslashes are escaped, all else stands as it is. */
+/** Formats the Warning header (RFC 7234, 5.5). Like upstream's NewWarningHeader, it escapes only quotes and backslashes. */
 function warningsOf(given: readonly string[]): string {
   const texts = [...new Set(given.flatMap(splitYamlErrors))].map(text => [
     ...text.slice(0, 2 * warningsCharactersMax + 1).replace(/\p{Cc}/gu, ' ')
@@ -54,5 +57,5 @@ const yamlErrors = /^(?:error converting YAML to JSON: )?yaml: unmarshal errors:
 /** Each duplicate key of a YAML body gets its own warning (upstream's parseYAMLWarnings). */
 const splitYamlErrors = (text: string): readonly string[] => (yamlErrors.test(text) ? text.replace(yamlErrors, '').split('\n  ') : [text])
 
-/** A client of messages finds the Status in the detail. */
+/** Returns a rejection for an in-process client, with the Status as JSON in its detail. */
 export const statusRefusal = (reply: Reply): Refusal => refuse('status', new TextDecoder().decode(reply.body))

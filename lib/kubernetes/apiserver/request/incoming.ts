@@ -1,11 +1,11 @@
-// Incoming: a request, however it came: over HTTP, or by message from inside the process.
+// The common representation of a request, whether it arrived over HTTP or as an in-process actor message.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { ApiRequest } from '../../client/index.js'
 import type { User } from '../authentication/user.js'
 import type { AuditRecord, CommitHooks, HistoryRecord } from './call.js'
 
-/** As upstream's limit of a body. */
+/** Upstream's size limit for a request body. */
 export const bodyBytesMax = 3 << 20
 
 export interface Incoming {
@@ -14,19 +14,22 @@ export interface Incoming {
   readonly body: Uint8Array
   readonly contentType: string | undefined
   readonly accept: string | undefined
-  /** Over HTTP: all fields, names in lower case. */
+  /** All headers of an HTTP request, with lower-case names. */
   readonly headers: HttpRequest['headers']
   readonly repeated?: HttpRequest['repeated']
   readonly remoteAddress?: string | undefined
-  /** It came by message. */
+  /** True if the request arrived as an actor message. */
   readonly inside: boolean
-  /** Then: whether the metadata of large objects is enough, and whether only tied objects matter; whether it is an informer's. */
+  /**
+   * Options of in-process requests. `heads` means that the metadata of large objects is enough, and its value 'tied'
+   * also selects only objects with an owner or finalizer. `light` marks a request from an informer.
+   */
   readonly heads?: ApiRequest['heads'] | undefined
   readonly light: boolean
   readonly agent: string
-  /** The filters fill in these four. Undefined: its credentials are not good. */
+  /** The filters set this field and the next three. The user stays undefined if the credentials are invalid. */
   user: User | undefined
-  /** Undefined: it is not written down. */
+  /** This is undefined if the request is not audited. */
   audited: AuditRecord | undefined
   record: HistoryRecord | undefined
   commits: CommitHooks | undefined
@@ -63,7 +66,7 @@ export function incomingOfHttp(request: HttpRequest, timeoutMs: number): Incomin
 
 export function incomingOfMessage(from: string, request: ApiRequest, timeoutMs: number): Incoming {
   const actor = from.slice(from.indexOf('/') + 1)
-  const agent = actor === 'apiserver' ? 'kube-apiserver' : actor // Others name themselves (`fieldManager`).
+  const agent = actor === 'apiserver' ? 'kube-apiserver' : actor // Other components set their upstream name through `fieldManager`.
   return {
     method: request.method,
     url: request.path,

@@ -1,4 +1,5 @@
-// Indentation: JSON as people read it, written as `JSON.stringify(value, undefined, 2)` does. The bytes are never parsed, and may come piece by piece.
+// Pretty-prints JSON in the format of `JSON.stringify(value, undefined, 2)`. It works on bytes without parsing them, so
+// the input can arrive in chunks.
 
 const [quote, backslash, comma, colon] = [0x22, 0x5c, 0x2c, 0x3a]
 const [brace, braceEnd, bracket, bracketEnd] = [0x7b, 0x7d, 0x5b, 0x5d]
@@ -9,12 +10,12 @@ export class Indentation {
   #out = new Uint8Array(0)
   #length = 0
   #depth = 0
-  /** The bytes before were the beginning of an object or an array. */
+  /** True if the previous token opened an object or an array. */
   #isOpen = false
   #isText = false
   #isEscaped = false
 
-  /** The next piece. */
+  /** Indents the next chunk of input. */
   of(json: Uint8Array): Uint8Array {
     this.#out = new Uint8Array(json.length * 2)
     this.#length = 0

@@ -1,8 +1,8 @@
-// ListPieces: a list as its client sees it, written piece by piece. Whoever takes a piece may let others have their turn before the next: a list of
-// many megabytes would else keep the server's thread for seconds.
+// Encodes a list response in chunks. The consumer can yield to other requests between chunks, because a list of many
+// megabytes would otherwise block the server's thread for seconds.
 //
-// Guarantee: the pieces joined are the list. An empty piece brings nothing yet: in protobuf lengths stand before what they are the length of, so all
-// objects are measured before the first byte.
+// The concatenated chunks form the complete list. A chunk may be empty. In protobuf a length precedes its data, so all
+// objects must be measured before the first byte is written.
 
 import { concatBytes, unpackedBytes } from '../../../runtime/std/index.js'
 import { writeJson } from '../../object/index.js'
@@ -10,33 +10,39 @@ import { formatYaml } from '../../yaml/index.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import type { ListHead, ProtobufForm } from './protobuf/protobuf.js'
 
-/** What a piece may cost, by the bytes of its objects: about 10 ms. */
+/** The work limit for one chunk, measured in bytes of encoded objects. It corresponds to about 10 ms. */
 const pieceCostMax = 256 << 10
-/** Bytes that are only copied cost so much less than those that are read and written anew. */
+/** The cost of copying a byte, relative to decoding and re-encoding it. */
 const copiedShare = 1 / 32
-/** YAML takes so much longer. */
+/** The cost of encoding YAML, relative to JSON. */
 const yamlCost = 16
-/** A list in protobuf holds this much while it measures its objects. It writes the others a second time when it sends them. */
+/**
+ * The maximum size of the encoded objects that a protobuf list retains while it measures them. The rest are encoded
+ * again when they are sent.
+ */
 const heldBytesMax = 64 << 20
 
 export interface Listed {
-  /** All that the list says but for its objects. */
+  /** All fields of the list except its items. */
   readonly head: ListHead
-  /** The name of their array. */
+  /** The name of the field that holds the items. */
   readonly member: 'items' | 'rows'
   readonly entries: readonly Entry[]
-  /** One object as it stands in the list. */
+  /** Returns an entry as it appears in the list. */
   value(entry: Entry): object
-  /** The same in JSON, where it need not be written anew. The first `namesBytes` say what it is, and are left out. */
+  /**
+   * Provides an entry's JSON directly, to avoid re-encoding it. The first `namesBytes` bytes hold its kind and API
+   * version, and are skipped.
+   */
   readonly json?: { bytes(entry: Entry): Uint8Array; readonly namesBytes: number }
 }
 
-/** Bytes that stand one after the other: to join megabytes takes as long as to send them. */
+/** A sequence of buffers. They are not concatenated, because copying megabytes takes as long as sending them. */
 export type Piece = readonly Uint8Array[]
-/** It returns the last piece. */
+/** A generator of chunks. The last chunk is its return value and is not yielded. */
 export type Pieces = Generator<Piece, Piece>
 
-/** With the last. */
+/** Yields every chunk, including the last one, which the generator returns. */
 export function* eachOf(pieces: Pieces): Generator<Piece> {
   for (;;) {
     const { value, done } = pieces.next()
@@ -72,11 +78,11 @@ export function* jsonPieces({ head, member, entries, value, json }: Listed): Pie
   return fewer(parts)
 }
 
-/** To join bytes up to this size costs less than to send them each alone. */
+/** Buffers up to this size are cheaper to concatenate than to send separately. */
 const joinedBytesMax = 4 << 10
 const joinedMax = 64
 
-/** The same in fewer parts: small ones are joined. */
+/** Concatenates adjacent small buffers. */
 export function fewer(parts: Piece): Piece {
   const made: Uint8Array[] = []
   for (let from = 0, to = 0; from < parts.length; from = to) {
@@ -87,7 +93,7 @@ export function fewer(parts: Piece): Piece {
   return made
 }
 
-/** As the whole would be written: names in their order. */
+/** Produces the same YAML as formatting the whole list at once, with its keys in sorted order. */
 export function* yamlPieces({ head, member, entries, value }: Listed): Pieces {
   const part = (isWanted: (name: string) => boolean): string => {
     const some = Object.entries(head).filter(([name]) => isWanted(name))
@@ -108,7 +114,7 @@ export function* yamlPieces({ head, member, entries, value }: Listed): Pieces {
   return [encoder.encode(part(name => name > member))]
 }
 
-/** `bodyOf`: an object as a message; `isAtHand`: it need not be written anew. */
+/** `bodyOf` encodes an entry as a protobuf message. `isAtHand` returns whether that encoding is already cached. */
 export function* protobufPieces(
   { head, entries }: Listed,
   protobuf: ProtobufForm,

@@ -1,4 +1,5 @@
-// Negotiation: in which form a client wants its answer, and in which form its body comes.
+// Content negotiation. It determines the format of the response from the Accept header, and the format of the request
+// body from its Content-Type.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { errors, type IncludeObject, type MetaVersion } from '../../object/index.js'
@@ -10,18 +11,18 @@ export type Form = 'json' | 'yaml' | 'protobuf'
 export interface Accepted {
   readonly shape: Shape
   readonly form: Form
-  readonly include: IncludeObject // What a table's rows include.
+  readonly include: IncludeObject // How much of the object each table row includes.
   /** The API version for a table or a metadata-only response. */
   readonly metaVersion: MetaVersion
-  /** The metadata of one object was asked for, which a list has not. */
+  /** True if the client asked for PartialObjectMetadata, which is not valid for a list. */
   readonly isOfOne?: boolean
-  /** Items of lists say what they are, as upstream's typed lists do not. */
+  /** True if list items include their kind and API version, which upstream's typed lists omit. */
   readonly namesItems?: boolean
-  /** Large objects are shown without anything but their metadata. */
+  /** True if only the metadata of large objects is returned. */
   readonly heads?: boolean
-  /** Only objects that are tied to something else. */
+  /** True if only objects with an owner reference or a finalizer are returned. */
   readonly tied?: boolean
-  /** Objects may lack managedFields, and events may tell only what has changed. */
+  /** True if objects may omit `managedFields` and watch events may contain only the changed fields. */
   readonly light?: boolean
 }
 
@@ -44,16 +45,16 @@ const forms = new Map<string, Form>([
   ['*/*', 'json']
 ])
 
-/** For components, who ask by message and keep what they get as it is. */
+/** The format for in-process components, which cache list items exactly as they receive them. */
 export const insideForm: Accepted = { ...plain, namesItems: true }
-/** For those of them that keep metadata only. */
+/** The format for in-process components that cache only metadata. */
 export const headsForm: Accepted = { ...insideForm, heads: true }
-/** For who looks for what has an owner or a finalizer. */
+/** The format for in-process components that need only the objects with an owner or a finalizer. */
 export const tiedForm: Accepted = { ...headsForm, tied: true }
 
 /**
- * The first form in the client's order of preference that we have; refused with 406 if there is none. Objects of custom kinds have no form in
- * protobuf, their metadata has; tables have none, either.
+ * Returns the supported format that the client prefers most, or throws 406 if there is none. Protobuf is not available
+ * for tables or custom objects, but it is for the metadata of custom objects.
  */
 export function negotiate(accept: string | undefined, query: Query, isCustom = false): Accepted {
   if (accept === undefined || accept === '' || accept === jsonType || accept === '*/*') return plain
@@ -75,7 +76,7 @@ export function negotiate(accept: string | undefined, query: Query, isCustom = f
   throw errors.notAcceptable(served)
 }
 
-/** A watch in YAML has no beginnings and ends. */
+/** Rejects a watch in YAML, which has no framing to separate events. */
 export function checkStreamed({ form }: Accepted): void {
   if (form === 'yaml') throw errors.notAcceptable(streamed)
 }
@@ -83,18 +84,21 @@ export function checkStreamed({ form }: Accepted): void {
 export const mentionsProtobuf = ({ accept, 'content-type': contentType }: HttpRequest['headers']): boolean =>
   accept?.includes(protobufType) === true || contentType?.startsWith(protobufType) === true
 
-/** For errors and other responses that are not stored objects: whether protobuf is the first supported format that the client accepts. */
+/**
+ * Returns whether protobuf is the first supported format that the client accepts. This is used for errors and other
+ * responses that are not stored objects.
+ */
 export function prefersProtobuf(accept = ''): boolean {
   if (!accept.includes(protobufType)) return false
   const first = parseAccept(accept).find(({ type, parameters }) => forms.has(type) && parameters.as === undefined)
   return first?.type === protobufType
 }
 
-/** Nothing but a table or metadata will do: of what is no stored object there is neither. */
+/** Returns whether the client accepts only a table or partial metadata. Both exist only for stored objects. */
 export const isShapedOnly = (accept = ''): boolean =>
   accept.includes('as=') && parseAccept(accept).every(({ parameters }) => parameters.as !== undefined)
 
-/** Whether a person reads the answer: it says so, or it is a browser or a tool of the command line (upstream's isPrettyPrint). */
+/** Returns whether to indent the response, because the client asks for it or is a browser, curl or wget (upstream's isPrettyPrint). */
 export function isForPeople({ path, headers }: HttpRequest): boolean {
   if (path.includes('pretty=')) {
     const asked = parseTarget('GET', path).query.get('pretty')
@@ -106,7 +110,7 @@ export function isForPeople({ path, headers }: HttpRequest): boolean {
 /** Exec, attach and WebSocket watches upgrade the connection. */
 export const isUpgrade = ({ upgrade }: HttpRequest['headers']): boolean => upgrade !== undefined && /websocket|spdy/i.test(upgrade)
 
-/** By falling quality, the more specific first, then in their order. */
+/** Returns the accepted media types, sorted by descending quality, then by specificity, and then by their order in the header. */
 export function parseAccept(accept: string): MediaType[] {
   const types = accept.split(',').map(parseMediaType)
   const quality = (type: MediaType): number => Number(type.parameters.q ?? 1) || 0
@@ -140,11 +144,11 @@ function includeOf(query: Query): IncludeObject {
   }
 }
 
-/** The form of a body: nothing said is JSON. */
+/** Returns the media type of a request body, which defaults to JSON. Throws if the type is not supported. */
 export function bodyType(contentType: string | undefined, accepted: readonly string[] = served): string {
   if (contentType === undefined || contentType === '') return accepted[0] as string
   const { type } = parseMediaType(contentType)
-  // A body in protobuf has become JSON before it gets here.
+  // A protobuf body has already been converted to JSON at this point.
   if (!accepted.includes(type) || type === protobufType) throw errors.unsupportedMediaType(accepted)
   return type
 }

@@ -1,8 +1,8 @@
-// Options: what a query says to its verb, checked before anything happens.
+// Validates the query parameters of a request before its verb handler runs.
 //
-// Upstream decodes a query into the options of the verb first, and validates them (endpoints/handlers; apis/meta/v1/validation). What is checked
-// here is what no verb looks at, or would misread; what a verb reads itself it checks itself. Parameters that no verb of upstream's has are
-// passed over, as there.
+// Upstream first decodes the query into the verb's options and validates them (endpoints/handlers;
+// apis/meta/v1/validation). This file checks only the parameters that the verb handlers ignore or would misread, and
+// each handler checks the rest itself. As upstream, unknown parameters are ignored.
 
 import { goDurationMs } from '../../../runtime/std/index.js'
 import { errors, type FieldError, field, validateFieldManager } from '../../object/index.js'
@@ -31,7 +31,7 @@ function writeFaults(verb: ResourceVerb, query: Query, contentType: string | und
   return query.get('force') === undefined ? faults : [field.forbidden('force', 'may not be specified for non-apply patch'), ...faults]
 }
 
-/** How long the client still waits, by `timeout=1m30s`; without a limit if it says nothing, or nothing above 0. */
+/** Parses a parameter such as `timeout=1m30s`. Returns infinity if it is missing or not positive. */
 export function timeoutOf(query: Query): number {
   const text = query.get('timeout')
   if (text === undefined || text === '') return Number.POSITIVE_INFINITY

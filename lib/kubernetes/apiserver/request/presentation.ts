@@ -1,6 +1,7 @@
-// Presentation: the form in which one client sees objects: as they are stored, converted to another version, as a table, as metadata.
+// Serializes objects in the form that one client requested, which is as stored, converted to another version, as a
+// table or as metadata only.
 //
-// Objects go to clients as the bytes they are stored in wherever the form allows it.
+// Wherever the format allows it, the stored bytes are sent without re-encoding.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { selectableFields } from '../../kinds/index.js'
@@ -32,19 +33,22 @@ import type { Named, ProtobufForm } from './protobuf/protobuf.js'
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** Who waits for others to convert is told by himself, when it is his time. */
+/**
+ * Gives a unique key to each watch that needs a conversion webhook, because such a watch receives its events separately
+ * once they are converted.
+ */
 let late = 0
 
 export class Presentation {
   readonly resource: Resource
   readonly accepted: Accepted
   readonly #protobuf: ProtobufForm | undefined
-  /** The stored bytes are what the client sees. */
+  /** True if the client receives objects as they are stored, without conversion. */
   readonly isRaw: boolean
-  /** Raw ones with the same number write the same bytes for an event. */
+  /** Raw serializers with the same variant produce the same bytes for an event. */
   readonly variant: number
 
-  /** `protobuf`: for a watch or a list in that form. */
+  /** `protobuf` is needed only for a watch or list in protobuf format. */
   constructor(resource: Resource, accepted: Accepted, protobuf?: ProtobufForm) {
     this.resource = resource
     this.accepted = accepted
@@ -54,14 +58,14 @@ export class Presentation {
     this.variant = (form === 'protobuf' ? 1 : 0) + (heads ? 2 : 0) + (tied ? 4 : 0) + (light ? 8 : 0)
   }
 
-  /** Those with the same key show the same. */
+  /** Serializers with the same key produce the same output. */
   get key(): string {
     const { shape, form, include, metaVersion, heads = false, light = false } = this.accepted
     const own = this.resource.convert?.webhook === undefined ? '' : ++late
     return `${this.resource.apiVersion} ${shape} ${form} ${include} ${metaVersion} ${heads} ${light} ${own}`
   }
 
-  /** What selectors look at: fields are named as the version asked for names them. */
+  /** Returns the labels and fields that selectors match against. Field names are those of the requested version. */
   selectable(entry: Entry): Selectable {
     if (this.resource.convert === undefined) return entry
     const object = this.#object(entry)
@@ -74,7 +78,7 @@ export class Presentation {
     return this.isRaw && this.accepted.heads === true && entry.isPacked
   }
 
-  /** One object as JSON. */
+  /** Encodes one object as JSON. */
   bytes(entry: Entry, nowMs: number): Uint8Array {
     if (this.#isHeadOf(entry)) return entry.head
     if (this.#isLight(entry) || (this.isRaw && this.accepted.heads === true)) return excerptOf(entry.members, this.#only).slice()
@@ -85,20 +89,20 @@ export class Presentation {
     return this.accepted.shape === 'object' ? this.#written(entry) : shaped(this.#object(entry), this.accepted, this.#source(), nowMs)
   }
 
-  /** An event of a watch. `known`: the state that the watch has told before. */
+  /** Encodes a watch event. `known` is the version of the object that the watch sent last. */
   event(type: EventType, entry: Entry, nowMs: number, known?: Entry): Uint8Array {
     if (this.#isLight(entry)) return this.#lightEvent(type, entry, known)
     const protobuf = this.#protobuf
     return protobuf?.event(type, this.#named, this.#body(protobuf, entry, nowMs)) ?? eventLine(type, this.bytes(entry, nowMs))
   }
 
-  /** An event that is not of a stored object. */
+  /** Encodes a watch event that is not about a stored object, such as a bookmark or an error. */
   eventOf(type: EventType, object: Named): Uint8Array {
     const protobuf = this.#protobuf
     return protobuf?.event(type, object, protobuf.body(object)) ?? eventLine(type, encoder.encode(JSON.stringify(object)))
   }
 
-  /** A list, to be written piece by piece. */
+  /** Encodes a list in chunks. */
   list(entries: readonly Entry[], metadata: ListMeta, nowMs: number): { readonly contentType: string; readonly pieces: Pieces } {
     const listed = this.#listed(entries, metadata, nowMs)
     const protobuf = this.#protobuf
@@ -111,17 +115,20 @@ export class Presentation {
       : { contentType: jsonType, pieces: jsonPieces(listed) }
   }
 
-  /** An object that is not stored: a dry run's, a Scale. */
+  /** Builds the response for an object that is not stored, such as a dry run result or a Scale. */
   reply(status: number, json: Uint8Array): Reply {
     return formatted(status, json, this.accepted.form)
   }
 
-  /** A packed object would have to be unpacked and scanned for each event, and its state before too. */
+  /**
+   * Compressed entries are always sent whole, because every event would otherwise have to decompress and scan both the
+   * new and the old object.
+   */
   #isLight(entry: Entry): boolean {
     return this.isRaw && this.accepted.light === true && !entry.isPacked
   }
 
-  /** Which members a light object has besides its metadata; undefined: all. */
+  /** The top-level fields that a reduced object includes besides its metadata. Undefined means all fields. */
   get #only(): readonly string[] | undefined {
     return this.accepted.heads === true ? [] : undefined
   }
@@ -146,12 +153,12 @@ export class Presentation {
     return this.resource.kind
   }
 
-  /** As a message of protobuf. */
+  /** Encodes one object as a protobuf message. */
   #body(protobuf: ProtobufForm, entry: Entry, nowMs: number): Uint8Array {
     return this.isRaw ? protobuf.bodyOf(entry) : protobuf.body(this.value(entry, nowMs))
   }
 
-  /** What its objects say they are. */
+  /** The kind and API version of the objects in the response. */
   get #named(): Named {
     const { apiVersion, kind } = this.resource
     return this.accepted.shape === 'partial' ? partialOf(this.accepted) : { apiVersion, kind: kind.kind }
@@ -172,14 +179,14 @@ export class Presentation {
         return { head, member: 'rows', entries, value: entry => tableRow(source, this.#object(entry), include, nowMs, metaVersion) }
       }
       case 'object': {
-        // Upstream's lists of custom objects always have the field.
+        // Upstream's lists of custom objects always have the `continue` field.
         const whole = kind.schema === undefined ? metadata : { continue: '', ...metadata }
         const head = { kind: kind.listKind ?? `${kind.kind}List`, apiVersion, metadata: whole }
         const bytes = (entry: Entry): Uint8Array => this.bytes(entry, nowMs)
-        // As upstream: only the typed lists of built-in kinds leave the names out.
+        // As upstream, only the typed lists of built-in kinds omit the kind and API version of their items.
         if (namesItems || kind.schema !== undefined)
           return { head, member: 'items', entries, value: entry => this.#written(entry), json: { bytes, namesBytes: 0 } }
-        // Every object begins with its kind and apiVersion.
+        // Every object's JSON starts with its `kind` and `apiVersion`, so they can be cut off by length.
         const namesBytes = encoder.encode(JSON.stringify({ kind: kind.kind, apiVersion })).length
         return { head, member: 'items', entries, value: entry => unnamed(this.#written(entry)), json: { bytes, namesBytes } }
       }
@@ -191,7 +198,7 @@ const partialOf = ({ metaVersion }: Accepted): Named => ({ kind: 'PartialObjectM
 
 const unnamed = ({ kind: _kind, apiVersion: _apiVersion, ...object }: ApiObject): object => object
 
-/** An object in the shape a client accepts. */
+/** Returns the object itself, its partial metadata or a table, depending on what the client accepts. */
 export function shaped<T extends ApiObject>(
   object: T,
   { shape, include, metaVersion }: Accepted,
@@ -210,14 +217,20 @@ export function shaped<T extends ApiObject>(
   }
 }
 
-/** Except for lists, protobuf is converted from JSON later, when the response is sent (`inProtobuf`). */
+/**
+ * Builds a JSON or YAML response. Except for lists, protobuf is converted from JSON later, when the response is sent
+ * (`inProtobuf`).
+ */
 export function formatted(status: number, json: Uint8Array, form: Form): Reply {
   if (form !== 'yaml') return { status, contentType: jsonType, body: json }
   const value = readJson(decoder.decode(json))
   return { status, contentType: yamlType, body: encoder.encode(formatYaml(value)) }
 }
 
-/** What has no such form stays as it is, as a list in pieces does, and what is packed already: OpenAPI documents. */
+/**
+ * Converts a JSON response to protobuf. Kinds without a protobuf encoding, chunked lists and compressed OpenAPI
+ * documents are returned unchanged.
+ */
 export function inProtobuf(reply: Reply, protobuf: ProtobufForm): Reply {
   const { contentType, body: json, headers } = reply
   if (contentType !== jsonType || json.length === 0 || headers?.['content-encoding'] !== undefined) return reply
@@ -225,7 +238,7 @@ export function inProtobuf(reply: Reply, protobuf: ProtobufForm): Reply {
   return body === undefined ? reply : { ...reply, contentType: protobufType, body }
 }
 
-/** The same for people to read. What has an ETag goes out byte by byte. */
+/** Indents a JSON response. A response with an ETag is returned unchanged, because its bytes must match the tag. */
 export function indented(reply: Reply): Reply {
   const { contentType, body, pieces, headers } = reply
   if (contentType !== jsonType || (body.length === 0 && pieces === undefined) || headers?.etag !== undefined) return reply
@@ -234,7 +247,7 @@ export function indented(reply: Reply): Reply {
 
 const none = new Uint8Array(0)
 const lineEnd = encoder.encode('\n')
-/** About 10 ms. */
+/** Indenting this many bytes takes about 10 ms. */
 const indentedBytesMax = 512 << 10
 
 function* indentedPieces(pieces: Iterable<Piece>): Pieces {
@@ -270,7 +283,7 @@ export const jsonReply = (value: Json | object, status = 200): Reply => ({
   body: encoder.encode(writeJson(value))
 })
 
-/** An error that is no Status, as Go's http.Error writes it. */
+/** Builds a plain-text error response instead of a Status, as Go's http.Error does. */
 export const plainError = (status: number, text: string, headers?: Reply['headers']): Reply => ({
   status,
   contentType: 'text/plain; charset=utf-8',

@@ -1,4 +1,4 @@
-// Replies: how an answer leaves over HTTP: in the form its client takes, with its header fields.
+// Sends a response over HTTP, with its headers and in the format that the client accepts.
 
 import { type HttpRequest, type HttpResponse, httpPort } from '../../../io/http/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -19,13 +19,16 @@ const none = new Uint8Array(0)
 export interface Answer {
   readonly reply: Reply
   readonly warnings: readonly string[]
-  /** In which an object is wanted. Errors, and what is no stored object, go by what the client takes; what a proxy forwards stays as it is. */
+  /**
+   * The negotiated format. If it is undefined, as for errors and objects that are not stored, the Accept header
+   * decides. A forwarded response is sent unchanged.
+   */
   readonly form?: Form | 'forwarded' | undefined
-  /** What was asked of a resource; absent if it was none. */
+  /** The resource request that was served. It is absent for a non-resource request. */
   readonly asked?: ResourceRequest | undefined
 }
 
-/** At once: a short answer, as errors are. */
+/** Sends a short response, such as an error, without waiting for the client. */
 export function respond(ctx: ServerContext, request: HttpRequest, answer: Answer, protobuf: ProtobufForm | undefined, marks?: Marks): void {
   const reply = formed(request, answer, protobuf)
   const response = responseOf(request, reply, answer.warnings, marks)
@@ -33,7 +36,10 @@ export function respond(ctx: ServerContext, request: HttpRequest, answer: Answer
   ctx.tell(ctx.port(httpPort), 'respond', isWhole ? response : { ...response, body: [...eachOf(reply.pieces)].flat() })
 }
 
-/** Waits until the client has taken a large answer: who asks for many and reads slowly has no room for more meanwhile. */
+/**
+ * Sends a response, and waits until the client has read it if it is large. This stops a slow client from piling up many
+ * large responses.
+ */
 export function* deliver(
   ctx: ServerContext,
   request: HttpRequest,
@@ -57,8 +63,8 @@ export function* deliver(
 }
 
 /**
- * As upstream (endpoints/handlers/responsewriters): objects are compressed for a client that names `gzip` without a weight. What is forwarded
- * stays as it is, and documents of OpenAPI have rules of their own.
+ * As upstream (endpoints/handlers/responsewriters), objects are compressed if the client lists `gzip` without a weight.
+ * Forwarded responses are left unchanged, and OpenAPI documents have their own rules.
  */
 const takesGzip = ({ headers, path }: HttpRequest, { form }: Answer): boolean =>
   form !== 'forwarded' &&
@@ -66,7 +72,10 @@ const takesGzip = ({ headers, path }: HttpRequest, { form }: Answer): boolean =>
   !isUpgrade(headers) &&
   (headers['accept-encoding'] ?? '').split(',').some(coding => coding.trim() === 'gzip')
 
-/** Others have their turn after each. The head waits until more than `heldBytes` are there, or all. */
+/**
+ * Sends the chunks and yields to other requests after each one. The headers are sent once more than `heldBytes` are
+ * buffered or the body is complete.
+ */
 function* deliverPieces(
   stream: StreamedAnswer,
   pieces: Pieces,
@@ -100,7 +109,7 @@ function bytesIn(piece: Piece): number {
   return bytes
 }
 
-/** The whole answer: for who takes no pieces. */
+/** Joins a chunked body into one buffer, for consumers that cannot handle chunks. */
 export function* gathered(reply: Reply): Flow<Reply> {
   const { pieces, ...whole } = reply
   if (pieces === undefined) return reply
@@ -115,7 +124,7 @@ export function* gathered(reply: Reply): Flow<Reply> {
   return { ...whole, body: concatBytes(parts) }
 }
 
-/** A socket takes less at once, and upstream compresses what is more. */
+/** A smaller response fits in a socket's buffer, and upstream compresses larger ones. */
 const largeBytes = 128 << 10
 const takenTimeoutMs = 60_000
 

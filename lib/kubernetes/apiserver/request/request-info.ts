@@ -1,4 +1,4 @@
-// RequestInfo: what a path and a method ask for, as upstream's RequestInfo reads them.
+// Parses the method and path of a request into its verb and resource, as upstream's RequestInfo does.
 
 import { addTo } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
@@ -15,17 +15,17 @@ export interface ResourceRequest {
   readonly group: string
   readonly version: string
   readonly resource: string
-  readonly subresource: string // '' without.
-  readonly namespace: string // '' without.
-  readonly name: string // '' without.
-  /** What comes after the subresource: a path to proxy to. */
+  readonly subresource: string // Empty if there is no subresource.
+  readonly namespace: string // Empty if the path has no namespace.
+  readonly name: string // Empty for a collection.
+  /** The path after the subresource, which a proxy forwards to its target. */
   readonly rest: string
 }
 
 export interface RequestTarget {
   readonly path: string
   readonly query: Query
-  /** Undefined: not a request of a resource: discovery, health, OpenAPI. */
+  /** This is undefined for a non-resource request, such as discovery, health or OpenAPI. */
   readonly resource: ResourceRequest | undefined
 }
 
@@ -33,12 +33,12 @@ export const isRead = (verb: string): boolean => verb === 'get' || verb === 'lis
 
 const longRunning = ['attach', 'exec', 'log', 'portforward', 'proxy']
 
-/** As upstream, these subresources take no seat and have no time limit. */
+/** As upstream, these subresources take no flow control seat and have no timeout. */
 export const isLongRunning = (subresource: string): boolean => subresource !== '' && longRunning.includes(subresource)
 
 const queryPairsMax = 256
 
-/** The last one: whoever lets a request in, admits and answers it asks the same again. */
+/** Caches the last result, because several stages parse the same request one after another. */
 let last: { readonly method: string; readonly url: string; readonly target: RequestTarget } | undefined
 
 export function parseTarget(method: string, url: string): RequestTarget {
@@ -55,7 +55,7 @@ function parse(method: string, url: string): RequestTarget {
 
 const isTrue = (text: string | undefined): boolean => text !== undefined && text.toLowerCase() !== 'false' && text !== '0'
 
-/** A boolean as upstream reads it from a query: anything but `false` and `0` is true. */
+/** Reads a boolean query parameter. As upstream, any value except `false` and `0` is true. */
 export const flag = (query: Query, name: string): boolean => isTrue(query.get(name))
 
 function parseResource(method: string, path: string, query: Query): ResourceRequest | undefined {
@@ -68,7 +68,7 @@ function parseResource(method: string, path: string, query: Query): ResourceRequ
   const oldWatch = parts[at] === 'watch' && parts.length > at + 1
   if (oldWatch) at++
   let namespace = ''
-  // A namespace is itself a resource, with subresources of its own.
+  // A Namespace is itself a resource, so `status` and `finalize` after its name are its subresources.
   const below = parts[at + 2]
   if (parts[at] === 'namespaces' && below !== undefined && below !== 'status' && below !== 'finalize') {
     namespace = parts[at + 1] as string
@@ -76,13 +76,16 @@ function parseResource(method: string, path: string, query: Query): ResourceRequ
   }
   const { [at]: resource = '', [at + 1]: name = '', [at + 2]: subresource = '' } = parts
   if (resource === 'namespaces' && name !== '') namespace = name
-  // What stands behind a proxy may know methods that the API does not.
+  // The target of a proxy may support methods that the API itself does not.
   const verb = oldWatch ? 'watch' : verbOf(method === 'OPTIONS' && subresource === 'proxy' ? 'GET' : method, name, query)
   const rest = parts.length > at + 3 ? parts.slice(at + 3).join('/') : ''
   return verb === undefined ? undefined : { verb, group, version, resource, subresource, namespace, name, rest }
 }
 
-/** As Go's: a slash that is escaped parts names like any other; those at the ends part nothing. */
+/**
+ * Splits a decoded path into segments. As in Go, an escaped slash is also a separator, and leading and trailing slashes
+ * are ignored.
+ */
 function partsOf(path: string): readonly string[] {
   const isPlain = path.startsWith('/') && !path.startsWith('//') && !path.endsWith('/')
   return (isPlain ? path.slice(1) : path.replace(/^\/+|(?<!\/)\/+$/g, '')).split('/')

@@ -1,4 +1,4 @@
-// StreamedAnswer: an HTTP answer that goes on: its head, and then piece by piece, at the client's pace.
+// A streaming HTTP response. It sends the headers first, and then chunks as fast as the client reads them.
 
 import { httpPort } from '../../../io/http/index.js'
 import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
@@ -6,11 +6,11 @@ import type { ServerContext } from '../context/context.js'
 import type { Reply } from './call.js'
 import { headersOf, type Marks } from './heads.js'
 
-const writeTimeoutMs = 60_000 // For a client to take a piece of a watch or a log.
+const writeTimeoutMs = 60_000 // How long a client may take to read one chunk of a watch or a log.
 
 export class StreamedAnswer {
   hasBegun = false
-  /** The port sends it from another server, and ends it. */
+  /** True if the HTTP port relays the response from another server, and also ends it. */
   isRelayed = false
   readonly #ctx: ServerContext
   readonly #ids: readonly [number]
@@ -26,13 +26,13 @@ export class StreamedAnswer {
     this.#ctx.tell(this.#ctx.port(httpPort), 'begin', { id: this.#ids[0], status: reply.status, headers, ...(encoding && { encoding }) })
   }
 
-  /** Whoever does not read is told of as stalled. */
+  /** Writes without waiting. If the client does not read, the HTTP port reports it as stalled. */
   readonly tell = (bytes: Uint8Array): boolean => {
     this.#ctx.tell(this.#ctx.port(httpPort), 'write', { ids: this.#ids, bytes })
     return true
   }
 
-  /** Waits until it was taken. False: the client is gone. */
+  /** Writes and waits until the client has accepted the bytes. Returns false if the client is gone. */
   readonly send = (bytes: Uint8Array): Flow<boolean> => sent(this.#ctx, this.#ids, bytes)
 
   end(): void {

@@ -1,12 +1,13 @@
-// YAML: a request body whose content type is YAML.
+// Parses a request body whose content type is YAML.
 //
-// Go clients send JSON under that type, and a JSON parser needs a hundredth of the time. Upstream always uses go-yaml, which rejects or
-// changes some valid JSON. So the fast path takes only the bodies on which both parsers are sure to agree.
+// Go clients send JSON under that type, and a JSON parser is a hundred times faster. Upstream always uses go-yaml,
+// which rejects or changes some valid JSON. The fast path therefore takes only the bodies on which both parsers are
+// sure to agree.
 
 import { findDuplicateFields, mayHaveDuplicates, nestingMax, readJson, sizeFault } from '../../object/index.js'
 import { keyCharactersMax, type ReadYaml, readYaml, YamlError } from '../../yaml/index.js'
 
-/** Throws an Error with go-yaml's message. */
+/** Throws an error with go-yaml's message if the text is invalid. */
 export function parseYaml(text: string): ReadYaml {
   const json = text.startsWith('{') && !textMayDiffer(text) ? jsonOrNone(text) : undefined
   const fault = text.length > 2 * nestingMax ? sizeFault(json) : undefined
@@ -19,13 +20,16 @@ export function parseYaml(text: string): ReadYaml {
   }
 }
 
-/** Control characters and Unicode line breaks; `\/` and escaped surrogates; a colon that may be too far from its key. */
+/**
+ * Matches text that YAML may parse differently from JSON. This covers control characters, Unicode line breaks, `\/`,
+ * escaped surrogates, and a colon that may be too far from its key.
+ */
 const doubtfulText = /[\x7f-\x9f\u2028\u2029\ufffe\uffff]|\\(?:\/|u[dD][89a-fA-F])|"[ \t\r\n]+:/
 
-/** Tabs are valid between the braces, but not at the start of a line after them. */
+/** YAML allows tabs between the braces, but not at the start of a line after the closing brace. */
 const textMayDiffer = (text: string): boolean => doubtfulText.test(text) || text.includes('\t', text.lastIndexOf('}'))
 
-/** A key of this length fits YAML's limit with its quotes, even if each character is written as an escape of six. */
+/** A quoted key of this length is within YAML's limit, even if every character is written as a six-character escape. */
 const safeKeyLengthMax = Math.floor((keyCharactersMax - 2) / 6)
 
 /** Looks for a long key, and for a number such as 1e999, which YAML reads as a string. */

@@ -1,8 +1,9 @@
-// Catalogue: the kinds the server serves now: under which path, and where and in which form each is stored. Kinds come and go while it runs,
-// and who has to know is told in the same turn: the watch cache, schemas, documents, and those who watch.
+// The catalogue lists the kinds that the server currently serves, with the path, storage location and stored form of
+// each. Kinds can be added and removed at runtime. The watch cache, the schemas, the API documents and open watches are
+// notified in the same turn.
 //
-// Several resources may be views of one storage (events of core/v1 and of events.k8s.io/v1, the versions of a custom kind): the storage has
-// a kind of its own, and the others convert.
+// Several resources can be views of one storage, such as the Events of core/v1 and events.k8s.io/v1, or the versions of
+// a custom kind. One kind is stored, and the others are converted from it.
 
 import { apiVersionOf, type Kind, type View } from '../../kinds/index.js'
 import { type GroupKind, type GroupResource, type Schemas, withZeros } from '../../object/index.js'
@@ -12,17 +13,17 @@ export interface Resource {
   readonly apiVersion: string
   readonly groupResource: GroupResource
   readonly groupKind: GroupKind
-  /** The kind objects are stored as. */
+  /** The kind in which the objects are stored. */
   readonly stored: Kind
-  /** `/registry/pods/`: keys are this, the namespace if any, and the name. */
+  /** The key prefix, such as `/registry/pods/`. A key consists of this prefix, the namespace if any, and the name. */
   readonly prefix: string
-  /** Absent: stored as it is served. */
+  /** This is absent if objects are stored in the form in which they are served. */
   readonly convert?: View
-  /** An object of it as Go writes it: with the fields that are never left out. */
+  /** Returns the object as Go would serialize it, with zero values for the fields that are never omitted. */
   withZeros<T extends object>(object: T, writesNulls?: boolean): T
 }
 
-/** What is replaced is in both: who watches it begins anew. */
+/** A replaced resource appears in both lists, so its watches must restart. */
 export interface Change {
   readonly added: readonly Resource[]
   readonly removed: readonly Resource[]
@@ -30,33 +31,33 @@ export interface Change {
 
 export class Catalogue {
   #all: readonly Resource[] = []
-  /** Counts the changes: what was made of the catalogue is good while it stands. */
+  /** Increases with every change. Data derived from the catalogue is valid while this number stays the same. */
   edition = 0
   readonly #byPath = new Map<string, Resource>()
   readonly #byKind = new Map<string, Resource>()
-  #groups = new Map<string, readonly string[]>() // Versions, the preferred one first.
+  #groups = new Map<string, readonly string[]>() // The versions of each group, the preferred one first.
   readonly #followers: ((change: Change) => void)[] = []
 
   readonly schemas: Schemas
 
-  /** `schemas`: asked once objects are written. */
+  /** `schemas` is not used until objects are serialized. */
   constructor(kinds: readonly Kind[] = [], schemas: Schemas = { get: () => undefined }) {
     this.schemas = schemas
     this.add(kinds)
   }
 
-  /** In the order in which they came. */
+  /** All resources, in the order in which they were added. */
   get all(): readonly Resource[] {
     return this.#all
   }
 
-  /** A kind of the same group, version and plural as one that is there takes its place. */
+  /** Adds kinds, and replaces any existing kind with the same group, version and plural. */
   add(kinds: readonly Kind[]): void {
     const added = kinds.map(kind => resourceOf(kind, this.schemas))
     this.#change(added, added.map(pathOf))
   }
 
-  /** Requests of them are 404 from here on. Their objects stay in the store, and are there again should the kind come back. */
+  /** Removes kinds, so that requests for them get 404. Their objects stay in the store and reappear if the kind is added again. */
   remove(kinds: readonly Kind[]): void {
     this.#change(
       [],
@@ -72,17 +73,17 @@ export class Catalogue {
     return this.#byPath.get(`${group}/${version}/${plural}`)
   }
 
-  /** `apps/v1`, `Deployment` */
+  /** Looks up a resource by API version and kind, such as `apps/v1` and `Deployment`. */
   ofKind(apiVersion: string, kind: string): Resource | undefined {
     return this.#byKind.get(`${apiVersion}/${kind}`)
   }
 
-  /** False once it was removed or replaced. */
+  /** Returns false once the resource has been removed or replaced. */
   has(resource: Resource): boolean {
     return this.#byPath.get(pathOf(resource)) === resource
   }
 
-  /** The versions of a group, the preferred one first; the core group is ''. */
+  /** Returns the versions of a group, the preferred one first. The core group is ''. */
   versions(group: string): readonly string[] | undefined {
     return this.#groups.get(group)
   }
@@ -107,7 +108,7 @@ export class Catalogue {
       this.#byPath.set(pathOf(resource), resource)
       this.#byKind.set(`${resource.apiVersion}/${resource.kind.kind}`, resource)
     }
-    // What is replaced keeps its place, so that discovery does not change for nothing.
+    // A replaced resource keeps its position, so that the discovery documents do not change needlessly.
     const kept = this.#all.flatMap(resource => this.#byPath.get(pathOf(resource)) ?? [])
     this.#all = [...new Set([...kept, ...added])]
     const groups = new Map<string, string[]>()
@@ -134,7 +135,8 @@ function resourceOf(kind: Kind, schemas: Schemas): Resource {
     kind,
     apiVersion: apiVersionOf(kind),
     groupResource: { group: kind.group, resource: kind.plural },
-    groupKind: { group: stored.group, kind: stored.kind }, // As errors name it: events of events.k8s.io are core's.
+    // Errors name the stored kind, so an events.k8s.io Event is reported as a core Event.
+    groupKind: { group: stored.group, kind: stored.kind },
     stored,
     prefix: prefixOf(stored),
     ...(kind.viewOf === undefined ? {} : { convert: kind.viewOf })
@@ -143,7 +145,10 @@ function resourceOf(kind: Kind, schemas: Schemas): Resource {
 
 const stages = ['alpha', 'beta', '']
 
-/** v2, v1, v1beta2, v1beta1, v1alpha1, and then what is no such version (apimachinery's version.CompareKubeAwareVersionStrings). */
+/**
+ * Orders versions as v2, v1, v1beta2, v1beta1, v1alpha1, followed by names in any other format (apimachinery's
+ * version.CompareKubeAwareVersionStrings).
+ */
 function byPreference(a: string, b: string): number {
   const [x, y] = [rankOf(a), rankOf(b)]
   if (x === undefined || y === undefined) return x === y ? (a < b ? -1 : a > b ? 1 : 0) : x === undefined ? 1 : -1

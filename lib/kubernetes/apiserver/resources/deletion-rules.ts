@@ -1,14 +1,16 @@
-// DeletionRules: what a deletion makes of an object: preconditions, grace, finalizers, what becomes of dependents. Pure.
+// Pure functions that decide what a delete request does to an object. They cover preconditions, grace periods,
+// finalizers and propagation to dependents.
 //
-// The rules are upstream's (registry/rest BeforeDelete, generic/registry Store.Delete, core/namespace/storage): an object with grace or
-// finalizers left is only marked; who removes the last finalizer, or deletes it with a grace of 0, makes it go. An object of a kind that
-// knows grace is always marked before it goes, even if it gets none: controllers look for `deletionTimestamp` in what they watch.
+// The rules are upstream's (registry/rest BeforeDelete, generic/registry Store.Delete, core/namespace/storage). An
+// object with a grace period or finalizers is only marked for deletion. It is removed when its last finalizer is
+// removed, or when it is deleted with a grace period of 0. If a kind supports graceful deletion, its objects are always
+// marked first, even with no grace period, because controllers watch for `deletionTimestamp`.
 
 import type { Ending } from '../../kinds/index.js'
 import { type ApiObject, type DeleteOptions, errors, formatTime, parseTime } from '../../object/index.js'
 import type { Resource } from './catalogue.js'
 
-/** `shown`: its last state, as the client is to see it; undefined if the client is shown none. */
+/** `shown` is the final state to return to the client, or undefined if the response does not include the object. */
 export type Outcome =
   | { readonly kind: 'store'; readonly object: ApiObject }
   | { readonly kind: 'remove'; readonly shown: ApiObject | undefined }
@@ -17,7 +19,7 @@ export type Outcome =
 const orphan = 'orphan'
 const foreground = 'foregroundDeletion'
 
-/** `object`, stored at `revision`, is changed. */
+/** Modifies `object` in place. `revision` is the revision at which it is stored. */
 export function decideDeletion(resource: Resource, options: DeleteOptions, object: ApiObject, revision: number, nowMs: number): Outcome {
   checkPreconditions(resource, options, object, revision)
   const meta = object.metadata
@@ -27,7 +29,7 @@ export function decideDeletion(resource: Resource, options: DeleteOptions, objec
     if (ending.isHeld(object)) return { kind: 'keep' }
   }
   const grace = graceOf(resource, options.gracePeriodSeconds, object, nowMs)
-  if (grace === 'pending') return { kind: 'keep' } // Nor can finalizers be changed by then.
+  if (grace === 'pending') return { kind: 'keep' } // During the grace period, a delete cannot change the finalizers either.
   setFinalizers(resource, object, options)
   if ((meta.finalizers ?? []).length === 0 && grace === 'none') return { kind: 'remove', shown: resource.kind.answersDeleted && object }
   if (grace === 'none') mark(object, nowMs)
@@ -35,8 +37,9 @@ export function decideDeletion(resource: Resource, options: DeleteOptions, objec
 }
 
 /**
- * The options as admission is shown them: with the grace that is granted. Undefined: it is not asked, since the object has grace left that
- * this does not shorten. Throws if a precondition fails, which is looked at first.
+ * Returns the options that admission sees, which include the granted grace period. Returns undefined if admission is
+ * skipped, because the object is in a grace period that this request does not shorten. Preconditions are checked first,
+ * and throw if they fail.
  */
 export function admittedOptions(
   resource: Resource,
@@ -53,7 +56,7 @@ export function admittedOptions(
   return left > 0 && (asked === undefined || asked >= left) ? undefined : options
 }
 
-/** It is marked, and waits for nothing: the deletion that marked it goes on to remove it. */
+/** Returns whether a marked object has neither a grace period nor finalizers. The request that marked it then also removes it. */
 export const isDue = ({ metadata }: ApiObject): boolean =>
   metadata.deletionGracePeriodSeconds === 0 && (metadata.finalizers ?? []).length === 0
 
@@ -76,7 +79,10 @@ function checkPreconditions({ groupResource, kind }: Resource, options: DeleteOp
   }
 }
 
-/** Seconds that it is granted; `none`: its kind knows no grace, or it is over; `pending`: it has some left, and is not asked for less. */
+/**
+ * Sets the object's grace period and returns it in seconds. Returns 'none' if the kind has no graceful deletion or the
+ * period is already 0, and 'pending' if the request does not shorten a running period.
+ */
 function graceOf({ kind }: Resource, asked: number | undefined, object: ApiObject, nowMs: number): number | 'none' | 'pending' {
   const meta = object.metadata
   if (kind.graceSeconds === undefined) return 'none'
@@ -90,14 +96,14 @@ function graceOf({ kind }: Resource, asked: number | undefined, object: ApiObjec
   const left = meta.deletionGracePeriodSeconds ?? 0
   if (left === 0) return 'none'
   if (asked === undefined || asked >= left) return 'pending'
-  // Only a shorter grace is granted. The time of the deletion moves with it, but not into the past.
+  // The grace period can only be shortened. The deletion timestamp moves with it, but never into the past.
   const dueMs = (parseTime(meta.deletionTimestamp) ?? nowMs) + (asked - left) * 1000
   meta.deletionTimestamp = formatTime(Math.max(dueMs, nowMs))
   meta.deletionGracePeriodSeconds = dueMs < nowMs && asked > 0 ? 1 : asked
   return asked
 }
 
-/** As upstream's markAsDeleting: it waits only for its finalizers. */
+/** Marks an object that waits only for its finalizers, like upstream's function of the same name. */
 function mark(object: ApiObject, nowMs: number): void {
   const meta = object.metadata
   if (meta.deletionTimestamp === undefined) bumpGeneration(object)
@@ -120,7 +126,7 @@ function begun(ending: Ending, object: ApiObject, options: DeleteOptions, nowMs:
   return { kind: 'store', object }
 }
 
-/** What is to become of dependents stands in the finalizers, where the garbage collector reads it. */
+/** Records the propagation policy as a finalizer, which the garbage collector acts on. */
 function setFinalizers({ kind }: Resource, object: ApiObject, { orphanDependents, propagationPolicy }: DeleteOptions): void {
   if (kind.ownsNothing === true) return replaceFinalizers(object, false, false)
   if (orphanDependents !== undefined) return replaceFinalizers(object, orphanDependents, false)
@@ -135,7 +141,7 @@ function replaceFinalizers({ metadata }: ApiObject, orphans: boolean, waits: boo
   const finalizers = had.filter(name => name !== orphan && name !== foreground)
   if (orphans) finalizers.push(orphan)
   if (waits) finalizers.push(foreground)
-  // Their order is no change.
+  // Leave the list untouched if only its order would change.
   if (finalizers.length === had.length && orphans === had.includes(orphan) && waits === had.includes(foreground)) return
   if (finalizers.length > 0) metadata.finalizers = finalizers
   else delete metadata.finalizers

@@ -1,6 +1,7 @@
-// LaterFeatures: the features and kinds that clients have used, and that only a later version of Kubernetes has.
+// Tracks the features and kinds that clients have used but that exist only in a newer Kubernetes version.
 //
-// The API responds to them as upstream does, which often means that it drops a field without a word. So `kabuki up` and `kabuki status` say it.
+// The API responds to them as upstream does, which often means silently dropping a field. `kabuki up` and
+// `kabuki status` therefore report them.
 
 import { type Feature, type Gates, gatesOf, type KubernetesVersion, kubernetesVersions, versionOf } from '../../gates/index.js'
 import { type Kind, kindsWith } from '../../kinds/index.js'
@@ -12,7 +13,7 @@ interface Release {
 }
 
 export class LaterFeatures {
-  /** Is called with the first version that has all that was used, and their names. */
+  /** Called with the oldest version that supports all the features used so far, and with their names. */
   onChange: ((version: KubernetesVersion, names: readonly string[]) => void) | undefined
   readonly #version: KubernetesVersion
   readonly #used = new Map<string, KubernetesVersion>()
@@ -22,10 +23,10 @@ export class LaterFeatures {
     this.#version = versionOf(gates)
   }
 
-  /** A field of this gate was dropped, or is unknown. */
+  /** Records that a field behind this feature gate was dropped or reported as unknown. */
   readonly noteGate = (gate: string): void => this.#note(({ gates }) => (gates.has(gate as Feature) ? gate : undefined))
 
-  /** This resource is not served. */
+  /** Records a request for a resource that is not served. */
   noteResource(group: string, version: string, plural: string): void {
     this.#note(({ kinds }) => kinds.find(kind => kind.group === group && kind.version === version && kind.plural === plural)?.kind)
   }
@@ -37,7 +38,7 @@ export class LaterFeatures {
     })
     const first = this.#releases.find(nameIn)
     const name = first && nameIn(first)
-    // If this version has it by default, the user has turned it off.
+    // If the current version enables the feature by default, the user must have disabled it, so it is not reported.
     if (first === undefined || name === undefined || first.version === this.#version || this.#used.has(name)) return
     this.#used.set(name, first.version)
     this.onChange?.([...this.#used.values()].sort().at(-1) ?? first.version, [...this.#used.keys()])

@@ -1,17 +1,16 @@
-// Schemas: those of all kinds that are served, with what checks objects against them: the generated ones, as the resources hold them, and
-// those that kinds bring with them.
+// Provides the schemas and validators of all served kinds. Built-in kinds use the generated schemas from the bundled
+// resources, and custom kinds bring their own.
 //
-// The generated ones are read once for all who are handed the same bytes, as the apiservers of one thread are: what they are compiled to is
-// shared, too.
+// The generated schemas are parsed and compiled once per buffer, so the apiservers in one thread share them.
 
 import type { Kind } from '../../kinds/index.js'
 import { createValidators, type Schema, type Schemas, type Validate } from '../../object/index.js'
 import type { Catalogue, Change } from './catalogue.js'
 
 export interface Decoder {
-  /** The validator of a model; undefined if no schema of it is known. */
+  /** Returns the validator of a model, or undefined if the model has no known schema. */
   get(model: string): Validate | undefined
-  /** Whether there is such a kind. */
+  /** Returns whether the kind is served. */
   isKind(apiVersion: string, kind: string): boolean
 }
 
@@ -20,7 +19,7 @@ interface Compiled {
   readonly validators: { get(model: string): Validate | undefined }
 }
 
-const known = new WeakMap<Uint8Array, Compiled>() // Resources are never changed.
+const known = new WeakMap<Uint8Array, Compiled>() // The buffer is a safe key, because bundled resources never change.
 
 function read(bytes: Uint8Array): Compiled {
   let compiled = known.get(bytes)
@@ -51,7 +50,7 @@ export class ServedSchemas {
     catalogue.follow(change => this.#follow(change))
   }
 
-  /** The generated schemas, as they are in the resources. */
+  /** Loads the generated schemas from the bytes of the bundled resource. */
   use(bytes: Uint8Array): void {
     this.#generated = read(bytes)
   }
@@ -60,7 +59,7 @@ export class ServedSchemas {
     return this.#own.get(name) ?? this.#generated
   }
 
-  /** What it refers to may be generated: metadata, for one. Nothing is compiled before it is needed. */
+  /** Sets up a custom kind's schema, which is compiled on first use. It may refer to generated schemas, such as ObjectMeta. */
   #ownOf(kind: Kind, read: () => Schema): Compiled {
     const { schemaName } = kind
     let schema: Schema | undefined

@@ -1,4 +1,5 @@
-// Uid: a UUID (version 4) from the actor's chance and the cluster's time, so that two lives of the same seed do not make the same.
+// Generates version 4 UUIDs from the actor's random numbers and the cluster time. The time keeps two incarnations with
+// the same seed from generating the same UIDs.
 
 interface Source {
   readonly clusterMs: number

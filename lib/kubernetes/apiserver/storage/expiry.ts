@@ -1,5 +1,5 @@
-// Expiry: events are deleted when their time to live is over, and the oldest before that if there are too many.
-// Every apiserver looks; the first to delete wins.
+// Deletes Events when their TTL expires, and deletes the oldest ones early if there are too many. Every apiserver does
+// this, and the first delete wins.
 
 import type { Flow, Joins } from '../../../runtime/actor/index.js'
 import { type ApiObject, parseTime } from '../../object/index.js'
@@ -7,12 +7,15 @@ import type { Storage } from './storage.js'
 import type { Entry } from './watch-cache/entry.js'
 import type { Cacher } from './watch-cache/watch-cache.js'
 
-/** Each pod that fits nowhere is told so again every five minutes: within their hour such events would fill memory and the store. */
+/**
+ * Every unschedulable pod gets a new Event every five minutes. Without a limit, these could fill memory and the store
+ * within their one-hour TTL.
+ */
 export const eventsMaxDefault = 100_000
 /** The share of the limit that is kept. Finding the oldest events needs a full sort, so many are removed at once. */
 const keptShare = 0.95
 const expiredPerRound = 5_000
-/** More than a component writes at once: events must go faster than they come. */
+/** This exceeds the number of concurrent writes of a component, so that Events are deleted faster than they are created. */
 const togetherMax = 128
 const deadlineMs = 10_000
 
@@ -25,7 +28,7 @@ export class Expiry {
   readonly #storage: Storage
   readonly #joins: Joins
   readonly #eventsMax: number
-  /** To parse all events in every round would hold the server up for most of a second. */
+  /** Caches each Event's time, because parsing all Events in every round would block the server for almost a second. */
   readonly #lastTimesMs = new WeakMap<Entry, number>()
   #isTrimming = false
 
@@ -35,7 +38,7 @@ export class Expiry {
     this.#eventsMax = eventsMax
   }
 
-  /** One round: deletes what was last written longer ago than its kind lives. */
+  /** Runs one round, which deletes the objects whose last write is older than their kind's TTL. */
   *expire(): Flow<void> {
     const { ctx, cache, ages } = this.#storage
     for (const cacher of cache.cachers) {
@@ -53,7 +56,7 @@ export class Expiry {
     }
   }
 
-  /** To be called when events have changed. */
+  /** Call this whenever Events have changed. */
   follow(events: Cacher): void {
     if (events.size > this.#eventsMax && !this.#isTrimming) this.#storage.ctx.run(this.#trim(events))
   }
@@ -76,7 +79,10 @@ export class Expiry {
     }
   }
 
-  /** Each in a revision of its own, unless it was written since. It gives up when the store fails: the next round finds the rest. */
+  /**
+   * Deletes each object in its own revision, unless it has been modified. It stops if the store fails, and leaves the
+   * rest to the next round.
+   */
   *#delete(objects: readonly Stored[]): Flow<void> {
     const { ctx, store } = this.#storage
     function* deleteOne({ key, revision }: Stored): Flow<boolean> {
@@ -91,7 +97,7 @@ export class Expiry {
   }
 }
 
-/** When it was last written, as far as it tells. */
+/** Returns the time of an Event's last write, according to its own timestamps. */
 function lastTimeMs(object: ApiObject): number {
   const event = object as ApiObject & { lastTimestamp?: string; eventTime?: string; series?: { lastObservedTime?: string } }
   const times = [event.series?.lastObservedTime, event.lastTimestamp, event.eventTime, event.metadata.creationTimestamp]

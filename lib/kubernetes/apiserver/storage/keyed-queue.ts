@@ -1,6 +1,8 @@
-// KeyedQueue: serializes writes that all change one more object besides their own, such as a quota. At once, all but one would conflict.
+// Serializes writes that all update a shared object besides their own, such as a quota. If they ran concurrently, all
+// but one would conflict.
 //
-// It only saves retries, since each write still compares what it replaces. So a write that waits too long goes ahead.
+// The queue only saves retries, because each write is still a compare-and-swap. A write that waits too long therefore
+// goes ahead anyway.
 
 import { ask, type Flow, type Later } from '../../../runtime/actor/index.js'
 import type { ServerContext, Ticket } from '../context/context.js'
@@ -9,26 +11,29 @@ import { freshTimeoutMs } from './watch-cache/feed.js'
 const waitMsMax = 5_000
 
 interface Place extends Ticket {
-  /** To be answered when it is the first. */
+  /** The reply to send when this waiter reaches the front of the queue. */
   later?: Later<void>
 }
 
 interface Line {
   places: Place[]
-  /** What the last one wrote; infinite: nobody knows. */
+  /** The revision that the previous holder wrote. It is infinite if the outcome of that write is unknown. */
   revision: number
 }
 
 export class KeyedQueue {
   readonly #ctx: ServerContext
-  readonly #lines = new Map<string, Line>() // Kept when nobody waits: the next one has to know what was written.
+  readonly #lines = new Map<string, Line>() // Empty queues are kept, because the next holder needs the last written revision.
   #lastId = 0
 
   constructor(ctx: ServerContext) {
     this.#ctx = ctx
   }
 
-  /** Waits until everybody before has left and the cache has what they wrote. Whoever was given a ticket has to leave. */
+  /**
+   * Waits until all earlier holders have finished and the cache contains their writes. The caller must pass the ticket
+   * to `leave` afterwards.
+   */
   *take(name: string): Flow<Ticket> {
     const ticket: Place = { id: ++this.#lastId, line: name }
     const line = this.#lineOf(name)
@@ -45,7 +50,7 @@ export class KeyedQueue {
       line.revision = 0
       isTaken = true
     } finally {
-      if (!isTaken) this.leave(ticket, line.revision) // Whoever asked for it is gone.
+      if (!isTaken) this.leave(ticket, line.revision) // The caller was cancelled while waiting.
     }
     return ticket
   }
@@ -57,7 +62,7 @@ export class KeyedQueue {
     this.#tellFirst(line)
   }
 
-  /** Answered when that ticket is the first. */
+  /** Registers a deferred reply, which is sent when the ticket reaches the front of its queue. */
   announce({ line: name, id }: Ticket, later: Later<void>): void {
     const line = this.#lineOf(name)
     const place = line.places.find(one => one.id === id)

@@ -1,4 +1,4 @@
-// Lookup: objects as the watch cache has them.
+// Looks up objects in the watch cache.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -8,7 +8,10 @@ import type { CacheReader } from './storage.js'
 import type { Entry } from './watch-cache/entry.js'
 import { freshTimeoutMs } from './watch-cache/feed.js'
 
-/** Undefined: there is none. The cache may be a moment behind whoever made the object, so what it misses is looked for once more. */
+/**
+ * Returns the entry, or undefined if it does not exist. The cache may lag behind a recent create, so a miss is retried
+ * after the cache has caught up.
+ */
 export function* findEntry(reader: CacheReader, kind: Kind, name: string, namespace?: string): Flow<Entry | undefined> {
   const entry = cachedEntry(reader, kind, name, namespace)
   if (entry !== undefined) return entry
@@ -21,7 +24,7 @@ export function cachedEntry({ cache }: CacheReader, kind: Kind, name: string, na
   return cacher.get(namespace === undefined ? cacher.prefix + name : `${cacher.prefix}${namespace}/${name}`)
 }
 
-/** All objects of a kind, or those of one namespace. */
+/** Returns all objects of a kind, or only those in one namespace. */
 export function entriesOf({ cache }: CacheReader, kind: Kind, namespace?: string): readonly Entry[] {
   const cacher = cache.cacherOf(kind)
   if (cacher.size === 0) return none
@@ -32,13 +35,13 @@ export function entriesOf({ cache }: CacheReader, kind: Kind, namespace?: string
 
 const none: readonly Entry[] = []
 
-/** Keeps what `read` makes of an entry for as long as the cache has that revision of the object. */
+/** Memoizes `read` for as long as the watch cache holds that revision of the object. */
 export function oncePerEntry<T extends object>(read: (entry: Entry) => T): (entry: Entry) => T {
   const known = new WeakMap<Entry, T>()
   return entry => known.get(entry) ?? (known.set(entry, read(entry)).get(entry) as T)
 }
 
-/** Returns the newest object that is marked as the default. Ties go to the first name. */
+/** Returns the name of the newest object that is annotated as the default. Ties go to the alphabetically first name. */
 export function defaultOf(reader: CacheReader, kind: Kind, annotations: readonly string[]): string | undefined {
   const marked = entriesOf(reader, kind)
     .map(entry => entry.object())

@@ -1,19 +1,21 @@
-// Revision ages: how long ago something was written, by this server's clock alone. A time in an object is of its writer's clock.
+// Estimates how long ago a revision was written, using only this server's clock. Timestamps inside objects come from
+// the writer's clock, which may differ.
 //
-// Guarantee: an age is never too high. It is too low by the time between two sightings, and for what is older than this server.
+// An age is never overestimated. It can be too low by the interval between two observations, and by more for revisions
+// written before this server started.
 
-/** With one every few seconds they cover more than an Event's hour. */
+/** With one observation every few seconds, this covers more than the one-hour TTL of an Event. */
 const sightingsMax = 2048
 
 export class RevisionAges {
   readonly #sightings: { readonly revision: number; readonly atMs: number }[] = []
 
-  /** The store has reached that revision by now. */
+  /** Records that the store had reached the revision at the given time. */
   saw(revision: number, atMs: number): void {
     if (this.#sightings.push({ revision, atMs }) > sightingsMax) this.#sightings.shift()
   }
 
-  /** The newest revision that was written before then; 0 if none is known to be. */
+  /** Returns the newest revision known to have been written before the given time, or 0 if there is none. */
   revisionBefore(thenMs: number): number {
     return this.#sightings.findLast(({ atMs }) => atMs < thenMs)?.revision ?? 0
   }

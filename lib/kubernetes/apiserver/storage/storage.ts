@@ -1,4 +1,4 @@
-// Storage: what a part of the apiserver is handed to read objects, or to write them too.
+// The dependencies that code in the apiserver needs to read objects, or to read and write them.
 
 import type { Gates } from '../../gates/index.js'
 import type { ServerContext } from '../context/context.js'
@@ -8,7 +8,7 @@ import type { RevisionAges } from './revision-ages.js'
 import type { StoreClient } from './store-client.js'
 import type { WatchCache } from './watch-cache/watch-cache.js'
 
-/** Reads the watch cache, which may be a moment behind the store. `ctx` is there to wait for it. */
+/** Read access to the watch cache, which may lag slightly behind the store. `ctx` lets the reader wait for the cache to catch up. */
 export interface CacheReader {
   readonly ctx: ServerContext
   readonly catalogue: Catalogue
@@ -18,9 +18,12 @@ export interface CacheReader {
 
 export interface Storage extends CacheReader {
   readonly store: StoreClient
-  /** Knows which objects cannot be decrypted, and which have an old key. */
+  /** Tracks which objects cannot be decrypted and which are encrypted with an old key. */
   readonly transformer: EncryptionTransformer
-  /** Present where others write by other clocks: then times in objects do not tell how old these are. */
+  /**
+   * This is set if clients with other clocks write to the cluster. An object's timestamps are then not a reliable
+   * measure of its age.
+   */
   readonly ages?: RevisionAges | undefined
   readonly metrics: {
     stored(operation: string, resource: Resource, ms: number): void

@@ -1,11 +1,13 @@
-// StoreClient: the store by message, whichever of its members answers.
+// A client for the store that sends actor messages and fails over between the store's members.
 //
-// A definite failure is retried at the next member until the deadline, a read after any failure. A transaction that may have happened
-// is sent again only if the caller says that doing so is harmless: ours compare what they replace, so at most one takes effect.
-// Objects are encrypted and decrypted here (encryption/), and large ones are packed on their way there (lib/runtime/std/packed.ts).
-// Where members come and go, it finds out which there are by now when none of those it knows answers.
-// It asks the member that leads, once one that does not has named it.
-// Once the store is found to have gone back to a backup, everything is refused.
+// - A definite failure is retried on the next member until the deadline. A read is retried after any failure.
+// - A transaction with an unknown outcome is resent only if the caller marks it as repeatable. Such transactions are
+//   compare-and-swaps, so at most one attempt takes effect.
+// - Objects are encrypted and decrypted here (see encryption/), and large ones are compressed before they are sent
+//   (lib/runtime/std/packed.ts).
+// - If membership can change, the client rediscovers the members when none of the known ones responds.
+// - The client switches to the leader once a follower has named it.
+// - Once the store is found to have been restored from a backup, every request fails.
 
 import { ask, type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { packed } from '../../../runtime/std/index.js'
@@ -24,19 +26,25 @@ import type {
 import { errors } from '../../object/index.js'
 import type { EncryptionTransformer } from './encryption/encryption-transformer.js'
 
-/** Failures that say something of the request; any member would answer the same. */
+/** These failures are caused by the request itself, so every member would respond in the same way. */
 const final = new Set([
   ...['compacted', 'future revision', 'no space', 'over quota', 'corrupt', 'invalid', 'unknown message', 'denied', 'restored'],
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
 ])
 
-/** A member that holds still is passed over after this; by then the others have elected a leader. Twice as long in each round: all may be slow. */
+/**
+ * An unresponsive member is skipped after this time, by which the others have elected a leader. The timeout doubles in
+ * each round, because all members may be slow.
+ */
 const attemptTimeoutMs = 1_000
 const attemptTimeoutMsMax = 8_000
 const retryDelayMs = 10
 const retryDelayMsMax = 200
 
-/** A member that was silent is not turned to again for so long because others say that it leads: they may reach it where this one cannot. */
+/**
+ * After a member times out, hints that it is the leader are ignored for this long. The other members may be able to
+ * reach it while this client cannot.
+ */
 const avoidedMs = 30_000
 const silence = 'timeout'
 
@@ -54,12 +62,12 @@ interface KeyRange {
   readonly end: string
 }
 
-/** None if nobody knows. */
+/** Discovers the store's current members. Returns an empty list if they are unknown. */
 export type FindStores = () => Flow<readonly StoreRef[]>
 
 export interface TxnOutcome {
   readonly outcome: Outcome<StoreTxnAnswer>
-  /** An earlier attempt may have happened: a comparison that failed may have met our own write. */
+  /** True if an earlier attempt may have been applied. A failed comparison may then be caused by our own write. */
   readonly uncertain: boolean
 }
 
@@ -68,11 +76,11 @@ export class StoreClient {
   readonly #find: FindStores | undefined
   readonly #transformer: EncryptionTransformer | undefined
   #stores: readonly StoreRef[]
-  /** Set for good once the store has lost revisions that it had told. */
+  /** This is set permanently once the store has lost revisions that it had already reported. */
   restored: Failure | undefined
   #at = 0
   #isFinding = false
-  readonly #avoided = new Map<StoreRef, number>() // Until when.
+  readonly #avoided = new Map<StoreRef, number>() // The time until which each member is avoided.
 
   constructor(stores: readonly StoreRef[], around: Surroundings, find?: FindStores, transformer?: EncryptionTransformer) {
     this.#transformer = transformer
@@ -81,17 +89,20 @@ export class StoreClient {
     this.#find = find
   }
 
-  /** A real etcd is behind one storage, which turns to other members itself. Here nothing is left but to wait for it. */
+  /**
+   * True if there is no member to fail over to, so the client can only wait. An external etcd is behind a single
+   * storage actor, which does its own failover.
+   */
   get isWaitedFor(): boolean {
     return this.#stores.length === 1 && this.#find === undefined
   }
 
-  /** The member that answered last. */
+  /** The member that receives the next request, which is normally the one that responded last. */
   get current(): StoreRef {
     return this.#stores[this.#at % this.#stores.length] as StoreRef
   }
 
-  /** Turns to the next member, if `failed` is still the one in use. `code`: of its failure. */
+  /** Switches to the next member if `failed` is still the current one. `code` is the code of its failure. */
   leave(failed: StoreRef, code = silence): void {
     if (this.current !== failed) return
     if (code === silence) this.#avoided.set(failed, this.#around.nowMs + avoidedMs)
@@ -101,7 +112,7 @@ export class StoreClient {
     this.#around.run(this.#findAgain(this.#find))
   }
 
-  /** Turns to the member that leads. */
+  /** Switches to the leader, unless it recently timed out. */
   #follow(leader: string): void {
     const at = this.#stores.indexOf(leader as StoreRef)
     if (at >= 0 && (this.#avoided.get(leader as StoreRef) ?? 0) <= this.#around.nowMs) this.#at = at
@@ -123,7 +134,7 @@ export class StoreClient {
     return read.ok ? { ok: true, value: { ...read.value, kvs: yield* this.#opened(read.value.kvs, query.end !== undefined) } } : read
   }
 
-  /** The same without decrypting. */
+  /** Like `range`, but does not decrypt the values. */
   *rawRange(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
     const page = query.end === undefined ? query : { ...query, bytesMax: pageBytes }
     return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'range', page))
@@ -137,14 +148,14 @@ export class StoreClient {
     throw isList ? transformer.listError(keys) : transformer.readError(keys[0] ?? '')
   }
 
-  /** Returns all that `pages` reads. */
+  /** Reads a whole range into one array. See `pages`. */
   *all(range: KeyRange, revision: number, deadlineMs: number): Flow<StoreKeyValue[] | 'compacted' | 'failed'> {
     const kvs: StoreKeyValue[] = []
     const end = yield* this.pages(range, revision, deadlineMs - this.#around.nowMs, page => kvs.push(...page))
     return end === 'done' ? kvs : end
   }
 
-  /** Reads a range as of that revision, without what cannot be decrypted. Each page may take `timeoutMs`, however many there are. */
+  /** Reads a range at a revision, and skips values that cannot be decrypted. `timeoutMs` applies to each page separately. */
   *pages(
     range: KeyRange,
     revision: number,
@@ -165,7 +176,7 @@ export class StoreClient {
     return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'revision'))
   }
 
-  /** What a watch told, without what cannot be decrypted. */
+  /** Decrypts the events of a watch, and drops those that cannot be decrypted. */
   *batches(told: readonly StoreWatchBatch[]): Flow<readonly StoreWatchBatch[]> {
     const transformer = this.#transformer
     if (transformer === undefined) return told
@@ -182,9 +193,11 @@ export class StoreClient {
   }
 
   /**
-   * Throws a StatusError if an object cannot be encrypted, or one that was found not be decrypted.
-   * `repeatable`: its comparisons never hold again once it has happened, so that it may be sent again after it may have. A creation is
-   * not: what it created may have been deleted meanwhile.
+   * Runs a transaction. Throws a `StatusError` if an object cannot be encrypted or a result cannot be decrypted.
+   *
+   * `repeatable` means that the comparisons can never succeed again once the transaction is applied, so it is safe to
+   * resend after an unknown outcome. A create is not repeatable, because the object may have been deleted in the
+   * meantime.
    */
   *txn(txn: StoreTxn, deadlineMs: number, repeatable: boolean): Flow<TxnOutcome> {
     let uncertain = false
@@ -195,7 +208,7 @@ export class StoreClient {
     for (let tries = 1; ; tries++) {
       const store = this.current
       if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
-      // What cannot be sent again, and could go to no other member anyway, is not given up before its deadline.
+      // If the transaction cannot be resent and there is no other member, the single attempt gets all the remaining time.
       const isOnlyAttempt = !repeatable && this.#stores.length === 1
       const timeoutMs = isOnlyAttempt ? Math.max(1, deadlineMs - this.#around.nowMs) : this.#attemptMs(tries, deadlineMs)
       const outcome = yield* ask(store, timeoutMs, 'txn', encrypted)
@@ -236,7 +249,7 @@ export class StoreClient {
     return Math.max(1, Math.min(patienceMs, deadlineMs - this.#around.nowMs))
   }
 
-  /** The other members are tried at once; who has tried all of them waits. False: no time is left. */
+  /** Sleeps only after every member has been tried. Returns false if the deadline has passed. */
   *#pause(tries: number, deadlineMs: number): Flow<boolean> {
     if (this.#around.nowMs >= deadlineMs) return false
     const rounds = Math.floor(tries / this.#stores.length)
@@ -245,7 +258,7 @@ export class StoreClient {
   }
 }
 
-/** Before it is sent: it is copied to every member, and comes back by the watch. */
+/** Compresses a large value before it is sent, because it is copied to every member and comes back through the watch. */
 function packedOp(op: StoreOp): StoreOp {
   if (op.type !== 'put') return op
   const value = packed(op.value)

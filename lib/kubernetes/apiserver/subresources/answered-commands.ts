@@ -1,5 +1,6 @@
-// AnsweredCommands: pods/exec for a command whose answer a test or an annotation has given. The API server speaks in the kubelet's place,
-// so that this also works on nodes that have no server. The request was authorized and admitted as any other; nothing runs.
+// Serves pods/exec for a command whose output is predefined by a test or an annotation. The API server responds instead
+// of the kubelet, so this also works on nodes without a kubelet server. The request passes authorization and admission
+// as usual, but no command runs.
 
 import { conclusionOf, httpPort, type WantedStreams } from '../../../io/http/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -17,11 +18,11 @@ export interface AnsweredCommand {
   readonly streams: Omit<WantedStreams, 'id'>
 }
 
-const ownersMax = 8 // Owners may form a cycle.
-const clientTimeoutMs = 35_000 // A client has 30 s to open its streams, and as long to take what is said.
+const ownersMax = 8 // The depth is limited because owner references may form a cycle.
+const clientTimeoutMs = 35_000 // A client has 30 s to open its streams, and the same time to read the output.
 const encoder = new TextEncoder()
 
-/** Undefined: nobody has said what it answers. Throws what a kubelet would refuse. */
+/** Returns undefined if no output is defined for the command. Throws for a request that a kubelet would reject. */
 export function answeredCommand(reader: CacheReader, pod: Pod, container: string, query: Query): AnsweredCommand | undefined {
   const answer = answerTo(answersFor(reader, pod), query.all('command'), container)
   if (answer === undefined) return undefined
@@ -36,7 +37,8 @@ export function answeredCommand(reader: CacheReader, pod: Pod, container: string
 
 export function* sayAnswer({ ctx }: CacheReader, id: number, { answer, streams }: AnsweredCommand): Flow<void> {
   const http = ctx.port(httpPort)
-  if (!(yield* ask(http, clientTimeoutMs, 'converse', { id, ...streams })).ok) return // The client was told, or is gone.
+  // The client has already received an error, or has disconnected.
+  if (!(yield* ask(http, clientTimeoutMs, 'converse', { id, ...streams })).ok) return
   for (const name of ['stdout', 'stderr'] as const) {
     const stream = streams.tty ? 'stdout' : name
     const text = answer[name] ?? ''
@@ -45,7 +47,10 @@ export function* sayAnswer({ ctx }: CacheReader, id: number, { answer, streams }
   ctx.tell(http, 'conclude', { id, ...conclusionOf(answer.exitCode ?? 0) })
 }
 
-/** Those of the pod, then of its owners, then of the cluster. An operator makes its pods, so a user can only annotate what owns them. */
+/**
+ * Collects the stubs of the pod, then of its owners, then of the cluster. Owners count because a user cannot annotate
+ * the pods that an operator creates.
+ */
 function answersFor(reader: CacheReader, pod: Pod): readonly ExecAnswer[] {
   const answers: ExecAnswer[] = []
   let object: ApiObject | undefined = pod
@@ -58,7 +63,7 @@ function answersFor(reader: CacheReader, pod: Pod): readonly ExecAnswer[] {
   return [...answers, ...read(map?.data?.[key], `key ${key} of ConfigMap ${namespace}/${name}`)]
 }
 
-/** Its controller, or else its first owner. */
+/** Returns the object's controller, or else its first owner. */
 function ownerOf({ catalogue, cache }: CacheReader, object: ApiObject): ApiObject | undefined {
   const owner = controllerOf(object) ?? object.metadata.ownerReferences?.[0]
   const resource = owner && catalogue.ofKind(owner.apiVersion, owner.kind)

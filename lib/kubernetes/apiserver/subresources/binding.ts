@@ -1,4 +1,4 @@
-// Binding: pods/binding: assigns a pod to a node, once.
+// Serves pods/binding, which assigns a pod to a node. A pod can be bound only once.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Pod, validateBinding, validateBoundAnnotations } from '../../kinds/index.js'
@@ -17,7 +17,8 @@ interface Binding extends ApiObject {
 }
 
 export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
-  const admission = yield* receive(registry, call, expected, () => undefined) // Its uid is a precondition, and stays.
+  // Do not clear the system fields, because the Binding's UID is a precondition.
+  const admission = yield* receive(registry, call, expected, () => undefined)
   const { dryRun } = admission
   const binding = admission.object as Binding
   const { target, resource } = call
@@ -48,7 +49,7 @@ export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
     const conditions = (status.conditions ?? []).filter(one => one.type !== 'PodScheduled')
     pod.status = { ...status, conditions: [...conditions, { type: 'PodScheduled', status: 'True', lastTransitionTime: now }] }
     if (registry.gates.has('ClearingNominatedNodeNameAfterBinding')) delete pod.status.nominatedNodeName
-    // As upstream, nobody comes to own what a binding sets.
+    // As upstream, the fields that a binding sets get no field manager.
     return { kind: 'store', object: pod }
   })
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)

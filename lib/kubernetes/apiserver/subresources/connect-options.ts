@@ -1,5 +1,5 @@
-// ConnectOptions: what the path and the query of a connection say, as an object. Admission sees it before anything is looked up, and what a
-// webhook changes in it counts (apiserver, endpoints/handlers ConnectResource).
+// Builds the options object of a CONNECT request from its path and query. Admission sees the object before the target
+// is looked up, and changes by a webhook take effect (apiserver, endpoints/handlers ConnectResource).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, errors, writeJson } from '../../object/index.js'
@@ -13,7 +13,7 @@ type Options = Record<string, unknown>
 
 const streams = ['stdin', 'stdout', 'stderr', 'tty']
 
-/** The request as it is after admission. */
+/** Runs admission and returns the request with any mutations applied. */
 export function* admitConnection(registry: Registry, call: Call, incoming: Incoming): Flow<readonly [Call, Incoming]> {
   if (call.query.get('dryRun') !== undefined) throw errors.badRequest('dryRun is not supported')
   const { kind = '' } = call.resource.kind.subresources.find(({ name }) => name === call.target.subresource) ?? {}
@@ -29,7 +29,7 @@ export function* admitConnection(registry: Registry, call: Call, incoming: Incom
   ]
 }
 
-/** A WebSocket begins with a GET, but the right to read does not let anybody into a pod. */
+/** Requires the `create` permission. A WebSocket starts with a GET, but read permission must not give access to a pod's containers. */
 function* requireCreate({ authorization }: Registry, { user, target, resource }: Call, { record }: Incoming): Flow<void> {
   if (target.verb === 'create' || target.subresource === 'proxy') return
   const attributes = { ...target, verb: 'create' }

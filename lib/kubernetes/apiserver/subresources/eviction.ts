@@ -1,8 +1,8 @@
-// Eviction: pods/eviction: deletes a pod as a deletion would, if the disruption budget that selects it can spare it.
-// Admission is asked about the Eviction alone, not about a deletion.
+// Serves pods/eviction, which deletes a pod if its PodDisruptionBudget allows it. Admission sees only the Eviction, not
+// a pod deletion.
 //
-// Guarantee: a budget is charged before the pod goes, in a transaction of its own: of two evictions at once, each is charged. As upstream
-// (pkg/registry/core/pod/storage/eviction.go).
+// As upstream (pkg/registry/core/pod/storage/eviction.go), the budget is decremented in a separate transaction before
+// the pod is deleted. Two concurrent evictions are therefore both counted.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Pod, type PodDisruptionBudget, podDisruptionBudgetKind, wipeSystemFields } from '../../kinds/index.js'
@@ -42,7 +42,7 @@ interface Eviction extends ApiObject {
 }
 
 const triesMax = 5
-const disruptedMax = 2000 // As upstream: evictions that the controller has not seen yet.
+const disruptedMax = 2000 // Upstream's limit on evictions that the disruption controller has not confirmed yet.
 
 export function* evict(registry: Registry, call: Call): Flow<Reply> {
   const admission = yield* receive(registry, call, expected, wipeSystemFields)
@@ -57,7 +57,7 @@ export function* evict(registry: Registry, call: Call): Flow<Reply> {
       yield* attempt(registry, call, options, isPinned)
       return statusReply({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
     } catch (error) {
-      // The pod changed while it was judged: it may be ready by now.
+      // Retry on a conflict. The pod changed during the check, and may have become ready.
       if (isPinned || tries === triesMax || !(error instanceof StatusError) || error.reason !== 'Conflict') throw error
     }
   }
@@ -69,12 +69,12 @@ function* attempt(registry: Registry, call: Call, options: DeleteOptions, isPinn
   if (seen === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
   const pod = seen.object() as Pod
   const isCharged = isGuarded(pod) && (yield* charge(registry, call, pod, isDryRun))
-  // Nothing was charged for a pod that was not ready: it must be so still.
+  // An unready pod is evicted without decrementing the budget, so the delete must fail if the pod has changed since.
   const isSure = isCharged || isPinned || isOver(pod)
   const preconditions = isSure ? options.preconditions : { ...options.preconditions, resourceVersion: String(seen.revision) }
   const pinned: DeleteOptions = preconditions === undefined ? options : { ...options, preconditions }
   const revision = isDryRun ? undefined : yield* tell(registry, call, pinned)
-  // It was we who changed it.
+  // Our own status update changed the resource version, so the precondition must use the new one.
   const isMoved = revision !== undefined && pinned.preconditions?.resourceVersion !== undefined
   const last = isMoved ? { ...pinned, preconditions: { ...pinned.preconditions, resourceVersion: String(revision) } } : pinned
   const removed = yield* removeAdmitted(registry, { ...call, target: { ...call.target, subresource: '' } }, last)
@@ -86,7 +86,7 @@ const isOver = ({ metadata, status }: Pod): boolean =>
 
 const isGuarded = (pod: Pod): boolean => !isOver(pod) && pod.status?.phase !== 'Pending'
 
-/** Says on the pod why it goes. Answers its revision. */
+/** Adds the DisruptionTarget condition to the pod, and returns the pod's new revision. */
 function* tell(registry: Registry, call: Call, { preconditions }: DeleteOptions): Flow<number | undefined> {
   const { clusterMs } = registry.ctx
   // biome-ignore lint/correctness/useYield: a decision may wait; this one need not.
@@ -103,7 +103,10 @@ function* tell(registry: Registry, call: Call, { preconditions }: DeleteOptions)
 
 // Budgets -----------------------------------------------------------------------------------------
 
-/** False: there is no budget, or the pod is none of those that it counts. Throws if it cannot spare the pod. */
+/**
+ * Decrements the pod's disruption budget, if it has one. Returns false if the budget was skipped because the pod is not
+ * ready. Throws if the budget does not allow the eviction.
+ */
 function* charge(registry: Registry, call: Call, pod: Pod, isDryRun: boolean): Flow<boolean> {
   const { namespace, name } = call.target
   const budgets = entriesOf(registry, podDisruptionBudgetKind, namespace)
@@ -133,7 +136,7 @@ function* decideCharge(registry: Registry, call: Call, budget: PodDisruptionBudg
   return { kind: 'store', object }
 }
 
-/** Why the budget cannot spare a pod; undefined: it can. */
+/** Returns the error for a budget that does not allow an eviction, or undefined if it allows one. */
 function chargeFault({ gates }: Registry, { metadata, status }: PodDisruptionBudget): StatusError | undefined {
   const { name = '', generation = 0 } = metadata
   const closed = `The disruption budget ${name} does not allow evicting pods currently`
@@ -161,7 +164,7 @@ function chargeFault({ gates }: Registry, { metadata, status }: PodDisruptionBud
   return errors.disruptionBudget(currentHealthy <= desiredHealthy ? shortage : message ? `${closed} (${reason}): ${message}` : closed, 0)
 }
 
-/** The budget with one disruption less. */
+/** Returns the budget with one fewer allowed disruption, and with the pod recorded as disrupted. */
 function charged(budget: PodDisruptionBudget, podName: string, nowMs: number): PodDisruptionBudget {
   const status = budget.status as NonNullable<PodDisruptionBudget['status']>
   const disruptionsAllowed = status.disruptionsAllowed - 1

@@ -1,7 +1,8 @@
-// Handlers: all that are built, and who serves them. What does not stand here is not served, and discovery does not name it.
+// Maps each implemented subresource to its handler. A subresource without a handler is not served and does not appear
+// in discovery.
 //
-// Which verbs one has and which kind it speaks of stands with the kind that has it (`Kind.subresources`). A new one is a line here, but for
-// one that only changes a part of its object: the kind says which part, and that is all.
+// The parent kind declares a subresource's verbs and kind (`Kind.subresources`). A new subresource also needs a line
+// here, unless it only updates a section of its object. In that case the kind just declares the section.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Kind, Subresource } from '../../kinds/index.js'
@@ -30,21 +31,21 @@ export interface SubresourceRegistry extends Registry {
 
 export type Handler =
   | { readonly answer: (registry: SubresourceRegistry, call: Call) => Flow<Reply> }
-  /** Text that comes bit by bit. */
+  /** Streams text to the client, such as a log. */
   | { readonly stream: (registry: SubresourceRegistry, call: Call, channel: LogChannel) => Flow<void> }
-  /** The method, the query, the headers and the body are for somebody else. */
+  /** Forwards the method, query, headers and body to another server. */
   | { readonly forward: (registry: SubresourceRegistry, call: Call, incoming: Incoming) => Flow<Reply>; readonly connect: FindWay }
-  /** The whole request, and all that follows it, is for another server. */
+  /** Relays the whole request, and the connection that follows it, to another server. */
   | { readonly way: FindWay }
 
 export interface RoutedCall extends Call {
-  /** Undefined: the resource itself is meant. */
+  /** This is undefined if the request is for the resource itself. */
   readonly handler: Handler | undefined
 }
 
 type FindWay = (registry: SubresourceRegistry, call: Call, incoming: Incoming) => Flow<Way | AnsweredCommand>
 
-/** Where the connection goes that a request asks for; undefined: it asks for an answer. */
+/** Returns the function that resolves where to relay a connection, or undefined if the request expects an ordinary response. */
 export function wayOf({ handler }: RoutedCall, { headers }: Incoming): FindWay | undefined {
   if (handler === undefined) return undefined
   const find = 'way' in handler ? handler.way : 'connect' in handler && isUpgrade(headers) ? handler.connect : undefined
@@ -54,7 +55,7 @@ export function wayOf({ handler }: RoutedCall, { headers }: Incoming): FindWay |
   }
 }
 
-/** `pods/binding`; without a resource: of every kind that has one. */
+/** Keys have the form `pods/binding`. A key without a resource applies to every kind that has that subresource. */
 const handlers: Readonly<Record<string, Handler>> = {
   'nodes/proxy': { way: proxyNode },
   'pods/attach': { way: streamed },
@@ -72,6 +73,6 @@ const handlers: Readonly<Record<string, Handler>> = {
 
 const ofPart: Handler = { answer }
 
-/** Undefined: it is not built. */
+/** Returns undefined if the subresource is not implemented. */
 export const handlerOf = ({ plural }: Kind, { name, part }: Subresource): Handler | undefined =>
   part === undefined ? (handlers[`${plural}/${name}`] ?? handlers[name]) : ofPart

@@ -1,9 +1,11 @@
-// Kubelets: where the HTTPS server of a node is, and how a request gets there: exec, attach and port-forward, nodes/proxy, and the logs and usage
-// of a foreign node, whose kubelet is no actor of this process.
+// Finds a node's kubelet server and relays requests to it. This is used for exec, attach, port-forward and nodes/proxy.
+// It is also used for the logs and resource usage of an external node, whose kubelet is not an actor in this process.
 //
-// Guarantee: a Node's address is the node's own claim, and the server's certificate opens every kubelet. So a request is sent only to who proves
-// to be that node: by a certificate of the cluster's authority for that address and for the node's user (KEP-4872).
-// Bytes do not pass through the actor: once the request has its way, the port pipes.
+// A node reports its own address, and the apiserver's client certificate gives access to every kubelet. A request is
+// therefore sent only to a server that proves to be that node, with a certificate from the cluster CA for both the
+// address and the node's user (KEP-4872).
+//
+// The data does not pass through the apiserver actor. Once the route is known, the HTTP port pipes the bytes.
 
 import { type HttpRelay, type HttpRelayed, httpPort } from '../../../io/http/index.js'
 import { endToEnd, type SentHeaders, type Trust } from '../../../io/sockets/index.js'
@@ -16,17 +18,20 @@ import { type Egress, type KubeletAccess, kubeletName } from '../remote/call.js'
 import { coreObject } from '../remote/service-place.js'
 import type { Incoming } from '../request/incoming.js'
 
-/** Where a request goes, and with which path. */
+/** The destination and path of a relayed request. */
 export type Way = Pick<HttpRelay, 'scheme' | 'address' | 'port' | 'allowsHost' | 'path' | 'trust' | 'translates' | 'bodyUnder'>
 
-/** For the other server to begin its answer. */
+/** How long the other server may take to start its response. */
 const answerTimeoutMs = 30_000
 
-/** Whether that node's kubelet is reached only by HTTPS. A simulated world has no certificates, and no such nodes. */
+/**
+ * Returns whether the node's kubelet can be reached only over HTTPS. A simulated world has no certificates, and
+ * therefore no such nodes.
+ */
 export const isForeign = ({ ctx, kubeletClient }: Pick<Egress, 'ctx' | 'kubeletClient'>, name: string): boolean =>
   kubeletClient !== undefined && !(isOwnNodeName(name) && memberOf(name) === memberOf(ctx.self))
 
-/** Throws what is to be told to whoever asks for a node that has no server, or claims an address that is not dialled. */
+/** Returns the route to a node's kubelet. Throws an API error if the node has no kubelet server or reports a disallowed address. */
 export function kubeletOf(egress: Egress, name: string): Omit<Way, 'path'> {
   const node = coreObject<Node>(egress, 'nodes', '', name)
   if (node === undefined) throw errors.notFound({ group: '', resource: 'nodes' }, name)
@@ -40,12 +45,12 @@ export function kubeletOf(egress: Egress, name: string): Omit<Way, 'path'> {
   const { kubeletClient } = egress
   const fault = addressFault(address, kubeletClient?.isAdvertised !== true)
   if (fault !== undefined) throw errors.serviceUnavailable(`node ${name} ${fault}: start its kubelet with --node-ip`)
-  // It may be an address of this machine: a kubelet may run here, too.
+  // Addresses of the host machine are allowed, because a kubelet may run on it too.
   const place = { scheme: 'https', address, port, allowsHost: true } as const
   return kubeletClient === undefined ? place : { ...place, trust: trustOf(kubeletClient, name, address) }
 }
 
-/** A name is not looked up: it could lead anywhere. */
+/** Returns an error message if the address must not be dialled. Host names are rejected, because they could resolve to any address. */
 function addressFault(address: string, allowsLoopback: boolean): string | undefined {
   const ip = parseIp(address)
   if (ip === undefined) return 'has no IP address'
@@ -54,27 +59,36 @@ function addressFault(address: string, allowsLoopback: boolean): string | undefi
   return `has the address ${address}, which the API server does not dial`
 }
 
-/** Only a kabuki has the certificate of its kubelets. Without other machines, a user's kubelet on 127.0.0.1 may show it, too. */
+/**
+ * kabuki's own nodes present a shared certificate that only kabuki has. If no other machine can join, a user's kubelet
+ * on 127.0.0.1 may present it too.
+ */
 function trustOf({ caPem, certPem, keyPem, isAdvertised }: KubeletAccess, name: string, address: string): Trust {
   const client = { certPem, keyPem }
   if (isOwnNodeName(name)) return { serverName: kubeletName, commonNames: [kubeletName], caPem, client }
   return { serverName: address, commonNames: [`system:node:${name}`, ...(isAdvertised === true ? [] : [kubeletName])], caPem, client }
 }
 
-/** Who asks was decided here: the other server is not told of it. */
+/**
+ * Returns the headers to relay. Credentials and impersonation headers are removed, because this server has already
+ * authenticated the user.
+ */
 export const onwardHeaders = (incoming: Incoming, { address, port }: Pick<Way, 'address' | 'port'>): SentHeaders => ({
   ...endToEnd(incoming, name => name === 'authorization' || name.startsWith('impersonate-')),
   host: joinHostPort(address, port)
 })
 
-/** Sends the request on its way. Throws a StatusError as long as nobody has answered it. */
+/** Relays the request along the route. Throws a `StatusError` only if no response has been sent to the client yet. */
 export function* relay(egress: Egress, incoming: Incoming, id: number, way: Way): Flow<void> {
   const { method, body } = incoming
   const { status, withheld } = yield* send(egress, { ...way, id, method, body, headers: onwardHeaders(incoming, way) })
   if (withheld !== undefined) throw errors.internalError(`invalid upgrade response: status code ${status}`)
 }
 
-/** Throws a StatusError if nobody answers there. `advice` is added if who answers cannot prove to be the one. */
+/**
+ * Throws a `StatusError` if the server cannot be reached. `advice` is appended to the message if its certificate fails
+ * verification.
+ */
 export function* send({ ctx }: Egress, request: Omit<HttpRelay, 'timeoutMs'>, advice = ''): Flow<HttpRelayed> {
   const relayed = yield* ask(ctx.port(httpPort), answerTimeoutMs + 1000, 'relay', { ...request, timeoutMs: answerTimeoutMs })
   if (relayed.ok) return relayed.value

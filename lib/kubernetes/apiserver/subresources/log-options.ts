@@ -1,4 +1,4 @@
-// LogOptions: which part of which log a request of pods/log asks for (ValidatePodLogOptions, and LogLocation of core/pod).
+// Parses and validates the options of a pods/log request (upstream's ValidatePodLogOptions, and LogLocation in core/pod).
 
 import type { LogRequest } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
@@ -22,7 +22,7 @@ export function logOptionsOf({ query, target }: Call): LogOptions {
   } else if (sinceSeconds !== undefined && sinceSeconds < 1) {
     faults.push(field.invalid('sinceSeconds', sinceSeconds, 'must be greater than 0'))
   }
-  // PodLogsQuerySplitStreams is off by default.
+  // The PodLogsQuerySplitStreams feature gate is off by default.
   if (query.get('stream') !== undefined) faults.push(field.forbidden('stream', 'may not be specified'))
   if (faults.length > 0) throw errors.invalid({ group: '', kind: 'PodLogOptions' }, target.name, faults)
   return {
@@ -46,7 +46,7 @@ function timeOf(query: Query): string | undefined {
   return text
 }
 
-/** The container that is meant: of several, one must be named. */
+/** Returns the name of the requested container. The request must specify one if the pod has several. */
 export function containerOf({ metadata, spec }: Pod, wanted: string): string {
   const names = (containers: readonly { readonly name: string }[] | undefined): string[] => (containers ?? []).map(({ name }) => name)
   const main = names(spec.containers)

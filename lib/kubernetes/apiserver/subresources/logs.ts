@@ -1,4 +1,4 @@
-// Logs: pods/log, proxied from the kubelet of the pod's node: by message, or by HTTPS if the node is foreign.
+// Serves pods/log by proxying the log from the kubelet of the pod's node. It uses actor messages, or HTTPS for an external node.
 
 import type { SentHeaders } from '../../../io/sockets/index.js'
 import { type Failure, type Flow, open } from '../../../runtime/actor/index.js'
@@ -20,13 +20,16 @@ const windowItems = 16
 
 export interface LogChannel {
   begin(status?: 204): void
-  /** False: the client is gone. */
+  /** Returns false if the client has disconnected. */
   send(bytes: Uint8Array): Flow<boolean>
-  /** For an HTTP client: the request ID, the response headers, and a callback for when the port starts sending the response itself. */
+  /**
+   * This is set for an HTTP client. It holds the request ID, the response headers, and a callback for when the port
+   * starts sending the response itself.
+   */
   readonly direct?: { readonly id: number; head(): SentHeaders; begun(): void }
 }
 
-/** Throws a StatusError only before `begin`. */
+/** Streams a container's log. It throws a `StatusError` only before the response has started. */
 export function* logs(registry: Registry, call: Call, channel: LogChannel): Flow<void> {
   const { resource, target } = call
   const options = logOptionsOf(call)
@@ -36,7 +39,7 @@ export function* logs(registry: Registry, call: Call, channel: LogChannel): Flow
   const pod = entry.object() as Pod
   const request: LogRequest = { ...options, namespace: target.namespace, pod: target.name, container: containerOf(pod, options.container) }
   const node = pod.spec.nodeName
-  if (!node) return channel.begin(204) // As upstream: nobody has written anything yet.
+  if (!node) return channel.begin(204) // An unscheduled pod has no log yet. Upstream also responds with 204.
   if (isForeign(registry, node)) return yield* relayLog(registry, call, node, request, channel)
   const opened = yield* open(`${node}/kubelet` as KubeletRef, openTimeoutMs, 'logs', request, windowItems)
   if (!opened.ok) throw logRefusal(opened.error, target.name, node)
@@ -72,7 +75,10 @@ function* relayLog(registry: Registry, call: Call, node: string, request: LogReq
   throw errors.internalError(`the kubelet of node ${node} answered ${status}: ${detail}`)
 }
 
-/** What a kubelet refuses is answered as upstream answers what its kubelet does (GenericHttpResponseChecker); all else is no answer. */
+/**
+ * Maps a kubelet's rejection to the same error as upstream (GenericHttpResponseChecker). Any other failure is reported
+ * as an unresponsive kubelet.
+ */
 export function logRefusal({ code, detail }: Failure, pod: string, node: string): StatusError {
   switch (code as KubeletRefusal) {
     case 'bad request':

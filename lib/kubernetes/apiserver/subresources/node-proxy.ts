@@ -1,4 +1,5 @@
-// NodeProxy: nodes/proxy: whatever a kubelet's own server answers: `kubectl get --raw /api/v1/nodes/worker-1/proxy/stats/summary`.
+// Serves nodes/proxy, which relays a request to the kubelet's own server, as in `kubectl get --raw
+// /api/v1/nodes/worker-1/proxy/stats/summary`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
@@ -8,7 +9,7 @@ import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
 import { kubeletOf, type Way } from './kubelets.js'
 
-/** `worker-1`, `https:worker-1:10250` */
+/** Matches a node name with an optional scheme and port, such as `worker-1` or `https:worker-1:10250`. */
 const named = /^(?:https:)?([^:]+)(?::(\d*))?$/
 const addressed = /^\/api\/v1\/nodes\/[^/]+\/proxy([^?]*)(\?.*)?$/s
 
@@ -17,7 +18,8 @@ export function* proxyNode(registry: Registry, { target, deadlineMs }: Call, { u
   const [, name = '', port = ''] = named.exec(target.name) ?? []
   if (name === '') throw errors.badRequest(`invalid node request ${JSON.stringify(target.name)}`)
   const kubelet = kubeletOf(registry, name)
-  if (port !== '' && Number(port) !== kubelet.port) throw errors.badRequest('address not allowed') // Only the kubelet is a node's own.
+  // Only the kubelet's port is known to belong to the node.
+  if (port !== '' && Number(port) !== kubelet.port) throw errors.badRequest('address not allowed')
   const [, path = '', query = ''] = addressed.exec(url) ?? []
   return { ...kubelet, path: `${path || '/'}${query}` }
 }

@@ -1,7 +1,9 @@
-// Proxy: pods/proxy and services/proxy: one HTTP request on its way to a pod, and the answer back. Which port is meant, what is refused
-// and how links in pages are changed is upstream's (registry/core/{pod,service}, apimachinery's util/proxy).
+// Serves pods/proxy and services/proxy, which forward one HTTP request to a pod and return its response. Port
+// selection, errors and the rewriting of HTML links follow upstream (registry/core/{pod,service}, apimachinery's
+// util/proxy).
 //
-// Answers pass through it whole, since links in them are changed; a connection that is upgraded goes past it.
+// Responses are buffered in full so that their links can be rewritten. An upgraded connection is relayed directly
+// instead.
 
 import { clusterPodRange, contains, endToEnd, type FetchResponse, socketsPort } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -31,7 +33,7 @@ export function* proxy(registry: Registry, call: Call, incoming: Incoming): Flow
   const [, prefix = '', path = '', query = ''] = addressed.exec(url) ?? []
   yield* awaitRevision(registry, '', call.deadlineMs)
   const place = call.resource.kind.plural === 'pods' ? podPlace(registry, call) : servicePlace(registry, call)
-  // Links of a page without a final slash would lead elsewhere.
+  // Redirect to add the trailing slash, without which the page's relative links would resolve incorrectly.
   if (path === '' && (method === 'GET' || method === 'HEAD')) return movedTo(`${prefix}/${query}`)
   const timeoutMs = Math.max(1, call.deadlineMs - registry.ctx.nowMs)
   const request = {
@@ -54,7 +56,7 @@ export function* proxy(registry: Registry, call: Call, incoming: Incoming): Flow
   return replyOf(fetched.value, prefix)
 }
 
-/** A request that asks to go on in another protocol. */
+/** Returns the route for a request that upgrades to another protocol. */
 export function* connectProxy(registry: Registry, call: Call, { url }: Incoming): Flow<Way> {
   const [, , path = '', query = ''] = addressed.exec(url) ?? []
   yield* awaitRevision(registry, '', call.deadlineMs)
@@ -62,9 +64,9 @@ export function* connectProxy(registry: Registry, call: Call, { url }: Incoming)
   return { ...place, path: `${path || '/'}${query}` }
 }
 
-// Where it goes ----------------------------------------------------------------------------------------
+// Resolving the destination ----------------------------------------
 
-/** `[scheme:]name[:port]` */
+/** Parses the name in the URL, which has the form `[scheme:]name[:port]`. */
 function addressOf({ target, resource }: Call): { readonly scheme: Place['scheme']; readonly name: string; readonly port: string } {
   const parts = target.name.split(':')
   const [scheme = '', name = '', port = ''] = parts.length === 3 ? parts : ['', ...parts]
@@ -79,7 +81,7 @@ function podPlace(registry: Registry, call: Call): Place {
   if (pod === undefined) throw errors.notFound(call.resource.groupResource, name)
   const own = pod.spec.containers.find(({ ports = [] }) => ports.length > 0)?.ports?.[0]?.containerPort
   const address = pod.status?.podIP
-  if (address === undefined) throw notAllowed() // As upstream says of a pod without one.
+  if (address === undefined) throw notAllowed() // Upstream returns the same error for a pod without an IP.
   checkInside(registry, address)
   return { scheme, address, port: portNumber(port) ?? own ?? (scheme === 'https' ? 443 : 80) }
 }
@@ -94,8 +96,11 @@ function servicePlace(registry: Registry, call: Call): Place {
 const notAllowed = (): StatusError => errors.badRequest('address not allowed')
 
 /**
- * Whoever may write the status of a pod or the endpoints of a service could lead this server anywhere. It goes only where pods are: each node has the
- * addresses that begin as its own. A real node's neighbours are other machines: it has its own address, and pods where its CNI puts them.
+ * Throws unless the address can belong to a pod. Anyone who can write a pod's status or a Service's endpoints could
+ * otherwise direct this server to any address.
+ *
+ * A kabuki node owns all addresses that share its prefix. The addresses next to a real node belong to other machines,
+ * so only its own address and the pod range of its CNI are allowed.
  */
 function checkInside(registry: Registry, address: string): void {
   const wanted = [prefixOf(address), address, ...(contains(clusterPodRange, address) ? [clusterPodRange] : [])]
@@ -112,7 +117,7 @@ const networksOf = oncePerEntry(entry => {
   })
 })
 
-// There and back -----------------------------------------------------------------------------------------
+// Building the response ----------------------------------------
 
 function movedTo(location: string): Reply {
   const body = new TextEncoder().encode(`<a href="${location}">Moved Permanently</a>.\n\n`)
@@ -121,7 +126,7 @@ function movedTo(location: string): Reply {
 
 const links = /(<[^>]*?\s(?:action|background|cite|data|href|longdesc|src)\s*=\s*["']?)(\/(?!\/)[^"'\s>]*)/gi
 
-/** What a page says of its own server's paths is said of the proxy's. */
+/** Prepends the proxy prefix to absolute paths in HTML links and in the Location header. */
 function replyOf(response: FetchResponse, prefix: string): Reply {
   const { status, headers, body } = response
   const { 'content-type': contentType = '', location } = headers

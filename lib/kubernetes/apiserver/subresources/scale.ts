@@ -1,4 +1,4 @@
-// Scale: the number of replicas of an object, apart from all else of it, as autoscaling/v1 Scale.
+// Serves the scale subresource, which exposes only an object's replica count as an autoscaling/v1 Scale.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Scale, scaleTable, toScale, validateScale } from '../../kinds/index.js'
@@ -67,7 +67,10 @@ function* patchScale(registry: Registry, call: Call): Flow<Reply> {
   })
 }
 
-/** `wantedOf` is given the scale with the entries of those who own the number, and answers with the entries as they are to be. */
+/**
+ * `wantedOf` receives the current Scale, with the managed fields entries that own the replica count. It returns the
+ * desired Scale with updated entries.
+ */
 function* changeScale(registry: Registry, call: Call, options: string, wantedOf: (live: ApiObject) => Flow<ApiObject>): Flow<Reply> {
   const { resource, target } = call
   const dryRun = isDryRun(call.query.all('dryRun'), options)
@@ -82,7 +85,7 @@ function* changeScale(registry: Registry, call: Call, options: string, wantedOf:
     const ofScale: Admission = { operation: 'UPDATE', call, object: asked, old: live, dryRun }
     yield* registry.admission.admit(ofScale)
     const replicas = asked.spec?.replicas ?? 0
-    // A custom object is checked by its own rules.
+    // A custom object is validated by its own schema instead.
     const faults = resource.kind.schema === undefined ? validateScale(asked, registry.gates) : []
     if (faults.length > 0) throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, target.name, faults)
     const stale = resource.kind.schema === undefined && preconditionFault(found, asked.metadata.uid || undefined, undefined)
@@ -91,7 +94,7 @@ function* changeScale(registry: Registry, call: Call, options: string, wantedOf:
     object.metadata.resourceVersion = asked.metadata.resourceVersion || String(revision)
     resource.kind.scale?.setReplicas(object, replicas)
     setEntries(object, entriesOfParent(managedFields, asked.metadata.managedFields ?? [], resource.apiVersion, path))
-    // The parent changes as a whole, but admission sees only its scale.
+    // The whole parent object is updated, but admission sees only its Scale.
     const whole = { ...ofScale, call: { ...call, target: { ...target, subresource: '' } }, object, old: cloneJson(current) }
     const judge = (): Flow<void> => registry.admission.validate({ ...ofScale, object: scaleOf(call, object), old: scaleOf(call, current) })
     return yield* decideAdmitted(registry, whole, found, judge)
@@ -110,6 +113,6 @@ function scaleOf({ resource, target }: Call, object: ApiObject): Scale {
   const scale = toScale(resource.kind, object)
   if (scale === undefined) throw errors.notFound(resource.groupResource, target.name)
   const { spec, status } = scale
-  // Go leaves out a zero and an empty selector.
+  // Go omits a zero `spec.replicas` and an empty selector.
   return { ...scale, spec: spec?.replicas ? spec : {}, status: status?.selector ? status : { replicas: status?.replicas ?? 0 } }
 }

@@ -1,4 +1,4 @@
-// Streaming: pods/exec, pods/attach and pods/portforward: the path at the kubelet of the pod's node that a request goes on to
+// Resolves the kubelet URL to which a pods/exec, pods/attach or pods/portforward request is relayed
 // (registry/core/pod/strategy.go, streamLocation).
 
 import type { WantedStreams } from '../../../io/http/index.js'
@@ -17,7 +17,7 @@ import { type AnsweredCommand, answeredCommand } from './answered-commands.js'
 import { kubeletOf, type Way } from './kubelets.js'
 import { containerOf } from './log-options.js'
 
-/** What a kubelet calls the streams of a command. */
+/** Maps the API's stream parameters to the names that a kubelet uses. */
 const streams = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' }
 
 export function* streamed(registry: Registry, call: Call, incoming: Incoming): Flow<Way | AnsweredCommand> {
@@ -43,7 +43,7 @@ export function* streamed(registry: Registry, call: Call, incoming: Incoming): F
   const text = wanted.map(([name = '', value = '']) => `${name}=${encodeURIComponent(value)}`).join('&')
   const path = `/${isForwarding ? 'portForward' : target.subresource}/${target.namespace}/${target.name}${container && `/${container}`}`
   const way = { ...kubelet, path: text === '' ? path : `${path}?${text}` }
-  // kabuki's kubelets speak all protocols themselves.
+  // kabuki's kubelets support all streaming protocols, so they need no translation.
   return isOwnNodeName(nodeName) ? way : { ...way, translates: isForwarding ? 'ports' : wantedStreams(query) }
 }
 

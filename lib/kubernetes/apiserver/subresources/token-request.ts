@@ -1,5 +1,5 @@
-// TokenRequest: serviceaccounts/token: a token for an account, for whom it is meant and bound to a pod perhaps, as upstream's
-// pkg/registry/core/serviceaccount/storage/token.go.
+// Serves serviceaccounts/token, which issues a service account token for the requested audiences, optionally bound to
+// an object such as a pod. It follows upstream's pkg/registry/core/serviceaccount/storage/token.go.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -56,7 +56,7 @@ export function* requestToken(registry: SubresourceRegistry, call: Call): Flow<R
   return jsonReply({ ...request, spec: { boundObjectRef: null, ...spec }, status }, 201)
 }
 
-/** A request need not name its account; if it does, it must be this one. */
+/** The name and UID in a request are optional, but must match the service account if they are set. */
 function checkAccount({ metadata: { name, uid } }: ApiObject, { metadata: account }: ApiObject): void {
   if (name && name !== account.name) {
     const fault = field.invalid('metadata.name', name, 'must match the service account name if specified')
@@ -70,7 +70,7 @@ function checkAccount({ metadata: { name, uid } }: ApiObject, { metadata: accoun
 const isWebhook = ({ apiVersion, kind = '' }: { apiVersion?: string; kind?: string } = {}): boolean =>
   apiVersion === 'admissionregistration.k8s.io/v1' && /^(?:Validating|Mutating)WebhookConfiguration$/.test(kind)
 
-/** Only tokens for webhooks have attestations, and `boundTo` refuses those. */
+/** Only tokens bound to a webhook may have attestations, and `boundTo` rejects such tokens. */
 function attestationFaults({ spec: { attestations = {}, boundObjectRef } = {} }: TokenRequest): readonly FieldError[] | undefined {
   if (Object.keys(attestations).length === 0 || isWebhook(boundObjectRef)) return undefined
   return [field.invalid('spec.attestations', attestations, 'attestations may only be specified with a webhook bound object reference')]

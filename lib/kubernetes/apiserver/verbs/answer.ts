@@ -1,4 +1,4 @@
-// Answer: the verb that a request of an object, a collection or a part of an object asks for.
+// Passes a request for an object, a collection or a subresource to the handler of its verb.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { componentStatusKind } from '../../kinds/index.js'

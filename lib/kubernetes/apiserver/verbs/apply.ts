@@ -1,5 +1,6 @@
-// Apply: server-side apply. A manager states the fields it cares about; the server merges them, remembers who owns what, takes away
-// what the manager no longer states and nobody else owns, and refuses to overwrite what others own unless forced.
+// Implements server-side apply. A field manager sends the fields that it wants to set, and the server merges them and
+// records their ownership. It removes fields that the manager no longer sends and no other manager owns. It rejects
+// changes to other managers' fields unless the request is forced.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import {
@@ -56,7 +57,7 @@ export function* apply(registry: Registry, call: Call): Flow<Reply> {
   })
 }
 
-/** One configuration and whoever applies it, to whatever state its object is in. */
+/** Holds one applied configuration and its field manager, and can apply it to any state of the object. */
 export class Applier {
   readonly #registry: Registry
   readonly #call: Call
@@ -78,7 +79,7 @@ export class Applier {
     if (fault !== undefined) throw errors.unclassified(`failed to create typed patch object (${this.#subject}): ${fault}`)
   }
 
-  /** The object as it is to be, with its entries and without defaults. Throws the conflicts. */
+  /** Returns the merged object, with its managed fields but without defaults. Throws if there are conflicts. */
   *on(live: ApiObject | undefined): Flow<ApiObject> {
     const applied =
       live !== undefined && hasOtherVersions(live.metadata.managedFields ?? [], this.#expected.apiVersion)
@@ -116,7 +117,8 @@ export class Applier {
     const { apiVersion, kind, schemaName, isCustom } = this.#expected
     try {
       const copy = cloneJson(merged)
-      // Decoding drops nulls. Upstream does not decode a custom object that was applied, so its schema judges them.
+      // Decoding drops nulls, so restore them afterwards. Upstream does not decode an applied custom object, so its
+      // nulls reach schema validation.
       const nulls = isCustom ? nullsIn(copy) : []
       const object = checkObject(copy, this.#expected, 'Ignore', decoders, [])
       for (const [map, name] of nulls) if (!Object.hasOwn(map, name)) setOwn(map, name, null)
@@ -139,7 +141,7 @@ export class Applier {
 
 type Null = readonly [map: Record<string, unknown>, name: string]
 
-/** Metadata that has any is replaced as it is decoded, and so gets none back. */
+/** Finds all null fields. Those in `metadata` are never restored, because decoding replaces a metadata object that contains nulls. */
 function nullsIn(value: unknown, found: Null[] = []): readonly Null[] {
   if (Array.isArray(value)) for (const item of value) nullsIn(item, found)
   if (!isMap(value)) return found

@@ -1,5 +1,5 @@
-// Broadcast: hands changes to those who watch. Watchers that see the same are one audience: an event is selected and written down
-// once for all of them, and what one turn brought goes to them as one buffer, in one write.
+// Broadcasts changes to watchers. Watchers with the same selectors and format form one group. Each event is filtered
+// and encoded once per group, and all events of one turn are sent to the group in a single write.
 
 import { refuse, type Sink } from '../../../runtime/actor/index.js'
 import { addTo, concatBytes } from '../../../runtime/std/index.js'
@@ -13,12 +13,12 @@ import type { CacheEvent, Cacher } from '../storage/watch-cache/watch-cache.js'
 import { indexedFields, isSelected, type Selection } from './selection.js'
 
 export interface Outlet {
-  /** The same bytes to every HTTP stream. */
+  /** Writes the same bytes to each of the HTTP streams. */
   write(ids: readonly number[], bytes: Uint8Array): void
   end(ids: readonly number[]): void
-  /** Somebody else has to convert these first. */
+  /** Queues events that a conversion webhook must convert before they are sent. */
   convert(audience: Audience, events: readonly CacheEvent[]): void
-  /** So many events of a resource were sent. */
+  /** Records in the metrics how many events of a resource were sent. */
   count(resource: Resource, events: number): void
   readonly nowMs: number
 }
@@ -28,7 +28,7 @@ interface Seen {
   readonly count: number
 }
 
-/** One who watches: an HTTP stream or a stream of the actor runtime. */
+/** The receiver of a watch, which is either an HTTP stream or an actor stream. */
 export type Listener = { readonly id: number } | { readonly sink: Sink<Uint8Array> }
 
 export class Audience {
@@ -36,11 +36,11 @@ export class Audience {
   readonly cacher: Cacher
   readonly selection: Selection
   readonly presentation: Presentation
-  /** Never changed in place: a write under way holds it. */
+  /** The IDs of the HTTP streams. The array is replaced rather than mutated, because a pending write may still refer to it. */
   ids: readonly number[] = []
   readonly sinks = new Set<Sink<Uint8Array>>()
   readonly #bookmarked = new Set<Listener>()
-  /** Everybody was let go. */
+  /** True once all watches of the group have been ended. */
   isOver = false
 
   constructor(key: string, cacher: Cacher, selection: Selection, presentation: Presentation) {
@@ -66,7 +66,7 @@ export class Audience {
     this.#bookmarked.delete(listener)
   }
 
-  /** Those of it that want bookmarks. */
+  /** The members of the group that requested bookmarks. */
   get bookmarked(): Pick<Audience, 'ids' | 'sinks'> {
     const ids: number[] = []
     const sinks = new Set<Sink<Uint8Array>>()
@@ -77,7 +77,7 @@ export class Audience {
     return { ids, sinks }
   }
 
-  /** These events as this audience sees them, and how many it sees; undefined if none. */
+  /** Encodes and counts the events that match this group. Returns undefined if none matches. */
   written(events: readonly CacheEvent[], nowMs: number, written = new Written()): Seen | undefined {
     const seen: Uint8Array[] = []
     for (const event of events) {
@@ -96,19 +96,22 @@ export class Audience {
     if (!now && !before) return undefined
     if (selection.tied && now && !entry.isTiedUnlike(before ? prev : undefined)) return undefined
     const type = now ? (before ? 'MODIFIED' : 'ADDED') : 'DELETED'
-    // Who is no longer selected is told as deleted, in the last state that was, at the revision of the change.
+    // An object that stops matching the selector is reported as deleted, with its previous state and the revision of the change.
     const shown = now || event.type === 'DELETED' ? entry : (prev as Entry).at(event.revision)
     if (!presentation.isRaw) return presentation.event(type, shown, nowMs)
-    // Who watches ties is not told of every state.
+    // A watch for owner and finalizer changes skips other updates, so it cannot be sent a delta from the previous state.
     return written.of(presentation, type, shown, nowMs, before && !selection.tied ? prev : undefined)
   }
 }
 
 export class Broadcast {
-  /** Those that have been told everything so far. */
+  /** The watches that have been sent all events so far. */
   readonly watches = new Map<Listener, AskedWatch>()
   readonly #audiences = new Map<Cacher, Map<string, Audience>>()
-  /** Per cacher: the audiences for one node's pods or one object's events, indexed to avoid scanning all the others. */
+  /**
+   * The watcher groups of each cacher, indexed by the node or object name that they select, so that an event need not
+   * be checked against every group.
+   */
   readonly #indexed = new Map<Cacher, Map<string, Set<Audience>>>()
 
   get size(): number {
@@ -117,7 +120,7 @@ export class Broadcast {
     return size
   }
 
-  /** What each of those asked for. */
+  /** Returns the request of each watch in `watches`. */
   asked(): AskedWatch[] {
     return [...this.watches].map(([listener, asked]) => ('sink' in listener ? { ...asked, stream: listener.sink.id } : asked))
   }
@@ -144,7 +147,7 @@ export class Broadcast {
     if (set.size === 0) this.#indexed.get(audience.cacher)?.delete(index)
   }
 
-  /** Lets everybody go; `last` says why, if there is a reason. */
+  /** Ends all watches of a group. `last` is an optional final event that gives the reason. */
   end(audience: Audience, outlet: Outlet, last?: Uint8Array): void {
     const { ids } = audience
     audience.isOver = true
@@ -177,7 +180,7 @@ export class Broadcast {
     }
   }
 
-  /** Each audience with the events that may be about what it selects. */
+  /** Returns each group together with the events that may match its selectors. */
   #concerned(cacher: Cacher, events: readonly CacheEvent[]): Iterable<readonly [Audience, readonly CacheEvent[]]> {
     const indexed = this.#indexed.get(cacher)
     if (indexed === undefined) return []
@@ -226,12 +229,12 @@ function indexOf({ selection, presentation }: Audience): string {
 export function deliver(audience: Pick<Audience, 'ids' | 'sinks'>, bytes: Uint8Array, outlet: Outlet): void {
   if (audience.ids.length > 0) outlet.write(audience.ids, bytes)
   for (const sink of audience.sinks) {
-    // It comes back with the last revision it has seen, as a slow HTTP client does.
+    // End the watch of a slow reader. Like a slow HTTP client, it resumes from the last revision that it received.
     if (!sink.push(bytes)) sink.end(refuse('slow', 'the watcher does not read'))
   }
 }
 
-/** Events already written down, for the audiences that follow. */
+/** Caches encoded events during one broadcast, so that other groups can reuse the bytes. */
 class Written {
   readonly #byVariant: (Map<Entry, WrittenEvent> | undefined)[] = []
 

@@ -1,7 +1,7 @@
-// Change: read, decide, write, and again if somebody else wrote in between (upstream's GuaranteedUpdate).
+// Runs a read-modify-write loop that retries if another write came in between (upstream's GuaranteedUpdate).
 //
-// The first decision is made on the cache's state, which may be old: an error or a change of nothing is believed only of the state
-// the store confirms.
+// The first attempt uses the cached object, which may be stale. An error or a no-op result is therefore accepted only
+// after the store confirms that the object is current.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { StoreKeyValue } from '../../../store/storage/index.js'
@@ -18,26 +18,30 @@ import { isTooLarge, tellRefused, write } from './writing.js'
 
 const roundsMax = 32
 
-/** What to make of the current state. `txnParts` go along in the transaction. */
+/** The action to take on the current object. `txnParts` are committed in the same transaction. */
 export type Decision = Outcome & { readonly txnParts?: readonly TxnPart[] }
 
-/** What there is, as a decision is given it. */
+/** The current state of the object, as passed to the `decide` callback. */
 export interface Found {
-  /** In the version of the request. Whoever decides may change it; an update does not, and shares its parts. */
+  /**
+   * The object in the request's API version. The callback may modify it. An update leaves it unmodified, and shares
+   * nested values with it.
+   */
   readonly object: ApiObject
   readonly revision: number
   readonly dryRun: boolean
 }
 
 export interface Changed {
-  /** The state after the change; of a removal the last one. */
+  /** The state after the change, or the final state if the object was removed. */
   readonly entry: Entry
   readonly removed: boolean
 }
 
 /**
- * Undefined: there is no such object. `decide` may wait: what it decided on is compared when it is written. `latest`: a state that the
- * caller has just written, and that the cache may not have yet.
+ * Returns undefined if the object does not exist. `decide` may wait, because the write succeeds only if the revision
+ * that it saw is still current. `latest` is an entry that the caller has just written and that the cache may not have
+ * yet.
  */
 export function* change(
   registry: Registry,
@@ -105,7 +109,10 @@ function currentOf({ resource }: Call, entry: Entry): ApiObject {
   return object
 }
 
-/** The entry that an `object` in these bytes makes at a revision; without them, the `old` one. Each is a copy, so it is made only if needed. */
+/**
+ * Returns a function that builds the new entry at a given revision, or returns `old` if there is no new object. It is
+ * lazy because building an entry copies its bytes.
+ */
 const showing =
   ({ resource, cacher }: Call, old: Entry, object: ApiObject | undefined, stored: Uint8Array | undefined) =>
   (revision: number): Entry => {
@@ -116,7 +123,7 @@ const showing =
     return entry
   }
 
-/** The state of one key as the store has it now. */
+/** Reads the current state of a key from the store, bypassing the cache. */
 export function* readEntry(registry: Registry, call: Call, key: string): Flow<Entry | undefined> {
   const read = yield* registry.store.range({ key }, call.deadlineMs)
   if (!read.ok) throw errors.timeout(`the store does not answer: ${failureText(read.error)}`)
@@ -126,10 +133,13 @@ export function* readEntry(registry: Registry, call: Call, key: string): Flow<En
 const entryOf = ({ cacher }: Call, key: string, kv: StoreKeyValue | undefined): Entry | undefined =>
   kv === undefined ? undefined : cacher.format.decode(key, kv.value, kv.modRevision)
 
-/** It is to be written anew, though nothing of it changes: in another version of its kind, or by another key. */
+/** Returns whether an unchanged object must still be rewritten, because its storage version or encryption key is outdated. */
 const isStale = ({ transformer }: Registry, { key, writtenAs }: Entry): boolean => writtenAs !== undefined || transformer.isStale(key)
 
-/** The same but for the order of members, which clients choose. That moves bytes and changes none: where their sums differ, nobody needs to read them. */
+/**
+ * Returns whether two entries are equal apart from the order of their fields, which clients choose. Reordering only
+ * permutes the bytes, so entries whose byte sums differ need not be parsed.
+ */
 function same(a: Entry, b: Entry): boolean {
   const { bytes } = a // A large object is unpacked on every access.
   const { bytes: others } = b
@@ -148,7 +158,7 @@ function same(a: Entry, b: Entry): boolean {
   return isSame || (sum === 0 && squares === 0 && deepEqual(a.object(), b.object()))
 }
 
-/** Why an object is not the one that a client means, in the words of upstream's storage. Undefined: it is. */
+/** Returns upstream's storage error message if a UID or resource version precondition fails, and otherwise undefined. */
 export function preconditionFault({ object, revision }: Found, uid: string | undefined, version: string | undefined): string | undefined {
   const failed = (what: string, wanted: string, is: unknown) =>
     `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${is ?? ''}`

@@ -1,4 +1,5 @@
-// Components: whether the store answers, and whether a scheduler and a controller-manager lead.
+// Serves ComponentStatus objects, which report whether the store responds and whether the scheduler and the controller
+// manager have a leader.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ComponentStatus, type Lease, leaseKind } from '../../kinds/index.js'
@@ -32,7 +33,7 @@ export function* readComponents(registry: Registry, call: Call): Flow<Reply> {
   return entryReply(registry, call, entry)
 }
 
-/** Undefined: somebody leads. */
+/** Returns an error message, or undefined if the Lease has a live holder. */
 function faultOf(storage: Storage, name: string): string | undefined {
   const entry = cachedEntry(storage, leaseKind, name, 'kube-system')
   const { spec } = (entry?.object() ?? {}) as Partial<Lease>

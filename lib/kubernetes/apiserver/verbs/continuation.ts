@@ -1,10 +1,10 @@
-// Continuation: where the next page of a list begins, as an opaque token of upstream's form.
+// Encodes and parses continue tokens in upstream's format. A token is an opaque value that says where the next page of a list starts.
 
 import { binaryText, decodeBase64Url, encodeBase64Url } from '../../../runtime/std/index.js'
 import { errors, parseJson } from '../../object/index.js'
 
 export interface Continuation {
-  /** As of which revision; -1: as of now, whatever that is. */
+  /** The revision of the list, or -1 for the latest revision. */
   readonly revision: number
   /** The first key of the page. */
   readonly start: string
@@ -18,7 +18,7 @@ interface Token {
 
 const version = 'meta.k8s.io/v1'
 
-/** Keys in tokens are without the prefix that all of the list's keys have, so that a token can lead to no other namespace. */
+/** The token omits the list's key prefix, so that it cannot be used to read another namespace. */
 export function continueToken({ revision, start }: Continuation, prefix: string): string {
   const token: Token = { v: version, rv: revision, start: start.slice(prefix.length) }
   return encodeBase64Url(JSON.stringify(token))
@@ -39,7 +39,7 @@ const invalid = (why: string) => errors.badRequest(`invalid continue token: cont
 
 function decode(text: string): Token | undefined {
   const illegal = text.search(/[^\w-]/)
-  // One character over is six bits, which are no byte.
+  // A single leftover base64 character is invalid, because six bits do not make a byte.
   const at = illegal >= 0 ? illegal : text.length % 4 === 1 ? text.length - 1 : -1
   if (at >= 0) throw invalid(`: illegal base64 data at input byte ${at}`)
   try {

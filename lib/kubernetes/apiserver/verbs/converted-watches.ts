@@ -1,5 +1,5 @@
-// ConvertedWatches: those who watch objects in a version into which somebody else has to convert them. Their events wait for that, in order; all other
-// watchers are told at once.
+// Delivers events to watches whose API version needs a conversion webhook. Their events are queued in order until they
+// are converted, and other watches are not delayed.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors, StatusError } from '../../object/index.js'
@@ -21,7 +21,7 @@ export class ConvertedWatches {
     this.#outlet = outlet
   }
 
-  /** To all who were told everything so far. */
+  /** Sends a bookmark to every watcher group that has no events waiting for conversion. */
   sendBookmarks(): void {
     const { revision } = this.#egress.cache
     for (const audience of this.#broadcast.audiences()) {
@@ -62,6 +62,6 @@ export class ConvertedWatches {
   }
 }
 
-/** What has to be at hand to tell of these events. */
+/** Returns the new and previous entries of the events, all of which must be converted before the events are sent. */
 export const statesOf = (events: readonly CacheEvent[]) =>
   events.flatMap(({ entry, prev }) => (prev === undefined ? [entry] : [entry, prev]))

@@ -1,4 +1,4 @@
-// Create: POST of a new object.
+// Handles POST requests that create an object.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeCreate, customResourceDefinitionKind, dropGatedFields, warningsOf, wipeSystemFields } from '../../kinds/index.js'
@@ -18,9 +18,9 @@ import { entryReply } from './reading.js'
 import type { Registry } from './registry.js'
 import { isTooLarge, tellRefused, write } from './writing.js'
 
-/** As upstream: how often a generated name that is taken is generated anew. */
+/** The number of attempts to generate a name that is not taken, as upstream. */
 const generatedNameTries = 8
-/** Rounds of picking something that others may pick at the same time. */
+/** The number of attempts to allocate a value, such as an IP address, that concurrent requests may also pick. */
 const roundsMax = 16
 
 export function* create(registry: Registry, call: Call): Flow<Reply> {
@@ -40,7 +40,10 @@ export function* create(registry: Registry, call: Call): Flow<Reply> {
   return yield* createObject(registry, call, object, dryRun)
 }
 
-/** What is posted to a subresource, such as an Eviction, after mutating admission. Its verb has it validated. */
+/**
+ * Decodes an object posted to a subresource, such as an Eviction, and runs mutating admission. The caller must run
+ * validating admission.
+ */
 export function* receive(registry: Registry, call: Call, expected: Expected, prepare: (object: ApiObject) => void): Flow<Admission> {
   const dryRun = isDryRun(call.query.all('dryRun'), 'CreateOptions')
   const validation = fieldValidationOf(call.query, 'CreateOptions')
@@ -63,7 +66,7 @@ function placeNew(call: Call, object: ApiObject): void {
 /** Expects the namespace, defaults and managed fields to be set. Used for POST, and when a PUT or an apply finds no object. */
 export function* createObject(registry: Registry, call: Call, object: ApiObject, dryRun: boolean): Flow<Reply> {
   yield* registry.admission.admit({ operation: 'CREATE', call, object, old: undefined, dryRun })
-  placeNew(call, object) // A webhook may have changed it.
+  placeNew(call, object) // Check the namespace again, because a webhook may have changed it.
   dropGatedFields(registry.schemas, registry.gates, call.resource.kind, object, undefined, registry.later.noteGate)
   const isGenerated = !object.metadata.name && !!object.metadata.generateName
   for (let tries = 1; ; tries++) {
@@ -77,7 +80,7 @@ export function* createObject(registry: Registry, call: Call, object: ApiObject,
   }
 }
 
-/** `taken`: there is an object of that name. */
+/** Either the response, or `taken` if an object with that name already exists. */
 type Made = { readonly reply: Reply } | { readonly taken: Entry | undefined }
 
 function* tryCreate(registry: Registry, call: Call, object: ApiObject, dryRun: boolean): Flow<Made> {
@@ -98,16 +101,17 @@ function* tryCreate(registry: Registry, call: Call, object: ApiObject, dryRun: b
   const key = keyOf(resource, target.namespace, name)
   for (let round = 1; ; round++) {
     const allocated = yield* registry.admission.allocate(admission)
-    // What is stored is what was validated: with the address of this very attempt.
+    // Validate again after each allocation, so that admission sees the address that will be stored.
     if (round === 1 || allocated !== admission) yield* registry.admission.validate(allocated)
     if (version > 0 && target.verb === 'create' && !dryRun) throw versionSet()
-    if (registry.transformer.faultOf(key) !== undefined) return { taken: undefined } // Nobody can read it, but it is there.
+    // The object exists, even though it cannot be decrypted.
+    if (registry.transformer.faultOf(key) !== undefined) return { taken: undefined }
     const { object: attempt = object, txnParts } = yield* registry.admission.collectTxnParts(allocated)
     const stored = cacher.format.encode(yield* storedAs(registry, resource, attempt))
     if (dryRun) {
       const taken = yield* readEntry(registry, call, key)
       if (taken !== undefined) return { taken }
-      // As upstream, it shows the version it was given.
+      // As upstream, a dry run returns the resource version that the client sent.
       const entry = version > 0 ? cacher.format.decode(key, stored, version) : new Entry(cacher.format, key, stored, 0)
       return { reply: created(registry, call, attempt, entry) }
     }
@@ -127,14 +131,17 @@ function created(registry: Registry, call: Call, object: ApiObject, entry: Entry
   return entryReply(registry, call, entry, 201)
 }
 
-/** The resource version that a new object came with; 0 if it is none. */
+/** Returns the resource version that the client set on a new object, or 0 if it is missing or invalid. */
 const versionOf = ({ metadata: { resourceVersion = '' } }: ApiObject): number =>
   /^\d{1,15}$/.test(resourceVersion) ? Number(resourceVersion) : 0
 
-// Upstream's storage refuses it with an error that is no Status of its own, which makes it a 500 without a reason (ErrorToAPIStatus).
+// Upstream's storage returns a plain error here rather than a Status, which becomes a 500 without a reason (ErrorToAPIStatus).
 const versionSet = (): StatusError => errors.unclassified('resourceVersion should not be set on objects to be created')
 
-/** Who named a prefix for a name is told that none was found, even if the name was given, too (CheckGeneratedNameError). */
+/**
+ * If `generateName` is set, the error says that no unique name could be generated, even if `name` is set too
+ * (upstream's CheckGeneratedNameError).
+ */
 function nameTaken({ resource: { groupResource } }: Call, { metadata }: ApiObject, taken: Entry | undefined): StatusError {
   const name = metadata.name ?? ''
   const error = metadata.generateName ? errors.generateNameConflict(groupResource, name) : errors.alreadyExists(groupResource, name)

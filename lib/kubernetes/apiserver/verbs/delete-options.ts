@@ -1,4 +1,5 @@
-// DeleteOptions: what a deletion asks for, in its body or else in its query (endpoints/handlers/delete.go, ValidateDeleteOptions).
+// Reads and validates DeleteOptions from the request body, or from the query if there is no body
+// (endpoints/handlers/delete.go, ValidateDeleteOptions).
 
 import { type DeleteOptions, decodeErrorText, errors, type FieldError, field } from '../../object/index.js'
 import type { Scheme } from '../apply/versions.js'
@@ -13,7 +14,8 @@ const unsafe = 'ignoreStoreReadErrorWithClusterBreakingPotential'
 
 export function deleteOptionsOf(scheme: Scheme, call: Call): DeleteOptions {
   const options = statedOptions(scheme, call)
-  if (call.body.length > 0) call.audited?.patches({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' }) // As upstream's log has it.
+  // Upstream's audit log records the options with this internal version.
+  if (call.body.length > 0) call.audited?.patches({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' })
   const { orphanWarning } = call.resource.kind
   const isSilent = options.propagationPolicy === undefined && options.orphanDependents === undefined
   if (orphanWarning !== undefined && isSilent) warn(call, [orphanWarning])
@@ -37,7 +39,7 @@ type Stating = Pick<Call, 'body' | 'contentType' | 'query' | 'target'>
 export const statedOptions = (scheme: Pick<Scheme, 'decoders'>, call: Stating): DeleteOptions =>
   call.body.length > 0 ? bodyOptions(scheme, call) : queryOptions(call.query, call.target.name !== '')
 
-/** Throws if they cannot be. */
+/** Returns the normalized options, or throws if they are invalid. */
 export function checkedOptions(options: DeleteOptions, more: readonly FieldError[] = []): DeleteOptions {
   const { propagationPolicy: policy, orphanDependents, dryRun = [] } = options
   const faults: FieldError[] = []
@@ -50,7 +52,7 @@ export function checkedOptions(options: DeleteOptions, more: readonly FieldError
   if (dryRun.some(value => value !== 'All')) faults.push(field.notSupported('dryRun', dryRun, ['All']))
   faults.push(...more)
   if (faults.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', faults)
-  // Upstream reads a negative grace as one second.
+  // Upstream treats a negative grace period as one second.
   return (options.gracePeriodSeconds ?? 0) < 0 ? { ...options, gracePeriodSeconds: 1 } : options
 }
 
@@ -71,7 +73,8 @@ function bodyOptions({ decoders }: Pick<Scheme, 'decoders'>, { body, contentType
 
 function queryPreconditions(query: Query, isOne: boolean): Pick<DeleteOptions, 'preconditions'> {
   const uid = query.get('uid') ?? ''
-  const resourceVersion = isOne ? (query.get('resourceVersion') ?? '') : '' // On a collection, it selects the list.
+  // For a collection, the resource version is a list option rather than a precondition.
+  const resourceVersion = isOne ? (query.get('resourceVersion') ?? '') : ''
   if (uid === '' && resourceVersion === '') return {}
   return { preconditions: { ...(uid === '' ? {} : { uid }), ...(resourceVersion === '' ? {} : { resourceVersion }) } }
 }

@@ -1,4 +1,4 @@
-// Deletion: DELETE of one object and of collections.
+// Handles DELETE requests for single objects and collections.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, type DeleteOptions, errors } from '../../object/index.js'
@@ -29,14 +29,14 @@ export function* remove(registry: Registry, call: Call): Flow<Reply> {
 }
 
 /**
- * A write alone costs the store five times as much as one of many. So once that many objects have gone one by one, the cluster's own controllers, which
- * empty a namespace, delete that many at once.
+ * The batch size for in-process controllers that empty a namespace. Batching starts after this many objects have been
+ * deleted one by one. A lone write costs the store five times as much as one in a batch.
  */
 const togetherMax = 64
 
 /**
- * Deletes what a list with the same query gives, and answers with that list: the objects as they were, and where to go on. Not atomic,
- * as upstream: it stops at the first error.
+ * Deletes the objects that a list with the same query would return, and responds with that list and its continue token.
+ * As upstream, it is not atomic and stops at the first error.
  */
 export function* removeCollection(registry: Registry, call: Call): Flow<Reply> {
   const { resource } = call
@@ -53,7 +53,7 @@ export function* removeCollection(registry: Registry, call: Call): Flow<Reply> {
       return { error }
     }
   }
-  // A rule about commits counts them one by one.
+  // Do not batch under a fault rule for changes, which counts commits one at a time.
   const mayGather = call.inside && call.commits === undefined
   for (let at = 0; at < page.entries.length; ) {
     const group = page.entries.slice(at, at + (mayGather && at >= togetherMax ? togetherMax : 1))
@@ -63,11 +63,17 @@ export function* removeCollection(registry: Registry, call: Call): Flow<Reply> {
   return listReply(registry, shown, page)
 }
 
-/** Without asking admission, which has seen what this is done for: an eviction. Undefined: there is no such object. */
+/**
+ * Deletes an object without running admission, for an eviction that has already been admitted. Returns undefined if the
+ * object does not exist.
+ */
 export const removeAdmitted = (registry: Registry, call: Call, options: DeleteOptions): Flow<Changed | undefined> =>
   removeOne(registry, call, options, true)
 
-/** Undefined: there is no such object. A pod without grace takes two writes, and admission is asked before each, as upstream. */
+/**
+ * Returns undefined if the object does not exist. As upstream, deleting a pod with no grace period takes two writes,
+ * and admission runs before each.
+ */
 function* removeOne(registry: Registry, call: Call, given: DeleteOptions, isAdmitted = false): Flow<Changed | undefined> {
   function* admit({ object: old, revision, dryRun }: Found, asked: DeleteOptions): Flow<void> {
     const options = isAdmitted ? undefined : admittedOptions(call.resource, asked, old, revision)
@@ -85,8 +91,9 @@ function* removeOne(registry: Registry, call: Call, given: DeleteOptions, isAdmi
   if (isDryRun(given)) return gone
   const { uid } = due.metadata
   function* finish(found: Found): Flow<Decision> {
-    if (found.object.metadata.uid !== uid) return { kind: 'keep' } // Somebody else removed it, and made another of its name.
-    // Marking it has moved its version.
+    // Another client removed the object and created a new one with the same name.
+    if (found.object.metadata.uid !== uid) return { kind: 'keep' }
+    // Marking the object changed its resource version, so update the precondition.
     const moved = given.preconditions?.resourceVersion && {
       preconditions: { ...given.preconditions, resourceVersion: `${found.revision}` }
     }

@@ -1,18 +1,18 @@
-// ListOptions: what the query of a list, a watch or the deletion of a collection asks for, read and checked as upstream does
-// (apimachinery's runtime conversions, and ValidateListOptions of meta/internalversion/validation).
+// Parses and validates the query of a list, watch or deletecollection request, as upstream does (apimachinery's runtime
+// conversions, and ValidateListOptions in meta/internalversion/validation).
 
 import { errors, type FieldError, field } from '../../object/index.js'
 import { flag, type Query } from '../request/request-info.js'
 
 export interface ListOptions {
   readonly watch: boolean
-  readonly version: string // resourceVersion, as given; '' without.
-  readonly match: string // resourceVersionMatch
-  readonly limit: number // 0: none.
-  readonly continued: string // '' at the beginning.
+  readonly version: string // The `resourceVersion` parameter, or '' if it is absent.
+  readonly match: string // The `resourceVersionMatch` parameter.
+  readonly limit: number // 0 means no limit.
+  readonly continued: string // The continue token, or '' for the first page.
   readonly sendInitialEvents: boolean | undefined
   readonly bookmarks: boolean
-  readonly timeoutSeconds: number // 0: none.
+  readonly timeoutSeconds: number // 0 means no timeout.
 }
 
 const exact = 'Exact'
@@ -34,7 +34,10 @@ export function listOptionsOf(query: Query): ListOptions {
   return options
 }
 
-/** An integer of a query; undefined if it is not there. Upstream refuses what Go's ParseInt does. */
+/**
+ * Parses an integer query parameter, or returns undefined if it is absent. As upstream, an invalid value gets the error
+ * of Go's ParseInt.
+ */
 export function integer(query: Query, name: string): number | undefined {
   const text = query.get(name)
   if (text === undefined) return undefined
@@ -63,7 +66,7 @@ function listFaults({ match, version, continued, sendInitialEvents }: ListOption
 
 function watchFaults({ match, version, continued, sendInitialEvents }: ListOptions): FieldError[] {
   const faults: FieldError[] = []
-  // Upstream gives a watch that names no state a match, and sendInitialEvents.
+  // For a watch without a specific resource version, upstream defaults `resourceVersionMatch` and `sendInitialEvents`.
   const isDefaulted = match === '' && sendInitialEvents === undefined && (version === '' || version === '0')
   if (isDefaulted && continued !== '') return [field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided')]
   if (sendInitialEvents !== undefined && match !== notOlderThan) {

@@ -1,6 +1,8 @@
-// OpenWatch: a watch from the head of its answer to its end, as others may take hold of it: to end it, or to divert all that it says.
+// A handle for a watch, from its response headers until it ends. Other code, such as fault injection, uses it to end
+// the watch or divert its output.
 //
-// Events still go from the audience straight to the client. A diverted watch has another listener in that audience, so no event passes through here.
+// Broadcast events go straight from the watcher group to the client, without passing through this class. Diverting a
+// watch replaces its listener in that group.
 
 import type { Flow, Sink } from '../../../runtime/actor/index.js'
 import type { AskedWatch } from '../context/context.js'
@@ -9,26 +11,29 @@ import type { Presentation } from '../request/presentation.js'
 import type { Audience, Broadcast, Listener } from './broadcast.js'
 import type { Selection } from './selection.js'
 
-/** Where the bytes of a watch go. */
+/** The transport that carries a watch's bytes to its client. */
 export interface Channel {
   readonly listener: Listener
   readonly asked: AskedWatch
-  /** From here on, errors are events. */
+  /** Starts the response. After this call, errors must be sent as watch events. */
   begin(): void
-  /** The client has all there was: from here on it waits for what comes. */
+  /** Called once the client has received all initial events and is waiting for new ones. */
   joined(): void
-  /** False: not taken, there is no room. */
+  /** Writes without waiting. Returns false if the bytes were not accepted because the buffer is full. */
   tell(bytes: Uint8Array): boolean
-  /** Waits until it was taken. False: the client is gone. */
+  /** Writes and waits until the bytes are accepted. Returns false if the client has disconnected. */
   send(bytes: Uint8Array): Flow<boolean>
-  /** Ends the stream from outside its flow: in good order, as a broken one, or without telling the client. */
+  /**
+   * Ends the stream from outside its flow. 'end' closes it cleanly, 'abort' resets it, and 'drop' closes it without
+   * notifying the client.
+   */
   close(how: 'end' | 'abort' | 'drop'): void
 }
 
-/** The watches of one server that have begun. */
+/** The open watches of one server. */
 export class OpenWatches {
   readonly all = new Set<OpenWatch>()
-  /** Is asked about each new one before it has said anything. It may return a flow, for which the watch waits. */
+  /** Called for each new watch before it sends any event. If it returns a flow, the watch waits for that flow. */
   filter: ((watch: OpenWatch) => Flow<void> | undefined) | undefined
 }
 
@@ -62,7 +67,7 @@ export class OpenWatch {
     return this.#detour === undefined && !this.isOver ? yield* this.client.send(bytes) : this.tell(bytes)
   }
 
-  /** From here on the audience tells it what happens. Undefined: it is over. */
+  /** Subscribes the watch to future events. Returns its watcher group, or undefined if the watch has ended. */
   join(selection: Selection, bookmarks: boolean): Audience | undefined {
     if (this.isOver) return undefined
     const audience = this.#broadcast.join(this.call.cacher, selection, this.presentation, this.#listener, bookmarks)
@@ -71,14 +76,14 @@ export class OpenWatch {
     return audience
   }
 
-  /** It has said all that it will. */
+  /** Unsubscribes the watch after its last event. */
   leave(): void {
     if (this.#place !== undefined) this.#broadcast.leave(this.#place.audience, this.#listener)
     this.#place = undefined
     this.#detour?.end()
   }
 
-  /** All that it says from now on, its end too, goes there. Undefined: to its client again. */
+  /** Redirects all further output, including the end of the stream, to the sink. Pass undefined to send it to the client again. */
   divert(detour: Sink<Uint8Array> | undefined): void {
     const before = this.#listener
     this.#detour = detour

@@ -1,7 +1,8 @@
-// Page: the objects of one list, as of one revision: from the cache where it has that state, else from the store's history.
+// Reads one page of a list at a single revision. It uses the watch cache if that has the right state, and otherwise the
+// store's history.
 //
-// Guarantee: what is listed as of a revision is what there was at that revision, or is refused as expired. A page of a list goes on
-// where the one before ended, as of the same revision.
+// A list at a revision returns exactly the objects of that revision, or is rejected as expired. Each page continues
+// where the previous one ended, at the same revision.
 
 import type { Flow, Outcome } from '../../../runtime/actor/index.js'
 import { unpackedBytes } from '../../../runtime/std/index.js'
@@ -18,8 +19,8 @@ import type { Registry } from './registry.js'
 import { awaitRevision, parseRevision } from './revision.js'
 import { isListed, readSelectables, type Selection, selectionOf, visitSelected } from './selection.js'
 
-const storePageMax = 1000 // Keys read at once where the cache cannot answer.
-/** A component gets a page as one message. So its pages end at this size, also before their limit. */
+const storePageMax = 1000 // The maximum number of keys per store read, when the cache cannot serve the list.
+/** An in-process component receives a page as one message, so its pages end at this size even if the limit has not been reached. */
 const insidePageBytes = 64 << 20
 
 export interface Page {
@@ -32,10 +33,10 @@ interface Reading {
   readonly call: Call
   readonly shown: Presentation
   readonly selection: Selection
-  readonly limit: number // 0: none.
+  readonly limit: number // 0 means no limit.
 }
 
-/** The objects of a page while they are collected. */
+/** Collects the objects of a page until it is full. */
 class Filling {
   readonly entries: Entry[] = []
   readonly #reading: Reading
@@ -56,7 +57,7 @@ class Filling {
   }
 }
 
-/** What is left: the key that comes next, and how many keys there are from it on. */
+/** The rest of a list, described by its first key and the number of remaining keys. */
 interface Rest {
   readonly next: string
   readonly remaining: number
@@ -70,7 +71,7 @@ export function* readPage(registry: Registry, call: Call, shown: Presentation, o
   if (continued !== '') {
     const { revision, start } = parseContinue(continued, prefix)
     if (version !== '' && version !== '0') throw errors.badRequest('specifying resource version is not allowed when using continue')
-    // A token without a revision goes on with what there is now: what `Expired` offered.
+    // A token without a revision continues at the latest revision. The server offers such a token in an `Expired` error.
     if (revision > 0) return yield* pageAt(reading, revision, start, true)
     yield* awaitRevision(registry, '', call.deadlineMs)
     yield* prepareAll(reading)
@@ -83,7 +84,7 @@ export function* readPage(registry: Registry, call: Call, shown: Presentation, o
   return fromCache(reading, prefix, call.cacher.frozenAt ?? registry.cache.revision)
 }
 
-/** Throws if an object under that prefix cannot be decrypted: a list without it would say that it is gone. */
+/** Throws if an object under the prefix cannot be decrypted, because omitting it from a list would imply that it was deleted. */
 export function checkReadable({ transformer }: Registry, prefix: string): void {
   const keys = transformer.unreadableUnder(prefix)
   if (keys.length > 0) throw transformer.listError(keys)
@@ -94,17 +95,17 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
   const { cache, store } = registry
   const { cacher } = call
   if (revision <= cache.revision && revision >= cacher.lastRevision) {
-    // A token expires with the store's history, even where the cache could still tell: clients are to find out.
+    // A token must expire when the store is compacted, even if the cache could still serve it, so that clients see the expiry.
     const known = continued ? yield* store.range({ key: start, revision, limit: 1 }, call.deadlineMs) : undefined
     if (known?.ok === false) throw historyError(reading, known.error.code, revision, start)
     yield* prepareAll(reading)
-    // Meanwhile the cache may have gone on: then the store tells.
+    // The cache may have advanced while we waited. In that case, read from the store.
     if (cacher.lastRevision <= revision) return fromCache(reading, start, revision)
   }
   const filling = new Filling(reading)
   const end = prefixEnd(selection.prefix)
   let rest: Rest | undefined = { next: start, remaining: 0 }
-  // Doubled with each round, as upstream: a selector may pass over nearly all.
+  // As upstream, the batch size doubles in each round, because a selector may skip nearly all objects.
   for (
     let wanted = limit === 0 ? storePageMax : Math.min(storePageMax, limit);
     rest !== undefined;
@@ -132,7 +133,7 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
   return pageOf(reading, filling.entries, revision, rest)
 }
 
-/** Selectors look at objects as they are shown. */
+/** Converts the cached objects and reads their labels and fields, because selectors apply to the requested version. */
 function* prepareAll({ registry, call, selection, shown }: Reading): Flow<void> {
   yield* prepareCacher(registry, call.resource, call.cacher, selection.prefix)
   yield* readSelectables(call.cacher, selection, shown)
@@ -163,7 +164,7 @@ function fromCache(reading: Reading, start: string, revision: number): Page {
   })
 }
 
-/** With a selector nobody knows how many of the rest are selected. */
+/** With a selector, the number of remaining objects that match is unknown. */
 const isCounted = ({ labels, fields }: Selection): boolean => labels === undefined && fields === undefined
 
 function pageOf({ selection }: Reading, entries: readonly Entry[], revision: number, rest: Rest | undefined): Page {

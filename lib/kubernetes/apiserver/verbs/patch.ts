@@ -1,7 +1,7 @@
-// Patch: a change of an object that the client describes in one of three ways. The fourth, apply, is a verb of its own (apply.ts).
+// Handles JSON patch, merge patch and strategic merge patch. Server-side apply is in `apply.ts`.
 //
-// As k8s.io/apiserver/pkg/endpoints/handlers/patch.go: what is wrong with the patch is a bad request, what is wrong with the object it
-// makes is an invalid one.
+// As in k8s.io/apiserver/pkg/endpoints/handlers/patch.go, a malformed patch is a BadRequest error, and a patch that
+// produces a bad object is an Invalid error.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -53,7 +53,7 @@ export const patchTypes = {
   apply: applyType
 } as const
 const acceptedPatches: readonly string[] = Object.values(patchTypes)
-// As upstream, a strategic merge needs a type that Go knows.
+// As upstream, strategic merge patch works only for built-in types.
 const ofCustomKinds = acceptedPatches.filter(type => type !== patchTypes.strategic)
 
 export function* patch(registry: Registry, call: Call): Flow<Reply> {
@@ -63,7 +63,7 @@ export function* patch(registry: Registry, call: Call): Flow<Reply> {
   const warnings = new Set<string>()
   const changed = yield* change(registry, call, dryRun, function* (found) {
     const object = patched(found.object, warnings)
-    warn(call, [...warnings]) // Whoever is refused is told, too.
+    warn(call, [...warnings]) // Add the warnings first, so that a rejected request gets them too.
     checkNames(call, object)
     resource.kind.defaults(object)
     resource.kind.stamp?.(object, registry.ctx.clusterMs)
@@ -74,17 +74,17 @@ export function* patch(registry: Registry, call: Call): Flow<Reply> {
   return entryReply(registry, call, changed.entry)
 }
 
-/** An object of its own, made of the one given. Its unknown fields are warnings, or errors, as the request says. */
+/** Returns a patched copy of the object. Unknown fields become warnings or errors, depending on the request's `fieldValidation`. */
 type Patched = (current: ApiObject, warnings: Set<string>) => ApiObject
 
-/** The patch of a request, as a function of what it is applied to. */
+/** Parses the request's patch, and returns a function that applies it to an object. */
 export function patchOf(registry: Registry, call: Call, expected: Expected): Patched {
   const type = bodyType(call.contentType, call.resource.kind.schema === undefined ? acceptedPatches : ofCustomKinds)
   const validation = fieldValidationOf(call.query, 'PatchOptions')
   const { value, faults } = readPatch(call.body, type, validation, registry.gates)
   call.audited?.patches(value)
   const apply = (current: Json): PatchResult => {
-    // Its paths are those of what the client saw, nulls included.
+    // The paths of a JSON patch refer to the object as the client saw it, including nulls and zero values.
     if (type === patchTypes.json) return applyJsonPatch(withZeros(registry.schemas, expected.schemaName, current as object) as Json, value)
     if (type === patchTypes.merge) return applyMergePatch(current, value)
     return applyStrategicMergePatch(current, value, expected.schemaName, registry.schemas)
@@ -95,7 +95,7 @@ export function patchOf(registry: Registry, call: Call, expected: Expected): Pat
     if (!result.ok) throw result.error
     const refusal = (why: string): StatusError => unfit(isStrategic ? goText(value) : writeJson(result.value), why)
     const made = ownCopy(result.value, current)
-    // Upstream brings the result of a strategic patch into the kind's own type, whatever it calls itself.
+    // Upstream decodes the result of a strategic merge patch into the resource's type, regardless of its `kind` and `apiVersion`.
     if (isStrategic) Object.assign(made, { apiVersion: expected.apiVersion, kind: expected.kind })
     else if (!expected.isCustom) made.kind ||= expected.kind
     const { apiVersion, kind } = made
@@ -119,7 +119,10 @@ export function patchOf(registry: Registry, call: Call, expected: Expected): Pat
 
 const unfit = (what: string, why: string): StatusError => errors.invalid({ group: '', kind: '' }, '', [field.invalid('patch', what, why)])
 
-/** A copy, since the result shares parts with what it was made of. Entries that the patch does not touch are not decoded again. */
+/**
+ * Copies the patch result, because it shares values with its inputs. Managed fields that the patch did not touch are
+ * omitted, so that they are not decoded again.
+ */
 function ownCopy(value: Json, current: ApiObject): Partial<ApiObject> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw unfit(JSON.stringify(value), `json: cannot unmarshal ${Array.isArray(value) ? 'array' : typeof value} into Go value of type map`)
@@ -131,7 +134,7 @@ function ownCopy(value: Json, current: ApiObject): Partial<ApiObject> {
 
 interface ReadPatch {
   readonly value: Json
-  /** What a strict decoder finds in it. */
+  /** The errors that strict decoding finds in the patch itself. */
   readonly faults: readonly string[]
 }
 
@@ -177,7 +180,7 @@ function unknownMembers(operation: Json, index: number): string[] {
     .map(name => unknownFieldText(`[${index}].${name}`))
 }
 
-/** As Go's encoding/json names what it reads. */
+/** Returns the name that Go's encoding/json uses for the value's type in errors. */
 function jsonType(value: Json): string {
   if (value === null) return 'null'
   if (Array.isArray(value)) return 'array'

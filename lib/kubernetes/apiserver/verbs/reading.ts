@@ -1,4 +1,4 @@
-// Reading: GET of one object, and lists.
+// Handles get and list requests.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors, type StatusError } from '../../object/index.js'
@@ -29,7 +29,7 @@ export function entryReply({ ctx }: Registry, { resource, accepted }: Call, entr
   return shown.reply(status, shown.bytes(entry, ctx.clusterMs))
 }
 
-/** What cannot be decrypted is not missing. */
+/** Returns NotFound, or a read error if the object exists but cannot be decrypted. */
 function missing({ transformer }: Registry, { resource, target }: Call): StatusError {
   const key = keyOf(resource, target.namespace, target.name)
   return transformer.faultOf(key) === undefined ? errors.notFound(resource.groupResource, target.name) : transformer.readError(key)
@@ -39,7 +39,7 @@ export function* list(registry: Registry, call: Call): Flow<Reply> {
   const options = listOptionsOf(call.query)
   if (call.accepted.isOfOne === true) throw errors.notAcceptableList(call.resource.kind.kind)
   const shown = listPresentation(call)
-  const isWhole = options.version === '0' && options.continued === '' // As upstream: "any version" is answered whole.
+  const isWhole = options.version === '0' && options.continued === '' // As upstream, a list with `resourceVersion=0` is not paginated.
   const page = yield* readPage(registry, call, shown, isWhole ? { ...options, limit: 0 } : options)
   return listReply(registry, shown, page)
 }
@@ -50,7 +50,7 @@ export function listReply(registry: Registry, shown: Presentation, { entries, me
 
 const none = new Uint8Array(0)
 
-/** How lists are shown. The audit log reads JSON, and whole objects. */
+/** Returns the serializer for a list. If the response is audited, it must produce complete objects in JSON for the audit log. */
 export const listPresentation = ({ resource, accepted, protobuf, audited }: Call): Presentation =>
   audited?.wants('RequestResponse')
     ? new Presentation(resource, { ...accepted, light: false })

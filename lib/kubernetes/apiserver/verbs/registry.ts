@@ -1,4 +1,4 @@
-// Registry: what a verb needs to serve any stored resource (upstream's generic registry).
+// The dependencies that verb handlers need to serve any stored resource (upstream's generic registry).
 
 import type { Joins } from '../../../runtime/actor/index.js'
 import type { AdmissionChain } from '../admission/admission.js'
@@ -10,9 +10,9 @@ import type { Storage } from '../storage/storage.js'
 export interface Registry extends Storage, Scheme {
   readonly later: LaterFeatures
   readonly admission: AdmissionChain
-  /** An update that creates its object is authorized once more, as a creation. */
+  /** An update that creates its object is authorized a second time, as a create. */
   readonly authorization: Authorizing
   readonly joins: Joins
-  /** The Lease by which the scheduler's ComponentStatus is judged. */
+  /** The name of the Lease that determines the scheduler's ComponentStatus. */
   readonly schedulerLease: string
 }

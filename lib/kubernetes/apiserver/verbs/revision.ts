@@ -1,5 +1,5 @@
-// Revision: the resource version that a read asks for. Unset: everything acknowledged before the request is in the answer. "0":
-// whatever the cache has. N: at least N.
+// Implements the `resourceVersion` semantics of reads. If it is unset, the response includes every write acknowledged
+// before the request. "0" accepts any cached state, and any other value requires at least that revision.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors, field } from '../../object/index.js'
@@ -7,7 +7,7 @@ import type { Storage } from '../storage/storage.js'
 import { failureText } from '../storage/store-client.js'
 import { freshTimeoutMs, readTimeoutMsOf } from '../storage/watch-cache/feed.js'
 
-/** Waits until the cache may answer a read of that resource version. */
+/** Waits until the cache is recent enough to serve a read with this resource version. */
 export function* awaitRevision(storage: Storage, version: string | undefined, deadlineMs: number): Flow<void> {
   const { ctx, cache } = storage
   if (version === undefined || version === '') {

@@ -1,4 +1,4 @@
-// Selection: which objects of a cacher a list or a watch is about: a namespace, a name, labels, fields.
+// Selects the objects of a list or watch by namespace, name, labels and fields.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import {
@@ -19,13 +19,16 @@ import type { Indexed } from '../storage/watch-cache/entry-index.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 
 export interface Selection {
-  /** Keys of all that may be selected start with it. */
+  /** The key prefix of all objects that can match. */
   readonly prefix: string
   readonly labels: Selector | undefined
   readonly fields: FieldSelector | undefined
-  /** Only what is tied to something else, and of changes those of its ties (`Heads` in client/api-protocol.ts). */
+  /**
+   * If true, this selects only objects with an owner, a finalizer or a deletion timestamp, and only changes to those
+   * fields (`Heads` in client/api-protocol.ts).
+   */
   readonly tied: boolean
-  /** Those with the same key select the same. */
+  /** Selections with the same key match the same objects. */
   readonly key: string
 }
 
@@ -36,7 +39,8 @@ export function selectionOf({ resource, target, query, accepted }: Call): Select
   const fieldText = query.get('fieldSelector') ?? ''
   const { selectableFields, schema, fieldRefusal } = resource.kind
   const namespaced = resource.kind.namespaced && !resource.kind.refusesNamespaceField
-  const hasOwn = selectableFields.length > 0 || schema !== undefined // Custom kinds may have some, and refuse others as if they had.
+  // A custom kind may declare selectable fields, so it rejects unknown ones in the same way even if it declares none.
+  const hasOwn = selectableFields.length > 0 || schema !== undefined
   const fields = parseFieldSelector(fieldText, hasOwn ? { names: selectableFields, namespaced, refusal: fieldRefusal } : undefined)
   if (!fields.ok) throw errors.badRequest(fields.fault)
   const name = target.name !== '' ? `metadata.name=${target.name}` : ''
@@ -55,11 +59,11 @@ export function selectionOf({ resource, target, query, accepted }: Call): Select
   }
 }
 
-/** Whether a list shows it. */
+/** Returns whether a list includes the entry. */
 export const isListed = (selection: Selection, presentation: Presentation, entry: Entry): boolean =>
   (!selection.tied || entry.isTied) && isSelected(selection, presentation, entry)
 
-/** By its labels and fields. */
+/** Returns whether the entry matches the label and field selectors. */
 export function isSelected({ labels, fields }: Selection, presentation: Presentation, entry: Entry): boolean {
   if (labels === undefined && fields === undefined) return true
   const selectable = presentation.selectable(entry)
@@ -67,19 +71,19 @@ export function isSelected({ labels, fields }: Selection, presentation: Presenta
   return fields === undefined || matchesFields(fields, selectable)
 }
 
-/** As upstream's: kubelets list and watch the pods of their node. */
+/** As upstream, `spec.nodeName` is indexed because every kubelet lists and watches the pods of its node. */
 export const indexedFields: readonly string[] = ['spec.nodeName']
 
-/** A value of a field or label that all selected objects have, and by which an index finds them. */
+/** A field or label value that all selected objects must have, so that an index can find them. */
 interface Equality {
   readonly by: Indexed
   readonly value: string
-  /** The selection asks for nothing else. */
+  /** True if the selection has no other requirement. */
   readonly isAll: boolean
 }
 
 function equalityOf({ prefix, labels, fields, tied }: Selection, { resource }: Presentation): Equality | undefined {
-  if (resource.convert !== undefined) return undefined // Indexes know objects as they are stored.
+  if (resource.convert !== undefined) return undefined // Indexes cover objects only in their stored version.
   const isAll = !tied && (labels?.requirements.length ?? 0) + (fields?.requirements.length ?? 0) === 1
   for (const name of indexedFields) {
     const value = fields && exactField(fields, name)
@@ -91,10 +95,13 @@ function equalityOf({ prefix, labels, fields, tied }: Selection, { resource }: P
 
 const equalities: readonly string[] = ['=', '==', 'in']
 
-/** What of objects nobody has asked about is read at once: about 10 ms. */
+/** How many bytes of objects are parsed before yielding. This takes about 10 ms. */
 const readBytesMax = 512 << 10
 
-/** Reads what they are selected by, of all that may be, and lets others have their turn: 50,000 new objects take a second. */
+/**
+ * Reads and caches the labels and fields that the selectors need, for all candidate objects. It yields regularly,
+ * because 50,000 new objects take a second.
+ */
 export function* readSelectables(cacher: Cacher, selection: Selection, presentation: Presentation): Flow<void> {
   const { labels, fields, prefix } = selection
   if (labels === undefined && fields === undefined) return
@@ -110,14 +117,15 @@ export function* readSelectables(cacher: Cacher, selection: Selection, presentat
       from = entry.key
       return format.readBytes < until
     }
-    // What an index has to catch up with is bounded by the history, and only fields that it does not go by can take a parse.
+    // An existing index catches up cheaply, because the history is bounded. Only fields other than the indexed one may
+    // then need parsing.
     if (equality === undefined || !cacher.hasIndex(equality.by)) cacher.visit(prefix, from, read)
     else if (fields !== undefined && !equality.isAll) cacher.visitWith(equality.by, equality.value, from, read)
     if (format.readBytes < until) return
   }
 }
 
-/** Those selected, in order, from a key on; until `visit` returns false. */
+/** Visits the selected entries in key order, starting at `from`, until the callback returns false. */
 export function visitSelected(
   cacher: Cacher,
   selection: Selection,
@@ -132,7 +140,7 @@ export function visitSelected(
     return
   }
   const visitListed = (entry: Entry): false | undefined => {
-    if (name !== undefined && entry.name !== name) return undefined // Its key tells: nobody has to read it.
+    if (name !== undefined && entry.name !== name) return undefined // The name is part of the key, so the object need not be parsed.
     return isListed(selection, presentation, entry) && visit(entry) === false ? false : undefined
   }
   const equality = name === undefined ? equalityOf(selection, presentation) : undefined

@@ -1,6 +1,7 @@
-// Unsafe deletion: removes an object that cannot be decrypted or decoded, without finalizers, grace or admission.
+// Deletes an object that cannot be decrypted or decoded, bypassing finalizers, the grace period and admission.
 //
-// Guarantee: an object that can be read is never removed this way. The transaction compares the revision that was found unreadable.
+// A readable object is never deleted this way. The transaction succeeds only at the revision that was found to be
+// unreadable.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
@@ -33,7 +34,7 @@ export function* removeUnreadable(registry: Registry, call: Call, dryRun: boolea
   }
   if (!dryRun) {
     if (!(yield* write(registry, call, { key, expected: stored.modRevision, value: undefined })).ok) throw errors.conflict(...about)
-    // The cache forgets the fault when it sees the deletion: then the name is free again.
+    // Wait until the cache has seen the deletion. That clears the decryption error and makes the name available again.
     yield* ask(registry.ctx.self, freshTimeoutMs, 'fresh')
   }
   return statusReply({ ...errors.success({ group: '', resource: resource.kind.kind }, target.name), code: 200 })

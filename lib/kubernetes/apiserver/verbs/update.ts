@@ -1,4 +1,5 @@
-// Update: PUT of an object, of its status, and of a namespace's finalizers; and what every other change of an object shares with it.
+// Handles PUT requests for an object, its status, or a namespace's finalizers. Patch, apply and the other kinds of
+// update share the logic in this file.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforePartUpdate, beforeStatusUpdate, beforeUpdate, dropGatedFields, type Judgement, warningsOf } from '../../kinds/index.js'
@@ -54,7 +55,7 @@ export function* update(registry: Registry, call: Call): Flow<Reply> {
 
 export interface Wish {
   readonly change: (found: Found) => Flow<Decision>
-  /** Absent: there must be such an object. */
+  /** If this is absent, the object must already exist. */
   readonly create?: () => Flow<ApiObject>
 }
 
@@ -75,7 +76,7 @@ export function* changeOrCreate(registry: Registry, call: Call, dryRun: boolean,
   }
 }
 
-/** Who may only change what there is cannot create by it. */
+/** Requires the `create` permission, so that a user who may only update cannot create objects through an update. */
 function* requireCreate(registry: Registry, { user, target, record }: Call): Flow<void> {
   const { group, resource, namespace, name } = target
   const right = { verb: 'create', group, resource, subresource: '', namespace, name }
@@ -85,17 +86,23 @@ function* requireCreate(registry: Registry, { user, target, record }: Call): Flo
   throw denialOf(user, right, verdict)
 }
 
-/** Rounds in which an object may come while it is created, and be gone when it is to be changed. */
+/** Limits the retries when other clients keep creating the object before our create and deleting it before our update. */
 const roundsMax = 8
 
-/** What an update that wants `object`, with its entries, makes of what was found. `object` is changed, what was found is not. */
+/**
+ * Runs admission and validation for an update, and decides what to write. `object` is the desired state including its
+ * managed fields, and is modified in place. `found` is not modified.
+ */
 export function* decideUpdate(registry: Registry, call: Call, object: ApiObject, found: Found): Flow<Decision> {
   const admission: Admission = { operation: 'UPDATE', call, object, old: shallowCopy(found.object), dryRun: found.dryRun }
   yield* registry.admission.admit(admission)
   return yield* decideAdmitted(registry, admission, found, allocated => registry.admission.validate(allocated))
 }
 
-/** The rest of it, after mutating admission. `judge` is validating admission, which may see it in another form: as its Scale. */
+/**
+ * Continues an update after mutating admission. `judge` runs validating admission, which may see the object in another
+ * form, such as a Scale.
+ */
 export function* decideAdmitted(
   registry: Registry,
   admission: Admission,
@@ -105,10 +112,10 @@ export function* decideAdmitted(
   const { call } = admission
   const { resource, target } = call
   const [object, old] = [admission.object as ApiObject, admission.old as ApiObject]
-  // What is stored has its zeros: who leaves one out changes nothing.
+  // Stored objects include zero values. Add them to both objects, so that omitting one does not count as a change.
   for (const one of [object, old]) Object.assign(one, resource.withZeros(one, false))
   checkVersion(call, object, found)
-  checkNamespace(call, object) // A webhook may have changed it.
+  checkNamespace(call, object) // Check the namespace again, because a webhook may have changed it.
   const faults = prepare(registry, call, object, old)
   if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, withLabelWording(faults, registry.gates))
   if (target.subresource === '') warn(call, warningsOf(resource.kind, object, old))
@@ -121,7 +128,7 @@ export function* decideAdmitted(
   return { kind: 'store', object: written, txnParts }
 }
 
-/** `shown`: its last state. */
+/** Returns the decision to remove the object. `shown` is its final state, for the response. */
 export function* removal(registry: Registry, call: Call, shown: ApiObject | undefined, { object: old, dryRun }: Found): Flow<Decision> {
   const whole = call.target.subresource === '' ? call : { ...call, target: { ...call.target, subresource: '' } }
   const { txnParts } = yield* registry.admission.collectTxnParts({ operation: 'DELETE', call: whole, object: undefined, old, dryRun })
@@ -142,7 +149,7 @@ function checkVersion({ resource, target }: Call, { metadata: meta }: ApiObject,
   if (expected === '' || expected === '0') {
     if (!resource.kind.allowUnconditionalUpdate) {
       const fault = field.invalid('metadata.resourceVersion', 0, 'must be specified for an update')
-      // Upstream names the resource here, not the kind.
+      // Upstream's error names the resource here, not the kind.
       const { group, resource: kind } = resource.groupResource
       throw errors.invalid({ group, kind }, target.name, [fault])
     }
@@ -163,7 +170,8 @@ function prepare(
   }
   if (target.subresource === 'status') {
     const faults = beforeStatusUpdate(kind, object, old, ctx.clusterMs)
-    // A Job's labels are those of its template, which is back now.
+    // Apply defaults again. A Job's labels default to those of its template, which the status update has just restored
+    // from the old object.
     if (object.metadata.labels === undefined) kind.defaults(unshared(object, old))
     return faults
   }
@@ -173,7 +181,7 @@ function prepare(
   return beforeUpdate(kind, object, old, judgement)
 }
 
-/** Gives `object` its own copy of each member that it has taken over from `old`. */
+/** Gives `object` its own copy of each top-level field that it shares with `old`. */
 function unshared(object: ApiObject, old: ApiObject): ApiObject {
   for (const name of Object.keys(object) as (keyof ApiObject)[]) {
     if (object[name] === old[name]) Object.assign(object, { [name]: cloneJson(old[name]) })
@@ -181,7 +189,10 @@ function unshared(object: ApiObject, old: ApiObject): ApiObject {
   return object
 }
 
-/** The last finalizer of an object being deleted is gone, and its grace is over (ShouldDeleteDuringUpdate). */
+/**
+ * Returns whether a terminating object has neither finalizers nor a grace period after this update (upstream's
+ * ShouldDeleteDuringUpdate).
+ */
 function isGoneAfter({ resource }: Call, object: ApiObject, current: ApiObject): boolean {
   const { deletionTimestamp, finalizers } = object.metadata
   if (deletionTimestamp === undefined || (finalizers ?? []).length > 0) return false

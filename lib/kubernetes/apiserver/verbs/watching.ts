@@ -1,7 +1,8 @@
-// Watching: one watch from its first event to its end.
+// Serves a watch request, from its first event to its end.
 //
-// It sends the state or the history the client asked for at the client's pace, then joins an audience (broadcast.ts) in the same turn
-// in which it has sent everything there is; so nothing is lost or told twice between the two.
+// The watch first sends the initial state or the past events that the client requested, as fast as the client reads
+// them. In the same turn in which it catches up, it joins an `Audience` (see `broadcast.ts`) to receive live events, so
+// no event is lost or sent twice.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { concatBytes } from '../../../runtime/std/index.js'
@@ -21,14 +22,17 @@ import type { Registry } from './registry.js'
 import { awaitRevision, parseRevision } from './revision.js'
 import { readSelectables, type Selection, selectionOf, visitSelected } from './selection.js'
 
-/** As upstream's --min-request-timeout: a watch without a limit ends after this to twice this, so that they spread. */
+/**
+ * The default of upstream's --min-request-timeout. A watch without its own timeout ends at a random time between this
+ * value and twice this value, so that clients do not all reconnect at once.
+ */
 const watchTimeoutMs = 1_800_000
 const timeoutSecondsMax = 2 ** 31
-/** A watch that was ended from here holds what it watched no longer than this. */
+/** How often a watch checks whether the server has ended it. This limits how long an ended watch keeps the watched data in memory. */
 const lookEveryMs = 300_000
-/** A watch whose end was diverted looks this often whether that has reached its client. */
+/** How often a finished watch whose output is diverted by a fault checks whether the end of the stream has reached the client. */
 const divertedLookMs = 1_000
-/** Sent at once before waiting for the client to take it. */
+/** The number of bytes to send before waiting for the client to read them. */
 const pieceBytesMax = 256 << 10
 
 export interface Watching {
@@ -38,24 +42,25 @@ export interface Watching {
 }
 
 interface WatchOptions {
-  /** As given; '' without. */
+  /** The `resourceVersion` query parameter, or '' if it is absent. */
   readonly version: string
-  /** The current state comes first. */
+  /** Whether the watch starts with an ADDED event for each existing object. */
   readonly initial: boolean
-  /** A bookmark tells the end of the current state. */
+  /** Whether a bookmark marks the end of the initial events. */
   readonly marksEnd: boolean
   readonly bookmarks: boolean
   readonly timeoutMs: number
 }
 
-/** Throws a StatusError only before `begin`. */
+/** Throws a `StatusError` only before the response has started. Later errors are sent as ERROR events. */
 export function* watch({ registry, broadcast, watches }: Watching, call: Call, channel: Channel): Flow<void> {
   const { ctx } = registry
   const options = watchOptionsOf(call.query, () => ctx.random())
   const selection = selectionOf(call)
   const presentation = new Presentation(call.resource, call.accepted, call.protobuf)
   const endsMs = ctx.nowMs + options.timeoutMs
-  // Who goes on from a revision only waits for a cache that is filled. What is wrong with the state asked for is told in the stream.
+  // A watch that resumes from a revision waits here only until the cache is initialized. For other watches, a failure
+  // to reach the requested state is reported in the stream.
   if (!needsState(options)) yield* awaitRevision(registry, '0', call.deadlineMs)
   checkReadable(registry, selection.prefix)
   channel.begin()
@@ -79,7 +84,7 @@ function* follow(registry: Registry, open: OpenWatch, selection: Selection, opti
   const { call, presentation } = open
   try {
     if (needsState(options)) yield* awaitRevision(registry, options.version, call.deadlineMs)
-    // Told to send no state, a watch without a revision starts at the most recent.
+    // A watch with neither initial events nor a revision starts at the latest revision.
     const since = options.version === '' || options.version === '0' ? registry.cache.revision : parseRevision(options.version)
     const position = options.initial ? yield* sendState(registry, open, selection, options) : since
     if (position === undefined || !(yield* awaitPosition(registry, position, endsMs))) return
@@ -99,7 +104,7 @@ function* follow(registry: Registry, open: OpenWatch, selection: Selection, opti
   }
 }
 
-/** A watch from a revision the cache has not reached begins when it has. */
+/** Waits until the cache has reached `revision`. Returns false if the watch times out first. */
 function* awaitPosition(registry: Registry, revision: number, endsMs: number): Flow<boolean> {
   while (revision > registry.cache.revision) {
     if (registry.ctx.nowMs >= endsMs) return false
@@ -109,7 +114,7 @@ function* awaitPosition(registry: Registry, revision: number, endsMs: number): F
   return true
 }
 
-/** Sends what there is. The revision it is as of; undefined: the client is gone. */
+/** Sends an ADDED event for each selected object. Returns the revision of that state, or undefined if the client has disconnected. */
 function* sendState(registry: Registry, open: OpenWatch, selection: Selection, options: WatchOptions): Flow<number | undefined> {
   const { call, presentation } = open
   yield* prepareCacher(registry, call.resource, call.cacher, selection.prefix)
@@ -119,7 +124,7 @@ function* sendState(registry: Registry, open: OpenWatch, selection: Selection, o
   const entries: Entry[] = []
   visitSelected(call.cacher, selection, presentation, '', entry => void entries.push(entry))
   if (entries.length > 0) registry.metrics.watchEvents(call.resource, entries.length)
-  // Each piece is written when the one before was taken: nobody else waits for all of them.
+  // Each chunk is encoded only after the client has read the previous one, so a large initial state does not block other requests.
   let piece: Uint8Array[] = []
   let cost = 0
   for (const entry of entries) {
@@ -135,13 +140,16 @@ function* sendState(registry: Registry, open: OpenWatch, selection: Selection, o
   return piece.length === 0 || (yield* open.send(concatBytes(piece))) ? revision : undefined
 }
 
-/** Sends the history since that position and joins in the same turn. Undefined: the client is gone, or the kind is. */
+/**
+ * Sends the events after the revision `from`, and subscribes to live events in the same turn. Returns undefined if the
+ * client has disconnected or the resource is no longer served.
+ */
 function* join(registry: Registry, open: OpenWatch, selection: Selection, options: WatchOptions, from: number): Flow<Audience | undefined> {
   const { call, presentation } = open
   const { cache } = registry
   const alone = new Audience('', call.cacher, selection, presentation)
   for (let position = from; ; ) {
-    if (!registry.catalogue.has(call.resource)) return undefined // The kind went meanwhile.
+    if (!registry.catalogue.has(call.resource)) return undefined // The resource was removed in the meantime.
     const events = call.cacher.eventsSince(position)
     if (events === undefined) throw errors.tooOldForCache(String(position), String(call.cacher.since))
     if (statesOf(events).some(entry => !isAtHand(call.resource, entry))) {
@@ -156,7 +164,7 @@ function* join(registry: Registry, open: OpenWatch, selection: Selection, option
   }
 }
 
-/** Everything up to that revision has been sent. */
+/** Encodes a BOOKMARK event, which means that all events up to `revision` have been sent. */
 export function bookmark(presentation: Presentation, revision: number, endsState = false): Uint8Array {
   const { resource, accepted } = presentation
   const metadata = {
@@ -180,7 +188,7 @@ export function bookmark(presentation: Presentation, revision: number, endsState
 export function watchOptionsOf(query: Query, random: () => number): WatchOptions {
   const { watch: asked, version, sendInitialEvents: sends, bookmarks, timeoutSeconds } = listOptionsOf(query)
   if (version !== '') parseRevision(version)
-  // As upstream: without a revision to start from, the state comes first, as events.
+  // As in upstream, a watch without a starting revision sends initial events by default.
   const initial = sends ?? (version === '' || version === '0')
   return {
     version,

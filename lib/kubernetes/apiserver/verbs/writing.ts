@@ -1,8 +1,10 @@
-// Writing: one object written by a transaction that compares what it replaces, so that it may be sent again.
+// Writes one object to the store, in a compare-and-swap transaction that is safe to retry.
 //
-// Guarantee: what is acknowledged is in the store; a write happens once; a conflict is told with the state that caused it. If it cannot
-// be known whether the write happened, the call times out, as upstream's does. A creation is sent once, since that there is no such
-// object holds again after a deletion; when its answer is lost, what there is may show that it was made.
+// An acknowledged write is in the store, no write is applied twice, and a conflict is returned with the state that
+// caused it. If the outcome of a write cannot be determined, the request times out, as it does upstream.
+//
+// A create is never resent, because its precondition (the key does not exist) becomes true again after a delete. If its
+// response is lost, we read the key to find out whether the object was created.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { equalBytes } from '../../../runtime/std/index.js'
@@ -20,17 +22,17 @@ const decoder = new TextDecoder()
 
 export interface Write {
   readonly key: string
-  /** The revision of the state to replace; 0: there must be none. */
+  /** The revision that the stored object must have, or 0 if the object must not exist. */
   readonly expected: number
-  /** Undefined: delete. */
+  /** The new value, or undefined to delete the key. */
   readonly value: Uint8Array | undefined
-  /** What goes along in the same transaction. */
+  /** Additional comparisons and operations to commit in the same transaction. */
   readonly txnParts?: readonly TxnPart[] | undefined
 }
 
 export type Written =
   | { readonly ok: true; readonly revision: number }
-  /** Something was not as expected: the state of the key, and those of the txnParts' keys, in their order. */
+  /** A comparison failed. The result holds the current value of the key, and the values of the keys of `txnParts`, in order. */
   | { readonly ok: false; readonly current: StoreKeyValue | undefined; readonly inspected: readonly (StoreKeyValue | undefined)[] }
   | TooLarge
 
@@ -65,7 +67,10 @@ export function* write(storage: Storage, call: Call, request: Write): Flow<Writt
   }
 }
 
-/** A write that was decided on the cache's state may yet turn out to be a conflict, or to change nothing. */
+/**
+ * Checks the expected revision against the store. A write that is based on cached state can still turn out to be a
+ * conflict or a no-op.
+ */
 function* isAsExpected({ store }: Storage, call: Call, { key, expected }: Write): Flow<boolean> {
   const read = yield* store.range({ key }, call.deadlineMs)
   return read.ok && (read.value.kvs[0]?.modRevision ?? 0) === expected
@@ -98,7 +103,7 @@ function* attempt(storage: Storage, call: Call, request: Write): Flow<Written> {
     if (expected === 0 && uncertain && value !== undefined) {
       const read = yield* storage.store.range({ key }, call.deadlineMs)
       const [found] = read.ok ? read.value.kvs : []
-      // Created by us, and perhaps changed by others since.
+      // The UID shows that this request created the object. Other clients may have changed it since.
       if (found !== undefined && uidOf(found.value) === uidOf(value)) return { ok: true, revision: found.createRevision }
     }
     if (outcome.error.code === 'request too large') return { ok: false, tooLarge: errors.requestEntityTooLarge(outcome.error.detail) }
@@ -111,7 +116,7 @@ function* attempt(storage: Storage, call: Call, request: Write): Flow<Written> {
   const found = outcome.value.results.map(result => (result.type === 'range' ? result.kvs[0] : undefined))
   const [current, ...inspected] = found
   if (uncertain) {
-    // An earlier attempt of ours may be what the comparison met.
+    // The comparison may have failed because an earlier attempt of this same write succeeded.
     if (value === undefined ? current === undefined : current !== undefined && equalBytes(current.value, value)) {
       return { ok: true, revision: current?.modRevision ?? outcome.value.revision }
     }
@@ -121,8 +126,9 @@ function* attempt(storage: Storage, call: Call, request: Write): Flow<Written> {
 }
 
 /**
- * True: the store did not take it for its size, and `object` has lost its managedFields, so that it may be tried again, as upstream does.
- * Throws if that cannot help. An applier depends on them.
+ * If the store rejected the write as too large, removes `managedFields` from `object` and returns true, so that the
+ * caller can retry, as upstream does. Throws instead if there are no managed fields to remove, or if the request is a
+ * server-side apply, which needs them.
  */
 export function isTooLarge(call: Call, written: Written, object: ApiObject | undefined): written is TooLarge {
   if (!('tooLarge' in written)) return false
@@ -131,7 +137,10 @@ export function isTooLarge(call: Call, written: Written, object: ApiObject | und
   return true
 }
 
-/** Tells each TxnPart of its keys; throws what one of them throws. */
+/**
+ * Passes each `TxnPart` the current values of its keys after a failed transaction. An error thrown by a callback
+ * propagates to the caller.
+ */
 export function tellRefused(txnParts: readonly TxnPart[], inspected: readonly (StoreKeyValue | undefined)[], isLast: boolean): void {
   let at = 0
   for (const part of txnParts) {

@@ -1,8 +1,10 @@
-// Foreign usage: what the nodes use whose kubelets are no actors of this process, read from their servers.
+// Scrapes the resource usage of external nodes, whose kubelets are not actors of this process.
 //
-// It reads /stats/summary, where a kubelet says the rate of processor time. /metrics/resource has only counters, which move every 10 to 15 s: a
-// first question would have no answer for that long.
-// Guarantee: whatever the kubelets do, it takes `scrapeTimeoutMs` at most. What a kubelet says counts only for its own node.
+// It reads /stats/summary, which reports CPU usage as a rate. /metrics/resource has only counters, which are updated
+// every 10 to 15 s, so no rate would be available for that long after the first request.
+//
+// A scrape takes at most `scrapeTimeoutMs`, however the kubelets behave. A kubelet's data is used only for its own
+// node.
 
 import { socketsPort } from '../../../io/sockets/index.js'
 import { ask, type Flow, type Joins } from '../../../runtime/actor/index.js'
@@ -20,7 +22,7 @@ export interface Scraping extends Egress {
 
 export type Amounts = Pick<Usage, 'cpuCores' | 'memoryBytes'>
 
-/** What the metrics API needs of a `NodeUsage`. */
+/** The fields of a `NodeUsage` that the metrics API needs. */
 export interface Measured extends Amounts {
   readonly atMs: number
   readonly windowMs: number
@@ -28,15 +30,18 @@ export interface Measured extends Amounts {
 }
 
 const scrapeTimeoutMs = 3_000
-const scrapesMax = 128 // At a time, for one request.
+const scrapesMax = 128 // The limit on concurrent scrapes per request.
 const summaryBytesMax = 4 << 20
-/** Autoscalers ask one after the other, and a kubelet measures no more often. A failure is kept as long, so that only the first waits. */
+/**
+ * How long a scrape result is cached. Autoscalers send requests in quick succession, and a kubelet does not measure
+ * more often than this. Failures are cached too, so that only the first request waits for an unresponsive node.
+ */
 const keptMs = 5_000
 const windowMs = 10_000 // cAdvisor's housekeeping interval.
 
 const lastScrape = oncePerEntry((): { untilMs: number; usage?: Measured | undefined } => ({ untilMs: 0 }))
 
-/** Has a key for each of these nodes that is foreign; its value is undefined if the node did not answer. */
+/** Returns an entry for each external node in `names`. The value is undefined if the node did not respond. */
 export function* foreignUsages(context: Scraping, names: Iterable<string>): Flow<Map<string, Measured | undefined>> {
   const usages = new Map<string, Measured | undefined>()
   for (const name of names) if (isForeign(context, name)) usages.set(name, undefined)
@@ -73,7 +78,7 @@ function* scrape(context: Scraping, name: string, timeoutMs: number): Flow<Measu
   }
 }
 
-// The summary (kubelet's apis/stats/v1alpha1) -------------------------------------------------------------
+// The following types are a subset of the kubelet's Summary API (apis/stats/v1alpha1).
 
 interface Stats {
   readonly name?: string
@@ -86,7 +91,10 @@ interface Summary {
   readonly pods?: readonly { readonly podRef: { readonly uid: string }; readonly containers?: readonly Stats[] }[]
 }
 
-/** Undefined: it is no summary. As in metrics-server, a pod is left out until all its containers are measured. */
+/**
+ * Returns undefined if the text is not a valid summary. As in metrics-server, a pod is omitted until all its containers
+ * have been measured.
+ */
 function readSummary(text: string): Measured | undefined {
   try {
     const { node, pods } = JSON.parse(text) as Summary
@@ -101,7 +109,7 @@ function readSummary(text: string): Measured | undefined {
     })
     return { ...amounts, atMs, windowMs, pods: measured }
   } catch {
-    return undefined // A kubelet may say anything.
+    return undefined // An external kubelet can return malformed data.
   }
 }
 

@@ -1,6 +1,8 @@
-// Resource metrics: metrics.k8s.io: what nodes and pods use, as metrics-server tells it: `kubectl top` and autoscalers ask for it.
+// Serves the metrics.k8s.io API, which reports the resource usage of nodes and pods as metrics-server does.
+// `kubectl top` and autoscalers use it.
 //
-// Nothing is stored: each kubelet is asked when somebody asks. One that does not answer is left out, as upstream leaves out what it could not scrape.
+// Nothing is stored: the kubelets are queried on each request. A node that does not respond is omitted, as it is
+// upstream after a failed scrape.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import type { KubeletRef } from '../../client/index.js'
@@ -20,7 +22,7 @@ const amounts = ({ cpuCores, memoryBytes }: Amounts): object => ({
 
 const timesOf = ({ atMs, windowMs }: Measured): object => ({ timestamp: formatTime(atMs), window: `${windowMs / 1000}s` })
 
-/** NodeMetrics: one, or those whose labels are selected. */
+/** Returns the NodeMetrics of the named node, or a list for all nodes that match the label selector. */
 export function* nodeMetrics(reader: Scraping, { name, version }: ResourceRequest, query: Query): Flow<object> {
   const nodes = selected<Node>(reader, 'nodes', '', name, query)
   const items: object[] = []
@@ -36,7 +38,7 @@ export function* nodeMetrics(reader: Scraping, { name, version }: ResourceReques
   return answered(version, 'NodeMetrics', 'nodes', name, items)
 }
 
-/** PodMetrics: one, or those of a namespace, or all. */
+/** Returns the PodMetrics of the named pod, or a list for one namespace or all namespaces. */
 export function* podMetrics(reader: Scraping, { name, namespace, version }: ResourceRequest, query: Query): Flow<object> {
   const pods = selected<Pod>(reader, 'pods', namespace, name, query)
   const usages = yield* foreignUsages(
@@ -49,7 +51,7 @@ export function* podMetrics(reader: Scraping, { name, namespace, version }: Reso
     if (nodeName === '') continue
     if (!usages.has(nodeName)) usages.set(nodeName, yield* usageOf(nodeName))
     const usage = usages.get(nodeName)
-    // Upstream's kubelet knows a static pod by another uid than its mirror has.
+    // Upstream's kubelet reports a static pod under a UID that differs from the UID of its mirror pod.
     const used = usage?.pods.find(({ uid }) => uid === metadata.uid || uid === metadata.annotations?.['kubernetes.io/config.mirror'])
     if (usage === undefined || used === undefined) continue
     const containers = used.containers.map(one => ({ name: one.name, usage: amounts(one) }))

@@ -1,5 +1,6 @@
-// Reviews: questions that the same authorizers and tokens answer as for requests: may I or somebody (kubectl auth can-i), what may I (--list),
-// who am I (kubectl auth whoami), whose token is this.
+// Serves the review APIs: access reviews (`kubectl auth can-i`), rules reviews (`kubectl auth can-i --list`),
+// SelfSubjectReview (`kubectl auth whoami`) and TokenReview. They use the same authorizers and token authenticators as
+// ordinary requests.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import {
@@ -39,7 +40,7 @@ interface AccessReview extends ApiObject {
   }
 }
 
-/** A question about somebody else. */
+/** An access review for a user other than the caller. */
 interface SubjectReview extends AccessReview {
   spec?: AccessReview['spec'] & {
     user?: string
@@ -69,7 +70,7 @@ export function* reviewSubject(context: VirtualContext, _user: User, review: Sub
   return { ...review, status: yield* mayThey(context, subjectOf(review), review) }
 }
 
-/** The same within one namespace, for who may ask only there. */
+/** Serves a LocalSubjectAccessReview, for callers who may review access only within one namespace. */
 export function* reviewLocalSubject(
   context: VirtualContext,
   _user: User,
@@ -119,7 +120,7 @@ function subjectOf({ spec: { user: name = '', groups = [], uid, extra } = {} }: 
 }
 
 function refuse(faults: readonly FieldError[]): void {
-  // As upstream, whose internal object does not say its kind.
+  // The kind is empty in upstream's error too, because its internal object has no kind set.
   if (faults.length > 0) throw errors.invalid({ group, kind: '' }, '', faults)
 }
 
@@ -166,10 +167,10 @@ function selectorFaults(name: string, selector: Selector | undefined): FieldErro
   return faults
 }
 
-/** As Go has it. */
+/** Uses the field names of the Go struct, which appear in upstream's error messages. */
 const shown = ({ path = '', verb = '' }: { path?: string; verb?: string }): object => ({ Path: path, Verb: verb })
 
-/** A question has no name, labels or anything else. */
+/** A review must not have a name, labels or any other metadata. */
 function metadataFaults({ metadata }: ApiObject, detail = 'must be empty'): FieldError[] {
   const { managedFields: _, ...meta } = metadata ?? {}
   return Object.values(meta).some(value => value !== undefined && value !== '') ? [field.invalid('metadata', metadata, detail)] : []
@@ -180,7 +181,10 @@ const subjectFaults = ({ spec: { user = '', groups = [] } = {} }: SubjectReview)
 
 type Requirement = NonNullable<Selector['requirements']>[number]
 
-/** As a query has it. What a query cannot say is left out, which only widens the question. */
+/**
+ * Formats a selector in query-string syntax. Requirements that this syntax cannot express are omitted, which can only
+ * broaden the access being checked.
+ */
 const selectorText = (selector: Selector | undefined, textOf: (requirement: Requirement) => string | undefined): string | undefined =>
   selector?.rawSelector || selector?.requirements?.flatMap(one => textOf(one) ?? []).join(',')
 
@@ -200,7 +204,7 @@ function* mayThey(context: VirtualContext, user: User, { spec }: AccessReview): 
   const { decision, reason } = yield* decide(context.authorization, user, {
     verb: asked?.verb ?? path?.verb ?? '',
     group: asked?.group ?? '',
-    version: asked?.version || '*', // As upstream: any.
+    version: asked?.version || '*', // As in upstream, an empty version means any version.
     resource: asked?.resource ?? '',
     subresource: asked?.subresource ?? '',
     namespace: asked?.namespace ?? '',

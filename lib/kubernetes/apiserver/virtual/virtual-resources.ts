@@ -1,4 +1,5 @@
-// Virtual resources: those that store nothing: a POST is a question, or a command; a GET shows what somebody else knows. A new one is a line in the list.
+// Lists and serves the virtual resources, which are not backed by the store. A POST runs a review or a command, and a
+// GET returns data that another component holds. To add a virtual resource, add an entry to `virtualResources`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -34,15 +35,15 @@ export interface VirtualResource {
   readonly namespaced: boolean
   readonly serve:
     | { readonly answer: Answer }
-    /** One, or a list of all that are selected. */
+    /** Serves get and list requests. */
     | { readonly read: (context: VirtualContext, target: ResourceRequest, query: Query) => Flow<object> }
-    /** Actors and faults, which the main thread holds, with these verbs. */
+    /** Serves actors or faults, which the main thread holds, with the listed verbs. */
     | { readonly verbs: readonly string[] }
-    /** The path that the request should have gone to. */
+    /** Returns the path to which the request is forwarded. */
     | { readonly forward: (target: RequestTarget, incoming: Incoming) => string }
 }
 
-/** The object that answers, made of the one that was sent; it may wait. */
+/** Computes the response object from the posted object. It returns a flow if it needs to wait. */
 export type Answer = (context: VirtualContext, user: User, object: never, target: ResourceRequest) => object | Flow<object>
 
 const virtual = (group: string, kind: string, answer: Answer, namespaced = false): VirtualResource => ({
@@ -55,7 +56,7 @@ const virtual = (group: string, kind: string, answer: Answer, namespaced = false
   serve: { answer }
 })
 
-/** As metrics-server has them: their names are those of what they tell of. */
+/** Defines a metrics resource. As in metrics-server, it is named after the resource that it measures (`nodes` or `pods`). */
 const usage = (kind: string, plural: string, namespaced: boolean, read: typeof nodeMetrics): VirtualResource => ({
   group: 'metrics.k8s.io',
   version: 'v1beta1',
@@ -93,7 +94,10 @@ const own = Object.entries(ownNames).map(
   })
 )
 
-/** Usage is an add-on's to tell upstream, so a plain server does not. Without a main thread there is nobody to ask for actors and faults. */
+/**
+ * A plain API server omits the metrics API, because upstream serves it from an add-on. Actors and faults are served
+ * only if there is a main thread to query.
+ */
 export const virtualsOf = (isPlain: boolean, hasMain: boolean, gates: Gates): readonly VirtualResource[] => [
   ...virtualResources,
   ...(isPlain || !gates.has('ResourceMetricsV1') ? [] : usages.map(one => ({ ...one, version: 'v1' }))),
@@ -108,7 +112,7 @@ export function virtualOf({ resources }: VirtualContext, { resource }: RequestTa
   return found !== undefined && (name === '' || verbsOf(found).includes('get')) ? found : undefined
 }
 
-/** `again`: serves the same request at another path. */
+/** `again` serves the same request at another path. */
 export function* answerVirtual(
   context: VirtualContext,
   virtual: VirtualResource,
@@ -133,7 +137,7 @@ export function* answerVirtual(
   return jsonReply('next' in answer ? yield* answer : answer, 201)
 }
 
-/** The old way to bind: the pod's name stands in the body. */
+/** Maps a request for the legacy `bindings` resource, which names the pod in its body, to the pod's `binding` subresource. */
 function boundPod({ resource }: RequestTarget, { body }: Incoming): string {
   let name: unknown
   try {

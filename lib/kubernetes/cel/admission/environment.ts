@@ -1,5 +1,5 @@
-// Environment: which names the expressions of webhooks and admission policies have, and of which types they are (apiserver,
-// pkg/admission/plugin/cel/compile.go).
+// Declares the variables, and their types, that are available to the CEL expressions of webhooks and admission policies
+// (apiserver, pkg/admission/plugin/cel/compile.go).
 
 import type { Gates } from '../../gates/index.js'
 import type { Messages, Variables } from '../checking/checker.js'
@@ -8,18 +8,18 @@ import { type Compiled, compileExpression } from '../compile.js'
 import { typeNames } from '../library/index.js'
 
 export interface Names {
-  /** Given where expressions are new. Stored ones may use all functions. */
+  /** The feature gates that limit which functions new expressions may call. Stored expressions may call all functions. */
   readonly gates?: Gates
   readonly hasParams?: boolean
   readonly hasAuthorizer?: boolean
-  /** Where they are known: when a policy is checked against the kinds it is for. */
+  /** The types of `object` and `params` are known only when a policy is type-checked against the kinds that it matches. */
   readonly object?: Type
   readonly params?: Type
 }
 
 export interface NamedExpression {
   readonly name: string
-  /** A text says why it cannot be asked. */
+  /** The compiled expression, or its compilation error. */
   readonly compiled: Compiled | string
 }
 
@@ -81,7 +81,10 @@ const namespaceType = structure('kubernetes.Namespace', {
 
 const patchType = structure('JSONPatch', { op: string, path: string, from: string, value: dyn })
 
-/** `Object`, `Object.spec` and all below, of whatever fields; `JSONPatch`. Two of one name are one type. */
+/**
+ * Returns a lookup for the types that a mutation can construct: `JSONPatch`, `Object`, and nested types such as
+ * `Object.spec`. The `Object` types accept any fields. The same name always yields the same type instance.
+ */
 function patchTypes(): Messages {
   const known = new Map<string, Type>([['JSONPatch', patchType]])
   return name => {
@@ -93,7 +96,7 @@ function patchTypes(): Messages {
 }
 
 export class Environment {
-  /** Those of a policy, as `variables.NAME`; a later one may use those before it. */
+  /** The policy's variables, which expressions read as `variables.NAME`. Each variable may use the ones before it. */
   readonly defined: NamedExpression[] = []
   readonly #variables: Variables
   readonly #gates: Gates | undefined
@@ -127,7 +130,7 @@ export class Environment {
     return compiled
   }
 
-  /** An expression that gives a part of an object, or a JSON Patch. */
+  /** Compiles an expression that returns a partial object or a JSON Patch. */
   compileMutation(expression: string, gives: 'Object' | 'list(JSONPatch)'): Compiled | string {
     const result = compileExpression(expression, {
       variables: this.#variables,
@@ -140,7 +143,7 @@ export class Environment {
     return given === gives ? result.compiled : `must evaluate to ${gives} but got ${given}`
   }
 
-  /** `gives`: what it may give; none: anything. A text says why it is no good. */
+  /** Returns the compiled expression or an error message. `gives` lists the allowed result types, and an empty list allows any type. */
   compile(expression: string, gives: readonly ('bool' | 'string' | 'null')[] = []): Compiled | string {
     const result = compileExpression(expression, { variables: this.#variables, gates: this.#gates, sizeAt: () => undefined })
     if (!result.ok) return result.fault

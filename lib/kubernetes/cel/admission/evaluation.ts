@@ -1,6 +1,7 @@
-// Evaluation: the expressions of one configuration, asked about one request (apiserver, pkg/admission/plugin/cel/activation.go).
+// Evaluates the CEL expressions of one webhook or policy for one request (apiserver,
+// pkg/admission/plugin/cel/activation.go).
 //
-// Guarantee: it ends. What all expressions together may cost is the budget; who exceeds it throws `BudgetExceeded`.
+// Evaluation always terminates. All expressions share one cost budget, and exceeding it throws `BudgetExceeded`.
 
 import type { Gates } from '../../gates/index.js'
 import type { Compiled } from '../compile.js'
@@ -11,7 +12,7 @@ import { CostExceeded, Meter } from '../values/meter.js'
 import { Failure, Structure, type Value } from '../values/value.js'
 import type { Environment } from './environment.js'
 
-/** What the names stand for, as JSON. */
+/** The values of the CEL variables, as JSON. */
 export interface Subject {
   readonly object: unknown
   readonly oldObject: unknown
@@ -22,7 +23,7 @@ export interface Subject {
   readonly gates?: Gates
 }
 
-/** A fault has upstream's words. */
+/** A value, or an error with the same message as upstream's. */
 export type Evaluated = { readonly value: Value } | { readonly fault: string }
 
 export class BudgetExceeded extends Error {
@@ -84,7 +85,7 @@ export class Evaluation {
   }
 }
 
-/** `variables`: each is evaluated once, when it is first asked for. */
+/** The value of `variables`. Each policy variable is evaluated once, on first access. */
 class Defined extends Structure {
   readonly type = { kind: 'object', name: 'kubernetes.variables', parts: [] } as const
   readonly size: number

@@ -1,5 +1,6 @@
-// Checker: finds the type of every part of an expression, and which functions its calls may mean. Its faults are cel-go's (checker/checker.go), and
-// it goes on after one, so that an author sees all of them.
+// The type checker infers the type of every subexpression and finds the candidate overloads of each call. Its error
+// messages match cel-go's (checker/checker.go). It continues after an error, so that the author sees all errors at
+// once.
 
 import type { Gates } from '../../gates/index.js'
 import { functionsOf, type Overload, typeNames } from '../library/index.js'
@@ -37,18 +38,18 @@ export interface Checked {
   readonly root: Expression
   readonly type: Type
   readonly typeOf: (expression: Expression) => Type
-  /** The functions that a call may mean; which one is known when there are values. */
+  /** The candidate overloads of each call. The argument values select one of them at run time. */
   readonly overloads: ReadonlyMap<Expression, readonly Overload[]>
-  /** Calls whose target is no value but a part of the name: `ip.isCanonical(…)`. */
+  /** The qualified function name of each call whose target is a namespace rather than a value, such as `ip.isCanonical(…)`. */
   readonly fullNames: ReadonlyMap<Expression, string>
-  /** Names that mean a type: `int`, `google.protobuf.Duration`. */
+  /** The identifiers that denote a type, such as `int` or `google.protobuf.Duration`. */
   readonly constants: ReadonlyMap<Expression, TypeValue>
-  /** The variables it uses. */
+  /** The names of the variables that the expression references. */
   readonly variables: ReadonlySet<string>
 }
 
 export type Variables = Readonly<Record<string, Type>>
-/** The objects that an expression may write down, by name. */
+/** Looks up an object type that an expression may construct with a message literal. */
 export type Messages = (name: string) => Type | undefined
 
 const nameable: Readonly<Record<string, Type>> = {
@@ -102,7 +103,7 @@ class Checker {
     this.#messages = messages
   }
 
-  /** What a macro wrote out twice is looked at once. */
+  /** Results are cached, so a node that a macro expansion uses twice is checked only once. */
   check(expression: Expression): Type {
     const before = expression.kind === 'name' ? undefined : this.known.get(expression)
     if (before !== undefined) return before
@@ -188,7 +189,7 @@ class Checker {
     }
     const prefix = dottedName(target)
     const fullName = `${prefix}.${name}`
-    // As upstream: only who writes patches knows what belongs to them.
+    // As in upstream, the `jsonpatch` functions are available only to mutation expressions.
     const isUnknown = prefix === undefined || (prefix === 'jsonpatch' && this.#messages === noMessages)
     const global = isUnknown ? undefined : functionsOf(fullName, this.#gates)
     if (global !== undefined) {
@@ -221,7 +222,7 @@ class Checker {
     return this.#fault(call.at, `found no matching overload for '${name}' applied to '${given}'`)
   }
 
-  /** With variables of its own: `A` is another type in every call. */
+  /** Returns the signature with fresh type variables, because `A` can be a different type in every call. */
   #renamed({ takes, gives }: Overload): Pick<Overload, 'takes' | 'gives'> {
     const names = new Map<string, Type>()
     const rename = (type: Type): Type => {

@@ -1,5 +1,5 @@
-// Literals: what can be told of them before anything is evaluated, and upstream refuses: items of different types, and texts that are no
-// duration, timestamp or regular expression (cel-go, cel/validator.go).
+// Validates literals at compile time. Like upstream, it rejects lists and maps with mixed element types, and invalid
+// durations, timestamps and regular expressions (cel-go, cel/validator.go).
 
 import { parseGoDuration } from '../../../runtime/std/index.js'
 import { compilePattern } from '../library/patterns.js'

@@ -1,4 +1,5 @@
-// Types: what the checker knows of a value. Their names are those that cel-go prints in its errors (checker/format.go).
+// Defines the static types that the type checker works with. Their names are the ones that cel-go prints in its errors
+// (checker/format.go).
 
 export type TypeKind =
   | 'dyn'
@@ -18,9 +19,9 @@ export type TypeKind =
   | 'optional'
   /** A type from the Kubernetes libraries, such as `net.IP`. */
   | 'special'
-  /** An object with known fields. Two of them are one type only if they are the same value. */
+  /** An object with known fields. Object types are compared by identity. */
   | 'object'
-  /** Stands for any type until the checker knows which. */
+  /** A type variable, which matches any type until the checker binds it. */
   | 'variable'
 
 export interface Type {
@@ -57,7 +58,7 @@ export const variable = (name: string): Type => simple('variable', name)
 
 export const isOpen = ({ kind }: Type): boolean => kind === 'dyn' || kind === 'error'
 
-/** What an optional holds, and whether it is one. */
+/** Returns the wrapped type and true for an optional type. Otherwise it returns the type itself and false. */
 export const unwrap = (type: Type): readonly [Type, boolean] => (type.kind === 'optional' ? [type.parts[0] as Type, true] : [type, false])
 
 export function isSameType(a: Type, b: Type): boolean {
@@ -68,7 +69,7 @@ export function isSameType(a: Type, b: Type): boolean {
 
 export const formatType = ({ name, parts }: Type): string => (parts.length === 0 ? name : `${name}(${parts.map(formatType).join(', ')})`)
 
-/** `list(int).(int)`, or `(int, int)` of a function that belongs to nothing. */
+/** Formats argument types as `list(int).(int)` for a member function, or as `(int, int)` for a global function. */
 export function formatArguments(parts: readonly Type[], isMember: boolean): string {
   const [target, ...rest] = parts.map(formatType)
   return isMember ? `${target}.(${rest.join(', ')})` : `(${parts.map(formatType).join(', ')})`

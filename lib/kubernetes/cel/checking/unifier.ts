@@ -1,20 +1,23 @@
-// Unifier: finds what the variables of types stand for, so that one type can be taken for another.
+// The unifier binds type variables so that one type becomes assignable to another.
 //
-// As cel-go (checker/types.go): `dyn` goes with everything, null with what can be null, and of two types that agree the
-// less specific one is kept.
+// It follows cel-go (checker/types.go): `dyn` is compatible with every type, null is compatible with nullable types,
+// and the less specific of two compatible types is kept.
 
 import { isOpen, isSameType, type Type, types, variable } from './typing.js'
 
 const nullable = new Set(['optional', 'special', 'object', 'timestamp', 'duration'])
 
-/** For one expression. A type can double with every call of `map`; the longest expressions that mean something take a tenth of this. */
+/**
+ * The limit on unification steps per expression. A type can double in size with every call of `map`. The longest
+ * realistic expressions need a tenth of this limit.
+ */
 const stepsMax = 2_000_000
 
 export class TooComplex extends Error {}
 
 export class Unifier {
   readonly #known = new Map<string, Type>()
-  /** What the running attempt has replaced, so that it can be taken back. */
+  /** The bindings that the current attempt has overwritten, so that they can be restored if it fails. */
   #replaced: (readonly [name: string, before: Type | undefined])[] = []
   #steps = 0
   #count = 0
@@ -23,7 +26,7 @@ export class Unifier {
     return variable(`_var${this.#count++}`)
   }
 
-  /** Whether all of these go with those. What was learned of variables is kept only then. */
+  /** Returns whether the two lists of types are pairwise assignable. New bindings are kept only if they are. */
   areAssignable(these: readonly Type[], those: readonly Type[]): boolean {
     this.#replaced = []
     if (this.#allAgree(these, those)) return true
@@ -38,7 +41,7 @@ export class Unifier {
     return this.areAssignable([a], [b])
   }
 
-  /** With every variable that is known replaced; the others stay, or become `dyn`. */
+  /** Substitutes all bound type variables. Unbound variables become `dyn` if `closes` is true, and otherwise stay. */
   resolve(type: Type, closes = false): Type {
     this.#step()
     if (type.kind === 'variable') {
@@ -78,7 +81,7 @@ export class Unifier {
     return a.parts.length === 0 ? isSameType(a, b) : this.#allAgree(a.parts, b.parts)
   }
 
-  /** Whether the variable can stand for the type, from now on. */
+  /** Binds the variable to the type if possible, and returns whether that succeeded. */
   #stands(open: Type, type: Type): boolean {
     if (type.kind === 'variable' && type.name === open.name) return true
     const known = this.#known.get(open.name)

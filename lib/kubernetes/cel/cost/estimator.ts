@@ -1,5 +1,5 @@
-// Estimator: the most that an expression can cost, for any data that its schema lets in. As cel-go (checker/cost.go), whose guesses decide which
-// rules a definition may have: where it is generous or strict without a reason, so is this.
+// Estimates the worst-case cost of an expression over all data that its schema allows. The estimate decides which rules
+// a CRD may have, so it matches cel-go (checker/cost.go) even where cel-go is needlessly generous or strict.
 
 import type { Checked } from '../checking/checker.js'
 import { type Type, unwrap } from '../checking/typing.js'
@@ -8,17 +8,17 @@ import { type Call, type Expression, type Fold, gathered, type ListLiteral, type
 import { add, anything, exactly, multiply, type Range, unbounded, union } from './range.js'
 import { type Estimate, ruleOf, sizeOf } from './rules.js'
 
-/** From a variable down: fields, `@items`, `@keys`, `@values`. */
+/** A variable name, followed by field names and the segments `@items`, `@keys` or `@values`. */
 export type Path = readonly string[]
 
-/** How much there can be at a place of the schema; undefined: nobody knows. */
+/** Returns the maximum size of the value at a path in the schema, or undefined if it is unknown. */
 export type SizeAt = (path: Path) => number | undefined
 
 export const listCost = 10
 export const mapCost = 30
 export const messageCost = 40
 
-/** What a list or map holds. */
+/** The size ranges of the keys and values in a list or map. */
 interface Inside {
   readonly kind: 'list' | 'map'
   readonly key: Range

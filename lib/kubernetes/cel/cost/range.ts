@@ -1,4 +1,5 @@
-// Range: the least and the most that something can cost, or that a text or list can hold. What has no limit ends at the largest uint64, as upstream.
+// Arithmetic on ranges, which hold the minimum and maximum of a cost or of the size of a string or list. As in
+// upstream, values saturate at the largest uint64.
 
 export interface Range {
   readonly min: number
@@ -16,7 +17,7 @@ export const add = (...ranges: readonly Range[]): Range =>
 
 export const multiply = (a: Range, b: Range): Range => ({ min: capped(a.min * b.min), max: capped(a.max * b.max) })
 
-/** Rounded up. */
+/** Multiplies both bounds by `factor` and rounds them up. */
 export const scale = ({ min, max }: Range, factor: number): Range => ({
   min: capped(Math.ceil(min * factor)),
   max: capped(Math.ceil(max * factor))

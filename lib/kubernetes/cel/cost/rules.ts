@@ -1,6 +1,8 @@
-// Cost rules: what a call costs, by the size of what it works on; once as a guess from a schema's limits, and once as it is. The numbers are
-// upstream's (apiserver, pkg/cel/library/cost.go; cel-go, checker/cost.go and interpreter/runtimecost.go): they decide which rules a definition may
-// have. A function without a rule costs 1.
+// Defines the cost of each CEL function in terms of the size of its arguments. A rule computes both an estimate from
+// the schema's limits and the actual cost at run time. A function without a rule costs 1.
+//
+// The numbers come from upstream, because they decide which validation rules a CRD may have (apiserver,
+// pkg/cel/library/cost.go; cel-go, checker/cost.go and interpreter/runtimecost.go).
 
 import type { Type } from '../checking/typing.js'
 import { Format } from '../library/formats.js'
@@ -12,7 +14,7 @@ import { add, anything, exactly, multiply, type Range, scale, unbounded } from '
 /** Cost per scanned character, and per character of a regular expression. */
 export const perCharacter = 0.1
 const perPatternCharacter = 0.25
-/** The longest of the formats' expressions, as upstream guesses it. */
+/** Upstream's estimate of the length of the longest regular expression among the named formats. */
 const formatPatternSize = 128
 
 export interface PlannedCall {
@@ -25,7 +27,7 @@ export interface PlannedCall {
   itemSize(list: Expression): Range | undefined
 }
 
-/** What a call costs, and how large its result is, where that is known. */
+/** The estimated cost of a call, and the size of its result if that is known. */
 export interface Estimate {
   readonly cost: Range
   readonly size?: Range
@@ -33,7 +35,7 @@ export interface Estimate {
 
 export interface CostRule {
   estimate(call: PlannedCall): Estimate
-  /** `parts` begin with what the function belongs to. */
+  /** Returns the run-time cost of a call. For a member function, the first argument is the receiver. */
   actual(parts: readonly Value[], result: Value): number
 }
 
@@ -47,7 +49,7 @@ const one: CostRule = { estimate: () => ({ cost: exactly(1) }), actual: () => 1 
 const charactersOf = (value: Value | undefined): number => Math.ceil(sizeOf(value) * perCharacter)
 const first = ({ target, parts }: PlannedCall): Expression => target ?? (parts[0] as Expression)
 
-/** Goes over its text so many times. */
+/** The rule for a function that scans its string `times` times. */
 const scanning = (times: number, keepsSize = false): CostRule => ({
   estimate: call => {
     const size = call.size(first(call))
@@ -76,7 +78,7 @@ function traversal(value: Value): number {
   return sum
 }
 
-/** Texts and expressions count one character more than they have, so that none is free. */
+/** One is added to the length of the string, so that matching an empty string is not free. */
 const matching = (givesSize: boolean): CostRule => ({
   estimate: call => {
     const [text, pattern] = (call.target === undefined ? call.parts : [call.target, ...call.parts]) as [Expression, Expression]
@@ -117,7 +119,7 @@ const splitting: CostRule = {
   actual: scanning(2).actual
 }
 
-/** Bytes of an address, of either family. */
+/** An IPv4 address has 4 bytes, and an IPv6 address has 16. */
 const addressBytes: Range = { min: 4, max: 16 }
 
 const containing = (isNetwork: boolean): CostRule => ({
@@ -176,7 +178,10 @@ const startsOrEnds: CostRule = {
   actual: () => 1
 }
 
-/** Text to bytes may need four times as many, and the other way round. */
+/**
+ * The rule for conversions between strings and bytes. A character takes up to four bytes, so the size can grow or
+ * shrink by a factor of four.
+ */
 const recoding = (from: 'string' | 'bytes', widen: (size: Range) => Range): CostRule => ({
   estimate: call => {
     const size = call.size(first(call))
@@ -185,7 +190,7 @@ const recoding = (from: 'string' | 'bytes', widen: (size: Range) => Range): Cost
   actual: ([value], result) => (typeof value !== typeof result && sizeOf(value) > 1 ? charactersOf(value) : 1)
 })
 
-/** A call, and the list that it makes. */
+/** The cost of one call plus the base cost of creating a list. */
 const newListCost = 11
 const listEstimate = (size: Range, factor = 1): Estimate => ({ size, cost: add(scale(size, factor), exactly(newListCost)) })
 const literalOr = (part: Expression | undefined, otherwise: number): number =>
@@ -196,7 +201,10 @@ const listing = (size: (call: PlannedCall) => Range): CostRule => ({
   actual: (_, result) => sizeOf(result) + newListCost
 })
 
-/** Compares all pairs of its last list. Upstream takes their number for the size of the result, too. */
+/**
+ * The rule for a function that compares all pairs of items in its last list argument. Upstream also uses the number of
+ * pairs as the size of the result.
+ */
 const pairing: CostRule = {
   estimate: call => {
     const size = call.size(call.parts[0] ?? first(call))
@@ -210,7 +218,7 @@ const pairing: CostRule = {
   }
 }
 
-/** Two for each expression: to ask what somebody may do is the dearest thing there is. */
+/** An authorization check is the most expensive call. This cost allows at most two checks per expression. */
 const checkCost = 350_000
 
 const many = (names: string, rule: CostRule): Readonly<Record<string, CostRule>> =>

@@ -1,5 +1,5 @@
-// Addresses and networks (apiserver, pkg/cel/library/ip.go and cidr.go), read as strictly as Go's net/netip: no leading zeros, no zones, and no
-// IPv4 in IPv6.
+// The CEL functions for IP addresses and CIDRs (apiserver, pkg/cel/library/ip.go and cidr.go). Parsing is as strict as
+// upstream's, which uses Go's net/netip: leading zeros, zones and IPv4-mapped IPv6 addresses are rejected.
 
 import { formatIp, type Ip, type IpRange, isFour, isInRange, parseIp, parseIpRange, scopeOf } from '../../../runtime/std/index.js'
 import { Failure, Special, type Value } from '../values/value.js'

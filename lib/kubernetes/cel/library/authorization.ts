@@ -1,11 +1,14 @@
-// Authorization: an expression asks what somebody may do (apiserver, pkg/cel/library/authz.go). Who answers is the server's: an expression that is
-// given no authorizer has nothing to ask.
+// The CEL functions that check a user's permissions (apiserver, pkg/cel/library/authz.go). The API server provides the
+// authorizer, and an expression cannot run checks without one.
 
 import { Failure, Special, Structure, type Value } from '../values/value.js'
 import { type Library, typeNames } from './signature.js'
 
 export interface AccessQuestion {
-  /** `system:serviceaccount:NAMESPACE:NAME`; absent: whoever made the request. */
+  /**
+   * The service account to check (`system:serviceaccount:NAMESPACE:NAME`). If it is absent, the user who made the
+   * request is checked.
+   */
   readonly account?: { readonly namespace: string; readonly name: string }
   readonly verb: string
   readonly path?: string
@@ -26,7 +29,7 @@ export type Authorize = (question: AccessQuestion) => AccessAnswer
 type Asked = Omit<AccessQuestion, 'verb'>
 const nothing: Asked = { group: '', resource: '', subresource: '', namespace: '', name: '' }
 
-/** The variable `authorizer`. */
+/** The value of the CEL variable `authorizer`. */
 export class Authorizer extends Structure {
   readonly type = typeNames.Authorizer as (typeof typeNames)[string]
   readonly size = 1
@@ -34,7 +37,7 @@ export class Authorizer extends Structure {
   readonly #request: Asked
   readonly #account: AccessQuestion['account']
 
-  /** `request`: what the request itself is about, as `authorizer.requestResource` asks. */
+  /** `request` holds the attributes of the request being admitted, which `authorizer.requestResource` checks. */
   constructor(authorize: Authorize, request: Asked, account?: AccessQuestion['account']) {
     super()
     this.authorize = authorize
@@ -102,7 +105,7 @@ const narrowed = (field: keyof Asked) => ({
   'ResourceCheck.(string) -> ResourceCheck': (check: Check, text: string) => check.with({ [field]: text })
 })
 
-/** Roles know no selectors, so one asks for no less than without it. */
+/** RBAC roles cannot restrict access by selector, so a selector does not narrow the check. */
 const selected = { 'ResourceCheck.(string) -> ResourceCheck': (check: Check) => check }
 
 export const authorization: Library = {

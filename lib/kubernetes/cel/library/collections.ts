@@ -1,4 +1,5 @@
-// Collections: sizes, what Kubernetes adds to lists, and lists as sets (apiserver, pkg/cel/library/lists.go; cel-go, ext/sets.go).
+// The CEL function `size`, the list functions that Kubernetes adds, and the set operations on lists (apiserver,
+// pkg/cel/library/lists.go; cel-go, ext/sets.go).
 
 import { compare, equals } from '../values/comparison.js'
 import type { Meter } from '../values/meter.js'
@@ -8,7 +9,7 @@ import type { Implementation, Library } from './signature.js'
 
 export const comparable = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes']
 
-/** Code points, as upstream counts characters. */
+/** Upstream measures the length of a string in code points. */
 export function sizeOfText(text: string): number {
   let size = text.length
   for (let at = 0; at < text.length; at++) {
@@ -75,7 +76,7 @@ const containsAll = (list: List, wanted: List, meter: Meter): boolean => wanted.
 export const each = (types: readonly string[], signature: (type: string) => string, run: (type: string) => Implementation) =>
   Object.fromEntries(types.map(type => [signature(type), run(type)]))
 
-/** What `transformMap` gathers its entries with. */
+/** Returns a copy of the map with one more entry. The `transformMap` macro uses this to build its result. */
 function insert(map: Dictionary, key: Value, value: Value): Value {
   const known = keyOf(key)
   if (known === undefined) return new Failure(`unsupported key type: ${String(key)}`)

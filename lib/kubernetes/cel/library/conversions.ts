@@ -1,4 +1,4 @@
-// Conversions between the types of CEL. What can't be converted is an error of the value, not of the rule.
+// The CEL type conversion functions. A value that cannot be converted causes an evaluation error, not a compilation error.
 
 import { parseGoDuration } from '../../../runtime/std/index.js'
 import { typeOf } from '../values/kind.js'

@@ -1,4 +1,4 @@
-// Format text: `'%d of %s'.format([1, 'x'])`, as cel-go's string library does it for English readers (ext/formatting.go).
+// Implements `'%d of %s'.format([1, 'x'])`, as cel-go's string library does for the English locale (ext/formatting.go).
 
 import { hexOf } from '../../../runtime/std/index.js'
 import { formatType } from '../checking/typing.js'
@@ -9,7 +9,7 @@ import { fixedText, formatDouble, fractionDigitsMax } from './numbers.js'
 import { formatDuration, formatTimestamp } from './time-text.js'
 
 const precisionDefault = 6
-/** To write an item takes longer than to look at it. */
+/** Formatting an item takes longer than reading it, so it counts as several units of work. */
 const workPerItem = 10
 
 export function formatText(template: string, list: List, meter: Meter): Value {
@@ -71,7 +71,7 @@ function numberOf(item: Value, format: (value: number) => string): string | unde
   return Number.isFinite(item) ? format(item) : item > 0 ? '∞' : '-∞'
 }
 
-/** With commas between thousands. */
+/** Formats a number with commas as thousands separators. */
 const fixed = (value: number, digits: number): string => fixedText(value, digits).replace(/\B(?=(?:\d{3})+(?:\.|$))(?<!\.\d*)/g, ',')
 
 const raised = '⁰¹²³⁴⁵⁶⁷⁸⁹'
@@ -131,7 +131,7 @@ function joined(open: string, parts: readonly Text[], close: string): Text {
   return parts.find(part => part instanceof Failure) ?? `${open}${parts.join(', ')}${close}`
 }
 
-/** Within a list or map, as an expression would have it. */
+/** Formats an element of a list or map in the syntax of a CEL literal. */
 function literalOf(item: Value, meter: Meter): Text {
   if (typeof item === 'number' && Number.isFinite(item)) return fixedText(item, precisionDefault)
   const text = textOf(item, meter)

@@ -1,4 +1,5 @@
-// Formats: well-known forms of names and texts, and why a text has not that form (apiserver, pkg/cel/library/format.go).
+// The CEL functions that validate a string against a named format, such as a DNS label or a UUID (apiserver,
+// pkg/cel/library/format.go).
 
 import {
   dns1035LabelFaults,
@@ -19,7 +20,7 @@ export class Format extends Special {
   readonly type = typeNames.Format as (typeof typeNames)[string]
   readonly name: string
   readonly check: NameCheck
-  /** How long upstream's expression is, which decides the cost. */
+  /** The length of upstream's regular expression for this format, which determines the cost. */
   readonly patternSize: number
 
   constructor(name: string, patternSize: number, check: NameCheck) {
@@ -34,7 +35,7 @@ export class Format extends Special {
   }
 }
 
-/** The start of a generated name may end with a dash. */
+/** The prefix of a generated name may end with a dash. */
 const asPrefix =
   (check: NameCheck): NameCheck =>
   text =>

@@ -1,4 +1,4 @@
-// Library: every function that a rule may call, by its name (apiserver, pkg/cel/environment/base.go).
+// The registry of all functions that a CEL expression may call (apiserver, pkg/cel/environment/base.go).
 
 import type { Gates } from '../../gates/index.js'
 import { addresses } from './addresses.js'
@@ -38,7 +38,7 @@ const libraries: readonly Library[] = [
 
 const known = new Map<string, readonly Overload[]>()
 
-/** Undefined: there is no function of that name, or none that new expressions may use with these gates. */
+/** Returns undefined if no function has this name, or if the feature gates do not allow it in new expressions. */
 export function functionsOf(name: string, gates?: Gates): readonly Overload[] | undefined {
   if (gates?.has('CELListFunctions') === false && Object.hasOwn(lists, name)) return undefined
   const before = known.get(name)

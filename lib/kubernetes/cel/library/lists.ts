@@ -1,4 +1,4 @@
-// Lists: sorting, slicing and flattening, which new expressions may use since 1.35 (cel-go, ext/lists.go).
+// The CEL functions that sort, slice and flatten lists. New expressions may use them since Kubernetes 1.35 (cel-go, ext/lists.go).
 
 import { compare, equals } from '../values/comparison.js'
 import { typeOf } from '../values/kind.js'
@@ -26,7 +26,7 @@ function slice({ items }: List, start: bigint, end: bigint): Value {
   return end > items.length ? refusal(`list is length ${items.length}`) : new List(items.slice(Number(start), Number(end)))
 }
 
-/** Upstream counts only the outer list. An item takes memory here, so it counts as several steps. */
+/** Upstream charges only for the outer list. Each flattened item takes memory, so we count it as several units of work. */
 const flattenedItemSteps = 8
 
 function flatten(list: List, depth: bigint, meter: Meter): Value {

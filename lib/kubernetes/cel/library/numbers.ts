@@ -1,6 +1,6 @@
-// Numbers, as Go writes and reads them (strconv).
+// Formats and parses numbers as Go's strconv package does.
 
-/** `%g` with as many digits as the number needs: `10.5`, `1e+06`. */
+/** Formats like Go's `%g`, with as many digits as the number needs, such as `10.5` or `1e+06`. */
 export function formatDouble(value: number): string {
   if (Number.isNaN(value)) return 'NaN'
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf'
@@ -10,7 +10,7 @@ export function formatDouble(value: number): string {
   return `${digits}e${power < 0 ? '-' : '+'}${String(Math.abs(power)).padStart(2, '0')}`
 }
 
-/** Without an exponent. */
+/** Formats a number without an exponent. */
 export function plain(value: number): string {
   const text = String(value)
   if (!text.includes('e')) return text
@@ -22,10 +22,10 @@ export function plain(value: number): string {
   return power < 0 ? `${sign}0.${'0'.repeat(-power - 1)}${all}` : `${sign}${all.padEnd(power + 1, '0')}`
 }
 
-/** JavaScript writes no more digits after the point. */
+/** The maximum number of fraction digits that `toFixed` supports. */
 export const fractionDigitsMax = 100
 
-/** `%.2f`: what lies right in the middle goes to the even digit, which JavaScript rounds up. */
+/** Formats like Go's `%.2f`. Go rounds a tie to the even digit, whereas JavaScript rounds it up. */
 export function fixedText(value: number, digits: number): string {
   if (Math.abs(value) >= 1e21) return BigInt(value).toString() + (digits === 0 ? '' : `.${'0'.repeat(digits)}`)
   const exact = value.toFixed(fractionDigitsMax)
@@ -44,7 +44,7 @@ export function parseDouble(text: string): number | undefined {
   return /^nan$/i.test(text) ? Number.NaN : undefined
 }
 
-/** More digits than any number of 64 bits has are none: a text may be long. */
+/** The input can be very long, so a string with far more digits than any 64-bit integer is rejected without parsing it. */
 const digitsMax = 100
 
 export const parseInteger = (text: string): bigint | undefined =>

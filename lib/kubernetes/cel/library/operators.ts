@@ -1,4 +1,5 @@
-// Operators, and what every value has: equality, order, arithmetic that overflows with an error (cel-go, common/stdlib and common/types).
+// The CEL operators, including equality, ordering and arithmetic. An arithmetic overflow is an error (cel-go,
+// common/stdlib and common/types).
 
 import { concatBytes } from '../../../runtime/std/index.js'
 import { compare, equals } from '../values/comparison.js'
@@ -9,7 +10,7 @@ import type { Implementation, Library } from './signature.js'
 const intMin = -(2n ** 63n)
 const intMax = 2n ** 63n - 1n
 const uintMax = 2n ** 64n - 1n
-/** From year 1 to 9999. */
+/** Timestamps range from year 1 to year 9999. */
 const secondsMin = -62_135_596_800n
 const secondsMax = 253_402_300_799n
 const nanosPerSecond = 1_000_000_000n
@@ -48,7 +49,7 @@ const ordered = (holds: (order: number) => boolean): Readonly<Record<string, Imp
   return Object.fromEntries([...comparable.map(type => `${type}, ${type}`), ...mixed].map(types => [`(${types}) -> bool`, run]))
 }
 
-/** Joins, or merges if the order of the first does not matter: upstream's `+` of sets and of lists with map keys. */
+/** Concatenates two lists. As in upstream, they are merged instead if the first is a set or a list with map keys. */
 export function addLists(a: List, b: List, meter: Meter): Value {
   meter.work(a.size + b.size)
   const { identity } = a
@@ -140,7 +141,7 @@ export const operators: Library = {
     '(optional(list(A)), int) -> optional(A)': indexIfPresent,
     '(optional(map(A, B)), A) -> optional(B)': indexIfPresent
   },
-  // What decides whether the other side is looked at is not called: the interpreter knows it.
+  // These operators short-circuit, so the interpreter implements them itself. Only their signatures are used.
   '_&&_': { '(bool, bool) -> bool': () => noOverload },
   '_||_': { '(bool, bool) -> bool': () => noOverload },
   '_?_:_': { '(bool, A, A) -> A': () => noOverload },

@@ -1,10 +1,10 @@
-// Optionals: values that may be absent (cel-go, cel/library.go). `or` and `orValue` look at their argument only if they need it: the interpreter
-// knows them.
+// The CEL functions for optional values (cel-go, cel/library.go). `or` and `orValue` evaluate their argument lazily, so
+// the interpreter implements them itself.
 
 import { Dictionary, Duration, Failure, List, noOverload, nothing, Optional, Timestamp, Uint, type Value } from '../values/value.js'
 import type { Library } from './signature.js'
 
-/** As Go's zero time: the first second of year 1. */
+/** Go's zero time, which is the first second of year 1. */
 const zeroTimeNanos = -62_135_596_800_000_000_000n
 
 function isZero(value: Value): boolean {

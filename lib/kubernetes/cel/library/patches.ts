@@ -1,8 +1,8 @@
-// Patches: what expressions that write JSON Patches may call.
+// The CEL functions for expressions that produce a JSON Patch.
 
 import type { Library } from './signature.js'
 
 export const patches: Library = {
-  /** RFC 6901, section 3. */
+  /** Escapes a key for use in a JSON Pointer (RFC 6901, section 3). */
   'jsonpatch.escapeKey': { '(string) -> string': (key: string) => key.replaceAll('~', '~0').replaceAll('/', '~1') }
 }

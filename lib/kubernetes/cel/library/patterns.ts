@@ -1,6 +1,8 @@
-// Patterns: regular expressions as Go has them (RE2), whose time is linear in the text. JavaScript's own differ, and can hang.
+// The CEL functions for regular expressions. Like Go, they use RE2, which runs in time linear in the input.
+// JavaScript's regular expressions behave differently and can hang.
 //
-// An expression may still be large: `(x{100}){10}` is short, and compares every character a thousand times. So the meter is told its real size.
+// A short pattern can still be expensive: `(x{100}){10}` compares every character a thousand times. The meter is
+// therefore charged by the size of the compiled pattern.
 
 import type { Meter } from '../values/meter.js'
 import { Failure, List, type Value } from '../values/value.js'
@@ -14,14 +16,17 @@ const statedPrograms = new Programs(32 << 20)
 /** Patterns that come from objects may never be used again, so their cache is bounded. */
 const foundPrograms = new Programs(8 << 20)
 
-/** An expression that a rule says outright; or why it is none, in Go's words. */
+/** Compiles a pattern that is a literal in a rule. Returns Go's error message if the pattern is invalid. */
 export function compilePattern(text: string): Program {
   if (stated.size >= statedMax) stated.clear()
   stated.add(text)
   return statedPrograms.get(text)
 }
 
-/** To compile takes longer than to match, and short expressions can be large. */
+/**
+ * The length limit for patterns computed at run time. Compiling takes longer than matching, and even a short pattern
+ * can compile to a large program.
+ */
 const foundCharactersMax = 1000
 const workPerStep = 8
 
@@ -33,7 +38,7 @@ function compileFound(text: string, meter: Meter): Program {
   return program
 }
 
-/** Steps of a program that one unit of work takes: most texts leave most of it alone. */
+/** The number of regex instructions that count as one unit of work. Most inputs run only a small part of the program. */
 const stepsPerWork = 16
 
 function matchesOf(text: string, pattern: string, countMax: number, meter: Meter): readonly string[] | Failure {

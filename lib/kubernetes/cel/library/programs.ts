@@ -1,19 +1,23 @@
-// Programs: compiled regular expressions (RE2, whose time is linear in the text), kept until all of them together take too much memory.
-// Then they are let go of, and each is compiled anew when it is asked for.
+// Caches compiled RE2 regular expressions, which run in time linear in the input. The cache is cleared when it exceeds
+// its memory limit, and patterns are then recompiled on demand.
 
 import { RE2JS, RE2JSSyntaxException } from 're2js'
 
-/** What is asked of a compiled expression. Those who import our types have no re2js. */
+/**
+ * The methods of a compiled re2js pattern that we use. They are declared here because users of our type declarations do
+ * not have re2js installed.
+ */
 interface Expression {
   programSize(): number
   test(text: string): boolean
   matcher(text: string): { find(): boolean; group(): string | null }
 }
 
-/** An expression, or why it is none, in Go's words. */
+/** A compiled regular expression, or Go's error message for an invalid pattern. */
 export type Program = Expression | string
 
-// Measured: what any of them takes, and for each step. A short text may have many: `(x{100}){10}` has a thousand.
+// The measured memory use per compiled pattern and per instruction. A short pattern can have many instructions:
+// `(x{100}){10}` has a thousand.
 const programBytes = 8192
 const stepBytes = 180
 
@@ -49,7 +53,7 @@ export class Programs {
   }
 }
 
-const charactersMax = 32 << 10 // The longest in use, for addresses and URLs, have some thousand.
+const charactersMax = 32 << 10 // The longest patterns in real use, for addresses and URLs, have a few thousand characters.
 
 export function compileProgram(text: string): Program {
   if (text.length > charactersMax) return `error parsing regexp: expression too large: more than ${charactersMax} characters`

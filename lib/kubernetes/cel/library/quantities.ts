@@ -1,4 +1,4 @@
-// Quantities: amounts with a unit's prefix, `1.5Gi` (apiserver, pkg/cel/library/quantity.go).
+// The CEL functions for resource quantities such as `1.5Gi` (apiserver, pkg/cel/library/quantity.go).
 
 import { addQuantities, compareQuantities, parseQuantity, type Quantity, subtractQuantities } from '../../object/index.js'
 import { Failure, Special, type Value } from '../values/value.js'

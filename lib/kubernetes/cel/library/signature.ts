@@ -1,19 +1,19 @@
-// Signature: what a function takes and gives, written as upstream's errors write it: `(int, int) -> int`, or `string.(string) -> bool` of one
-// that belongs to a string. Single capitals stand for any type.
+// Parses function signatures, which use the notation of upstream's error messages: `(int, int) -> int` for a global
+// function, or `string.(string) -> bool` for a member function. A single capital letter is a type variable.
 
 import { listOf, mapOf, optionalOf, special, type Type, typeOfType, types, variable } from '../checking/typing.js'
 import type { Meter } from '../values/meter.js'
 import type { Value } from '../values/value.js'
 
-/** Gets the values of its types, and after them a meter. */
+/** An implementation receives the arguments that its signature declares, followed by a `Meter`. */
 export type Implementation = (...parts: never[]) => Value
 
-/** Functions by name, and each by its signatures. */
+/** Maps each function name to its implementations, keyed by signature. */
 export type Library = Readonly<Record<string, Readonly<Record<string, Implementation>>>>
 
 export interface Overload {
   readonly isMember: boolean
-  /** The first is what a member belongs to. */
+  /** For a member function, the first entry is the type of the receiver. */
   readonly takes: readonly Type[]
   readonly gives: Type
   readonly hasVariables: boolean

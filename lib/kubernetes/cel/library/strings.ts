@@ -1,4 +1,5 @@
-// Strings: what cel-go's standard and string libraries do with text (ext/strings.go, version 2). Positions count characters, not units of UTF-16.
+// The string functions of cel-go's standard library and string extension (ext/strings.go, version 2). Positions count
+// code points, not UTF-16 code units.
 
 import type { Meter } from '../values/meter.js'
 import { Failure, List, type Value } from '../values/value.js'
@@ -7,7 +8,7 @@ import type { Library } from './signature.js'
 
 const outOfRange = (at: bigint): Failure => new Failure(`index out of range: ${at}`)
 
-/** Where the text holds nothing but the basic plane, characters are units, and nothing needs to be taken apart. */
+/** In a string without surrogates, each code point is one UTF-16 code unit, so the string can be indexed directly. */
 const isSimple = (text: string): boolean => !/[\ud800-\udfff]/.test(text)
 
 interface Characters {
@@ -40,10 +41,13 @@ function charAt(text: string, at: bigint): Value {
 /** How many character comparisons make one unit of work. */
 const comparedPerWork = 64
 
-/** The engine may compare each character of one text with each of the other. */
+/**
+ * Charges for the worst case, in which the JavaScript engine compares each character of one string with each character
+ * of the other.
+ */
 const searching = (text: string, part: string, meter: Meter): void => meter.work(Math.ceil((text.length * part.length) / comparedPerWork))
 
-/** The search itself is the engine's; only the positions are converted. */
+/** Uses JavaScript's native search, and converts the positions between code points and code units. */
 function find(text: string, part: string, offset: bigint | undefined, meter: Meter, isLast: boolean): Value {
   searching(text, part, meter)
   const isPlain = isSimple(text)
@@ -58,7 +62,7 @@ function find(text: string, part: string, offset: bigint | undefined, meter: Met
   return at < 0 ? -1n : charactersBefore(at)
 }
 
-/** At most so many characters may come of one call; longer texts could not be stored either. */
+/** The length limit for the result of one call. A longer string could not be stored anyway. */
 const resultCharactersMax = 10_000_000
 
 function replace(text: string, old: string, by: string, count: bigint, meter: Meter): Value {

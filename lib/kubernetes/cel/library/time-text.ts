@@ -1,4 +1,4 @@
-// Time text: durations and timestamps as Go reads and writes them, to the nanosecond.
+// Parses and formats durations and timestamps as Go does, with nanosecond precision.
 
 import { formatTime, parseTime } from '../../object/index.js'
 import { type Duration, Timestamp } from '../values/value.js'
@@ -7,7 +7,7 @@ import { plain } from './numbers.js'
 export const nanosPerSecond = 1_000_000_000n
 const nanosPerMs = 1_000_000n
 
-/** In seconds: `3723.004s`. */
+/** Formats a duration in seconds, such as `3723.004s`. */
 export const formatDuration = ({ nanos }: Duration): string => `${plain(Number(nanos) / 1e9)}s`
 
 const timePattern = /^(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(?:[.,](\d{1,9})\d*)?(Z|[+-]\d{2}:\d{2})$/
@@ -25,7 +25,7 @@ function offsetOf(zone: string): number {
   return zone.startsWith('-') ? -minutes : minutes
 }
 
-/** In the zone it was written in. */
+/** Formats a timestamp with the UTC offset that it was parsed with. */
 export function formatTimestamp({ nanos, offsetMinutes }: Timestamp): string {
   const { ms, rest } = split(nanos)
   const fraction = String(rest).padStart(9, '0').replace(/0+$/, '')
@@ -35,7 +35,7 @@ export function formatTimestamp({ nanos, offsetMinutes }: Timestamp): string {
   return `${formatTime(ms + offsetMinutes * 60_000).slice(0, -1)}${fraction === '' ? '' : `.${fraction}`}${zone}`
 }
 
-/** Whole seconds, in milliseconds, and the nanoseconds after them. */
+/** Splits a time into whole seconds, expressed in milliseconds, and the remaining nanoseconds. */
 export function split(nanos: bigint): { readonly ms: number; readonly rest: bigint } {
   const rest = ((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond
   return { ms: Number((nanos - rest) / nanosPerMs), rest }

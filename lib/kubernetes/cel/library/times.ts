@@ -1,4 +1,4 @@
-// Times: the parts of timestamps and durations. Without a zone a timestamp is read in UTC.
+// The CEL functions that extract fields from timestamps and durations. A timestamp is read in UTC unless a time zone is passed.
 
 import { formatTime, parseTime, zoneNameFault, zoneOffsetMinutes } from '../../object/index.js'
 import { type Duration, Failure, type Timestamp, type Value } from '../values/value.js'
@@ -8,9 +8,9 @@ import { split } from './time-text.js'
 const dayMs = 86_400_000
 
 interface Moment {
-  /** As a clock in the zone shows it. */
+  /** Milliseconds since the epoch, shifted by the offset of the time zone. */
   readonly ms: number
-  /** `2025-01-31T12:00:00Z` */
+  /** The same local time as text, such as `2025-01-31T12:00:00Z`. */
   readonly text: string
   readonly nanos: bigint
 }
@@ -60,7 +60,7 @@ export const times: Library = Object.fromEntries(
   })
 )
 
-/** `+02:00`, or the name of a zone, whose offset depends on the time. */
+/** Returns the UTC offset of `zone` at the time `ms`. The zone is either a fixed offset such as `+02:00` or a time zone name. */
 function offsetMinutes(zone: string, ms: number): number | Failure {
   const colon = zone.indexOf(':')
   if (colon < 0) {

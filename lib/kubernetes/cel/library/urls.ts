@@ -1,4 +1,4 @@
-// URLs, read as Go reads them (net/url, ParseRequestURI): absolute, or a path from the root.
+// The CEL functions for URLs. As with Go's `ParseRequestURI` (net/url), the input must be an absolute URL or an absolute path.
 
 import { addTo, percentDecoded, percentEncoded } from '../../../runtime/std/index.js'
 import { Dictionary, type Entry, Failure, type Key, List, Special, type Value } from '../values/value.js'
@@ -6,7 +6,7 @@ import { type Library, typeNames } from './signature.js'
 
 interface Parts {
   readonly scheme: string
-  /** With its port. */
+  /** The host, including the port. */
   readonly host: string
   readonly path: string
   readonly query: string
@@ -35,7 +35,7 @@ function hasControls(text: string): boolean {
 
 const wrongEscape = /%(?![0-9a-fA-F]{2})/
 
-/** Or why it is none. */
+/** Returns the components of the URL, or an error message if it is invalid. */
 export function parseUrl(text: string): Parts | string {
   const fault = (why: string): string => `parse ${JSON.stringify(text)}: ${why}`
   if (text === '') return fault('empty url')

@@ -1,4 +1,4 @@
-// Versions: semantic versions and their order (apiserver, pkg/cel/library/semverlib.go).
+// The CEL functions that parse and compare semantic versions (apiserver, pkg/cel/library/semverlib.go).
 
 import { Failure, Special, type Value } from '../values/value.js'
 import { type Library, typeNames } from './signature.js'
@@ -22,7 +22,7 @@ export class Version extends Special {
   }
 }
 
-/** No honest version is longer. */
+/** No real version string is longer than this. */
 const versionCharactersMax = 1000
 const number = '(0|[1-9]\\d*)'
 const pattern = new RegExp(`^${number}\\.${number}\\.${number}(?:-([0-9A-Za-z.-]+))?(?:\\+([0-9A-Za-z.-]+))?$`)
@@ -38,7 +38,7 @@ export function parseVersion(text: string): Version | Failure {
   return isWrong || numbers.some(value => value > intMax) ? fault : new Version(numbers, stages)
 }
 
-/** Without the `v`, with all three numbers, and without leading zeros. */
+/** Removes a `v` prefix and leading zeros, and fills in a missing minor or patch number. */
 function normalize(text: string): string {
   const [major = '', minor, ...rest] = text.replace(/^v/, '').split('.')
   const patch = rest.length === 0 ? undefined : rest.join('.')

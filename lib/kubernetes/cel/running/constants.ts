@@ -1,5 +1,5 @@
-// Constants: literals, lists and maps of nothing else, and their conversions: `duration('1h')`. They are made once and cost nothing, as upstream's
-// optimizer has it.
+// Folds constant expressions: literals, lists and maps of constants, and conversions of constants such as
+// `duration('1h')`. As with upstream's optimizer, they are computed once and cost nothing at run time.
 
 import { functionsOf } from '../library/index.js'
 import type { Call, Expression, ListLiteral, MapLiteral } from '../syntax/expression.js'
@@ -8,10 +8,10 @@ import { Meter } from '../values/meter.js'
 import { Dictionary, type Entry, Failure, type Key, keyOf, List, type Value } from '../values/value.js'
 
 const conversions = new Set(['bool', 'bytes', 'double', 'duration', 'dyn', 'int', 'string', 'timestamp', 'type', 'uint'])
-/** More than any conversion of what an expression can say. */
+/** This is enough to convert any literal that fits into an expression. */
 const conversionCostMax = 100_000
 
-/** Undefined: it has to be evaluated. */
+/** Returns undefined if the expression is not constant and must be evaluated at run time. */
 export function constantOf(expression: Expression): Value | undefined {
   switch (expression.kind) {
     case 'literal':

@@ -1,7 +1,7 @@
-// Program: a checked expression as functions that call each other, so that nothing is looked up twice.
+// Compiles a type-checked expression into a tree of closures, so that names and functions are resolved only once.
 //
-// What an evaluation costs is counted on the way, as upstream does it (cel-go, interpreter/runtimecost.go): literals are free, names and fields
-// cost 1, calls cost what their rule says.
+// The cost is tracked during evaluation, as it is upstream (cel-go, interpreter/runtimecost.go). Literals are free,
+// variables and field accesses cost 1, and calls are charged by their cost rule.
 
 import type { Checked } from '../checking/checker.js'
 import { listCost, mapCost, messageCost } from '../cost/estimator.js'
@@ -37,10 +37,13 @@ import {
 } from '../values/value.js'
 import { constantOf } from './constants.js'
 
-/** Whatever a function does with a text, it looks at an eighth of it: most cost the same for long ones. */
+/**
+ * Every call is charged one unit of work per 8 characters of each string argument, because the cost of most functions
+ * does not grow with the length.
+ */
 const textWorkBits = 3
 
-/** One evaluation: the values of the names, and what was spent. */
+/** The state of one evaluation, which consists of the variable values and the cost meter. */
 export interface Run {
   readonly names: Value[]
   readonly meter: Meter
@@ -68,7 +71,7 @@ class Compiler {
   readonly #checked: Checked
   readonly #steps = new Map<Expression, Step>()
   #places: ReadonlyMap<string, number>
-  /** Every name gets a place of its own, so that folds within folds do not disturb each other. */
+  /** Every variable gets its own slot, so that nested comprehensions do not overwrite each other's variables. */
   #next: number
 
   constructor(checked: Checked, variables: readonly string[]) {
@@ -149,13 +152,13 @@ class Compiler {
       if (name === 'cel.@mapInsert') return this.#insert(parts.slice(1))
     }
     const step = this.#invoke(name, parts, this.#checked.overloads.get(call) ?? [])
-    // As with what is chosen, below.
+    // An index that is a variable or field costs 1 less, like the selected branch of a conditional below.
     return name === '_[_]' && isAttribute(second as Expression) ? rebated(step) : step
   }
 
   #invoke(name: string, parts: readonly Expression[], overloads: readonly Overload[]): Step {
     const steps = parts.map(part => this.step(part))
-    // To look a value up in a list that is said outright is free, too.
+    // A membership test against a constant list is free.
     const isFree = name === '@in' && constantOf(parts[1] as Expression) instanceof List
     const actual = isFree ? () => 0 : ruleOf(name).actual
     return run => {
@@ -179,7 +182,7 @@ class Compiler {
     }
   }
 
-  /** One side is enough, whatever is wrong with the other. */
+  /** If either operand decides the result, an error in the other operand is ignored. */
   #logical(left: Expression, right: Expression, decisive: boolean): Step {
     const [first, second] = [this.step(left), this.step(right)]
     return run => {
@@ -192,7 +195,7 @@ class Compiler {
     }
   }
 
-  /** Upstream reads a name or field that is chosen without asking for it again: that is 1 less. */
+  /** Upstream resolves the selected branch directly if it is a variable or field, so such a branch costs 1 less. */
   #choice(condition: Expression, then: Expression, otherwise: Expression): Step {
     const decide = this.step(condition)
     const branch = (expression: Expression) => ({ step: this.step(expression), rebate: isAttribute(expression) ? -1 : 0 })
@@ -294,7 +297,7 @@ class Compiler {
     }
   }
 
-  /** What a fold gathers is its own until it is done, so a list grows in place. */
+  /** The accumulator is private to its comprehension until that finishes, so the list can be extended in place. */
   #append({ items: [item] }: ListLiteral): Step {
     const step = this.step((item as { value: Expression }).value)
     const place = this.#places.get(gathered) as number
@@ -362,7 +365,7 @@ class Compiler {
     }
   }
 
-  /** Anew each time: a fold writes into it. */
+  /** Creates a new list or map for each evaluation, because the comprehension mutates its accumulator. */
   #start(initial: Expression): Step {
     if (initial.kind !== 'list' && initial.kind !== 'map') return this.step(initial)
     const isList = initial.kind === 'list'
@@ -392,7 +395,7 @@ function rebated(step: Step): Step {
 
 const isAttribute = ({ kind }: Expression): boolean => kind === 'name' || kind === 'select'
 
-/** Undefined: it is absent. */
+/** Returns undefined if the field is absent. */
 function fieldOf(target: Value, field: string): Value | undefined {
   if (target instanceof Structure) return target.get(field)
   return target instanceof Dictionary ? target.at(field) : noSuchKey(field)

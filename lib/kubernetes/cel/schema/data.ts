@@ -1,4 +1,4 @@
-// Data: JSON as the values that its schema says (apiserver, pkg/cel/common/values.go). A part is converted when it is looked at.
+// Converts JSON to CEL values according to a schema (apiserver, pkg/cel/common/values.go). Nested values are converted on first access.
 
 import { decodeBase64, getOwn, parseGoDuration } from '../../../runtime/std/index.js'
 import { deepEqual, isMap, parseTime, writeJson } from '../../object/index.js'
@@ -43,7 +43,10 @@ export function readData(data: unknown, given: RuleSchema, isObject = given['x-k
 
 const unexpected = (wanted: string, data: unknown): Failure => new Failure(`invalid data, expected ${wanted}, got ${typeof data}`)
 
-/** Beyond 2^53 JSON's numbers are not exact here, so the largest int may read as one more. */
+/**
+ * JavaScript numbers are inexact above 2^53, so the largest int64 may be parsed as one more than it is. Values are
+ * clamped to this limit.
+ */
 const intMax = 2n ** 63n - 1n
 
 function integerOf(data: unknown): bigint | undefined {
@@ -87,7 +90,7 @@ const spokenUnits: readonly (readonly [RegExp, bigint])[] = [
   [/^(?:w|wk|week)s?$/, 604_800_000_000_000n]
 ]
 
-/** `3 days`: the format allows more than Go does. */
+/** Parses a duration such as `3 days`, which the `duration` format allows but Go's syntax does not. */
 function parseSpokenDuration(text: string): bigint | undefined {
   const [, count, unit = ''] = /^(\d{1,18})\s*([a-zµ]+)$/.exec(text.trim()) ?? []
   const nanos = spokenUnits.find(([pattern]) => pattern.test(unit))?.[1]
@@ -101,7 +104,7 @@ function objectOf(data: Json, schema: RuleSchema): Value {
   return new Dictionary(entriesOf)
 }
 
-/** An object with fields of its own. */
+/** An object whose schema declares named properties, as opposed to a map. */
 class ObjectData extends Structure {
   readonly #declaration: Declaration | undefined
   readonly #data: Json
@@ -153,7 +156,7 @@ class ObjectData extends Structure {
     return true
   }
 
-  /** What tells it apart in a list with map keys. */
+  /** Returns the key that identifies this object in a list with map keys. */
   identity(keys: readonly string[]): string {
     return writeJson(keys.map(key => getOwn(this.#data, key) ?? null))
   }
@@ -174,7 +177,7 @@ function listOf(data: readonly unknown[], schema: RuleSchema): Value {
   return new List(() => data.map(item => readData(item, items)), identityOf(schema))
 }
 
-/** Undefined: the order of the list matters. */
+/** Returns a function that identifies the items of a set or map list, or undefined for an ordered list. */
 function identityOf(schema: RuleSchema): ((item: Value) => string) | undefined {
   const keys = schema['x-kubernetes-list-map-keys'] ?? []
   switch (schema['x-kubernetes-list-type']) {

@@ -1,6 +1,8 @@
-// Declaration: what a schema says of a value, for the checker and for the estimate of costs (apiserver, pkg/cel/common/schemas.go).
+// Derives the CEL type and the size limits of a value from its schema, for type checking and cost estimation
+// (apiserver, pkg/cel/common/schemas.go).
 //
-// Parts are declared when they are asked for, and once for each schema: definitions are large, and rules look at little of them.
+// Declarations are created lazily and cached per schema, because CRDs are large and rules read only a few of their
+// fields.
 
 import { listOf, mapOf, type Type, types } from '../checking/typing.js'
 import { itemsOf, type RuleSchema, valuesOf, withHeader } from './json-schema.js'
@@ -11,22 +13,22 @@ export const requestBytesMax = 3 * 1024 * 1024
 
 export interface Declaration {
   readonly type: Type
-  /** Characters, items or entries; 0 of what has none. */
+  /** The maximum number of characters, items or entries, or 0 for a type that has no size. */
   readonly elementsMax: number
-  /** The same of an object's name, where names count as bounded. */
+  /** For an object's name, this replaces `elementsMax` when the `CELBoundedNames` gate is on. */
   readonly nameElementsMax?: number
-  /** The fewest that it takes as JSON. */
+  /** The minimum size of the value when it is serialized as JSON. */
   readonly bytesMin: number
   /** The element type of a list or map. */
   readonly inner?: Declaration
   readonly field?: (name: string) => Declaration | undefined
-  /** What the schema calls a field that expressions call so. */
+  /** Maps a field name in an expression to the property name in the schema. */
   readonly ownName?: (field: string) => string | undefined
 }
 
 const known = new WeakMap<RuleSchema, Declaration | 'none'>()
 
-/** Undefined: expressions can't use it, since its type is not said. */
+/** Returns undefined if the schema specifies no type, in which case expressions cannot use the value. */
 export function declarationOf(given: RuleSchema, isObject = given['x-kubernetes-embedded-resource'] === true): Declaration | undefined {
   const schema = isObject ? withHeader(given) : given
   const before = known.get(schema)
@@ -73,7 +75,7 @@ function declareObject(schema: RuleSchema): Declaration | undefined {
   if (values === undefined) return declareFields(schema)
   const inner = declarationOf(values)
   if (inner === undefined) return undefined
-  // A pair has two quotes, a colon, a comma and a key, at least.
+  // In addition to its value, a map entry needs at least two quotes, a colon, a comma and a key.
   const elementsMax =
     schema.maxProperties === undefined ? Math.floor((requestBytesMax - 2) / (inner.bytesMin + 6)) : limit(schema.maxProperties)
   return { type: mapOf(types.string, inner.type), elementsMax, bytesMin: 2, inner }
@@ -99,7 +101,7 @@ function declareFields({ properties = {}, required = [] }: RuleSchema): Declarat
   return { type, elementsMax: 0, bytesMin, field, ownName }
 }
 
-/** By format: its type, and the fewest and most characters that it takes in JSON. */
+/** Maps each time format to its CEL type and its minimum and maximum length in JSON. */
 const texts: Readonly<Record<string, readonly [Type, number, number]>> = {
   duration: [types.duration, 3, 32],
   date: [types.timestamp, 12, 12],
@@ -111,13 +113,13 @@ function declareText({ format = '', maxLength, enum: choices }: RuleSchema): Dec
   if (timed !== undefined) return { type: timed[0], bytesMin: timed[1], elementsMax: timed[2] }
   const isBytes = format === 'byte'
   const type = isBytes ? types.bytes : types.string
-  // A limit counts characters, of which each may take four bytes.
+  // `maxLength` counts characters, and each character can take four bytes.
   if (maxLength !== undefined) return { type, bytesMin: 2, elementsMax: limit(maxLength) * (isBytes ? 1 : 4) }
   const longest = isBytes ? 0 : Math.max(0, ...(choices ?? []).map(choice => (typeof choice === 'string' ? choice.length : 0)))
   return { type, bytesMin: 2, elementsMax: (choices?.length ?? 0) > 0 && !isBytes ? longest : requestBytesMax - 2 }
 }
 
-/** How much there can be at a place below a variable; the variable itself comes first in the path. */
+/** Returns the maximum size of the value at a path. The first segment of the path is the variable name. */
 export function sizeWithin(root: Declaration, [, ...steps]: readonly string[], boundsNames: boolean): number | undefined {
   let at: Declaration | undefined = root
   for (const step of steps) {

@@ -1,7 +1,7 @@
-// JSON schema: what rules need of the schema that a definition says (upstream's JSONSchemaProps, as it stands there).
+// Declares the fields of a CRD schema that CEL rules depend on. The names are those of upstream's JSONSchemaProps.
 
 export interface RuleSchema {
-  /** The `maxLength` that an object's name has since 1.37. */
+  /** The implicit `maxLength` of an object's name, which applies since Kubernetes 1.37. */
   readonly nameLengthMax?: number
   readonly type?: string
   readonly format?: string
@@ -55,7 +55,7 @@ const header: Readonly<Record<string, RuleSchema>> = {
 }
 const withHeaders = new WeakMap<RuleSchema, RuleSchema>()
 
-/** A whole object always has a kind and a name, whatever its schema says. */
+/** Adds `apiVersion`, `kind` and the name fields of `metadata`, which every API object has even if its schema omits them. */
 export function withHeader(schema: RuleSchema): RuleSchema {
   const { kind, apiVersion, metadata } = schema.properties ?? {}
   const names = metadata?.properties

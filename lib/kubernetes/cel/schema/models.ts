@@ -1,5 +1,5 @@
-// Models: what the generated schema of a built-in kind, or that of a definition, says of the types of its fields. Fields are looked at when an
-// expression names them, since models refer to each other without end.
+// Derives CEL types from the generated schema of a built-in kind or from the schema of a CRD. A field's type is
+// resolved only when an expression uses it, because models can refer to each other in cycles.
 
 import type { Schema, Schemas } from '../../object/index.js'
 import { listOf, mapOf, type Type, types } from '../checking/typing.js'

@@ -1,4 +1,4 @@
-// Untyped data: JSON as the values that it looks like. A part is converted when it is looked at.
+// Converts JSON to CEL values without a schema, inferring the types from the data. Nested values are converted on first access.
 
 import { Dictionary, type Entry, type Key, List, type Value } from '../values/value.js'
 

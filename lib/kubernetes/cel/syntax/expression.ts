@@ -1,11 +1,11 @@
-// Expression: what is left of a text once it is read. Macros are written out: `all`, `map` and their like are folds.
+// The syntax tree of a parsed CEL expression. Macros are already expanded, so `all`, `map` and similar calls appear as comprehensions.
 
 import type { Value } from '../values/value.js'
 
 interface Place {
-  /** Where it stands in the text; of an operator or call: where that stands. */
+  /** The node's offset in the source. For an operator or a call, it is the offset of the operator or the opening parenthesis. */
   readonly at: number
-  /** How many expressions nest here. */
+  /** The height of the subtree rooted at this node. */
   readonly depth: number
 }
 
@@ -23,11 +23,11 @@ export interface Select extends Place {
   readonly kind: 'select'
   readonly operand: Expression
   readonly field: string
-  /** `has(operand.field)` */
+  /** True for `has(operand.field)`. */
   readonly isTest: boolean
 }
 
-/** Operators are calls, too: `_+_`. */
+/** A function call. Operators are also calls, with names such as `_+_`. */
 export interface Call extends Place {
   readonly kind: 'call'
   readonly name: string
@@ -45,28 +45,28 @@ export interface MapLiteral extends Place {
   readonly entries: readonly { readonly key: Expression; readonly value: Expression; readonly isOptional: boolean }[]
 }
 
-/** `Object.spec{replicas: 3}` */
+/** An object literal, such as `Object.spec{replicas: 3}`. */
 export interface MessageLiteral extends Place {
   readonly kind: 'message'
   readonly name: string
-  /** Each stands at its colon. */
+  /** The offset of a field is the offset of its colon. */
   readonly fields: readonly { readonly name: string; readonly value: Expression; readonly isOptional: boolean; readonly at: number }[]
 }
 
-/** Goes through a list or map, and gathers one value. */
+/** Iterates over a list or map and accumulates one value. */
 export interface Fold extends Place {
   readonly kind: 'fold'
   readonly range: Expression
-  /** The item or key; or, of two names, the index or key, and the value. */
+  /** The iteration variables. A single variable holds the list item or map key. Two variables hold the index or key, and the value. */
   readonly names: readonly [string] | readonly [string, string]
   readonly initial: Expression
-  /** Goes on while this holds. Errors are no reason to stop. */
+  /** The loop continues while this condition holds. An error does not stop it. */
   readonly condition: Expression
   readonly step: Expression
   readonly result: Expression
 }
 
-/** Gives a value a name: what `optMap` is made of. */
+/** Binds a value to a local variable. Macros such as `optMap` expand to this node. */
 export interface Binding extends Place {
   readonly kind: 'binding'
   readonly name: string
@@ -76,5 +76,5 @@ export interface Binding extends Place {
 
 export type Expression = Literal | Name | Select | Call | ListLiteral | MapLiteral | MessageLiteral | Fold | Binding
 
-/** What a fold has gathered so far. No text can say this name. */
+/** The name of a comprehension's accumulator variable. It is not a valid identifier, so user code cannot refer to it. */
 export const gathered = '@result'

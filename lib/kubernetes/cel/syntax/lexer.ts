@@ -1,4 +1,4 @@
-// Lexer: the tokens of CEL's grammar (cel-go, parser/gen/CEL.g4).
+// Splits an expression into the tokens of CEL's grammar (cel-go, parser/gen/CEL.g4).
 
 import { SyntaxFault } from './source.js'
 
@@ -23,7 +23,7 @@ const strings = [
   String.raw`[rR]'[^'\n\r]*'`
 ].join('|')
 
-/** In this order: what comes first wins. */
+/** The patterns are tried in this order, and the first match wins. */
 const patterns: readonly (readonly [TokenKind, RegExp])[] = [
   ['bytes', new RegExp(`[bB](?:${strings})`, 'y')],
   ['string', new RegExp(strings, 'y')],

@@ -1,5 +1,5 @@
-// Macros: calls that are written out before anything is checked. What they are written out to decides their cost, so it is upstream's
-// (cel-go: parser/macro.go, cel/library.go, ext/comprehensions.go).
+// Macros are calls that are expanded before type checking. The expansion determines a macro's cost, so it is the same
+// as upstream's (cel-go: parser/macro.go, cel/library.go, ext/comprehensions.go).
 
 import type { Feature } from '../../gates/index.js'
 import { type Binding, type Expression, type Fold, gathered, type Name } from './expression.js'
@@ -9,7 +9,7 @@ export interface Macro {
   readonly name: string
   readonly gate?: Feature
   readonly isMember: boolean
-  /** How many arguments it takes. */
+  /** The allowed numbers of arguments. */
   readonly counts: readonly number[]
   expand(call: MacroCall): Expression
 }
@@ -85,7 +85,7 @@ function expandExistsOne(given: MacroCall): Expression {
   })
 }
 
-/** `rest`: what each item becomes, after what it must be, if that is said. */
+/** `rest` holds an optional filter condition, followed by the expression that transforms each item. */
 function expandList(given: MacroCall, names: number, rest: readonly Expression[]): Expression {
   const { at } = given
   const item = rest.at(-1) as Expression
@@ -130,7 +130,7 @@ function expandOptional(given: MacroCall, wrap: (value: Expression) => Expressio
   return call('_?_:_', has, wrap(binding), { kind: 'call', name: 'optional.none', parts: [], at, depth: 1 })
 }
 
-/** `cel.bind(name, value, result)` (cel-go, ext/bindings.go). */
+/** Expands `cel.bind(name, value, result)` (cel-go, ext/bindings.go). */
 export function bind(at: number, parts: readonly Expression[]): Binding {
   const [name, value, result] = parts as [Expression, Expression, Expression]
   if (name.kind !== 'name') throw new SyntaxFault(name.at, 'cel.bind() variable names must be simple identifiers')

@@ -1,5 +1,5 @@
-// Parser: reads an expression by descending through CEL's grammar. It stops at the first fault, in the words of upstream's parser where
-// these can be told without it.
+// A recursive-descent parser for CEL. It stops at the first syntax error, and reproduces the message of upstream's
+// parser where possible.
 
 import type { Gates } from '../../gates/index.js'
 import { Uint } from '../values/value.js'
@@ -8,7 +8,7 @@ import { bytesOf, type Token, textOf, tokensOf } from './lexer.js'
 import { bind, type Macro, macros } from './macros.js'
 import { SyntaxFault } from './source.js'
 
-/** As cel-go's defaults. */
+/** These limits are cel-go's defaults. */
 export const sourceCharactersMax = 100_000
 export const depthMax = 250
 
@@ -59,7 +59,7 @@ class Parser {
     return chosen
   }
 
-  /** Long chains are balanced, so that they do not nest deeply. */
+  /** A chain of logical operators is built as a balanced tree, so that a long chain does not nest deeply. */
   #logical(operator: '||' | '&&'): Expression {
     const term = (): Expression => (operator === '||' ? this.#logical('&&') : this.#relation())
     const terms = [term()]
@@ -103,7 +103,7 @@ class Parser {
     if (kind !== 'symbol' || (text !== '!' && text !== '-')) return this.#member()
     let count = 0
     while (this.#next.text === text && this.#next.kind === 'symbol') {
-      // The sign of a number is part of it: the least int has no positive.
+      // A minus sign is part of a number literal, because the smallest int64 has no positive counterpart.
       const after = this.#tokens[this.#index + 1]
       if (text === '-' && (after?.kind === 'int' || after?.kind === 'float')) break
       this.#index++
@@ -275,7 +275,7 @@ class Parser {
   #mismatch(expected: string): never {
     const { at, text } = this.#next
     const after = this.#tokens[this.#index + 1]
-    // Would the next one be right, upstream calls this one too much.
+    // Upstream reports a token as extraneous if the token after it is the expected one.
     const what = after !== undefined && isExpected(after, expected) ? 'extraneous' : 'mismatched'
     throw new SyntaxFault(at, `Syntax error: ${what} input '${text}' expecting ${expected}`)
   }
@@ -288,7 +288,7 @@ function isExpected({ kind, text }: Token, expected: string): boolean {
   return expected === begins && kind !== 'quoted name'
 }
 
-/** `a.b.c`; undefined: it is more than that. */
+/** Returns a qualified name such as `a.b.c`, or undefined if the expression is anything else. */
 export function dottedName(expression: Expression): string | undefined {
   if (expression.kind === 'name') return expression.name
   if (expression.kind !== 'select' || expression.isTest) return undefined

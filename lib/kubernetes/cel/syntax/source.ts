@@ -1,12 +1,13 @@
-// Source: the text of an expression, and its faults as cel-go shows them: the place, the line, and a mark below it (common/error.go).
+// Formats errors in the source of an expression as cel-go does, with the position, the source line and a caret below it
+// (common/error.go).
 
 export interface SourceFault {
-  /** Where in the text, in UTF-16 units. */
+  /** The offset in the source, in UTF-16 code units. */
   readonly at: number
   readonly text: string
 }
 
-/** Ends parsing: what comes after it can't be trusted. */
+/** Aborts parsing, because the text after a syntax error cannot be parsed reliably. */
 export class SyntaxFault extends Error {
   readonly fault: SourceFault
 

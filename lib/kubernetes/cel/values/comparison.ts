@@ -1,4 +1,4 @@
-// Comparison: which values are equal, and which comes first. Numbers of different types compare by what they are worth.
+// Implements equality and ordering of CEL values. Numbers of different types are compared by their numeric value.
 
 import { isSameType } from '../checking/typing.js'
 import type { Meter } from './meter.js'
@@ -17,7 +17,7 @@ import {
   type Value
 } from './value.js'
 
-/** A failure where it can't be told: one of the items is none. */
+/** Returns an error value if an operand, or an element being compared, is an error. */
 export function equals(a: Value, b: Value, meter: Meter): boolean | Failure {
   meter.work(1)
   if (a instanceof Failure) return a
@@ -49,7 +49,7 @@ function othersEqual(a: Value, b: Value, meter: Meter): boolean | Failure {
   return a instanceof Special && b instanceof Special && a.type === b.type && a.equals(b)
 }
 
-/** `type([1]) == list` */
+/** Ignores type parameters, so that `type([1]) == list` is true. */
 const isSameKind = ({ type: a }: TypeValue, { type: b }: TypeValue): boolean =>
   a.kind === b.kind && (a.parts.length > 0 || b.parts.length > 0 || isSameType(a, b))
 
@@ -81,7 +81,7 @@ function all<T>(items: readonly T[], test: (item: T, index: number) => boolean |
   return true
 }
 
-/** Below zero: the first comes first. */
+/** Returns a negative number if `a` sorts before `b`, zero if they are equal, and a positive number otherwise. */
 export function compare(a: Value, b: Value, meter: Meter): number | Failure {
   const left = numberOf(a)
   const right = numberOf(b)
@@ -100,7 +100,10 @@ export function compare(a: Value, b: Value, meter: Meter): number | Failure {
 
 const order = <T extends string | bigint | number>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0)
 
-/** By code points, as UTF-8 sorts; UTF-16 puts surrogates before the end of the basic plane. */
+/**
+ * Compares by code point, which is the order of UTF-8. Comparing UTF-16 code units would sort surrogates before the
+ * last characters of the Basic Multilingual Plane.
+ */
 function compareStrings(a: string, b: string): number {
   if (a === b) return 0
   const end = Math.min(a.length, b.length)
@@ -122,7 +125,7 @@ function compareBytes(a: Uint8Array, b: Uint8Array, meter: Meter): number {
 const numberOf = (value: Value): number | bigint | undefined =>
   typeof value === 'number' || typeof value === 'bigint' ? value : value instanceof Uint ? value.value : undefined
 
-/** Undefined: one of them is not a number. */
+/** Returns undefined if either operand is NaN. */
 function compareNumbers(a: number | bigint, b: number | bigint): number | undefined {
   return a < b ? -1 : a > b ? 1 : a >= b ? 0 : undefined
 }

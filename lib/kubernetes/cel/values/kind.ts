@@ -1,4 +1,4 @@
-// Kind: the type of a value that is there. What a list or map holds is not looked at: `type([1]) == list`.
+// Determines the run-time type of a value. The elements of lists and maps are not inspected, so `type([1]) == list` is true.
 
 import { listOf, mapOf, optionalOf, type Type, typeOfType, types } from '../checking/typing.js'
 import { Dictionary, Duration, Failure, List, Optional, Special, Structure, Timestamp, TypeValue, Uint, type Value } from './value.js'
@@ -31,7 +31,7 @@ export function typeOf(value: Value): Type {
   return value instanceof TypeValue ? anyType : types.error
 }
 
-/** Whether a function that takes this type can take the value. */
+/** Returns whether the value can be passed for a parameter of this type. */
 export function fits(value: Value, type: Type): boolean {
   if (type.kind === 'dyn' || type.kind === 'variable') return !(value instanceof Failure)
   const own = typeOf(value)

@@ -1,4 +1,5 @@
-// Message: an object that an expression writes down itself: `Object.spec{replicas: 3}`; and any value as JSON, to put it into another object.
+// Represents the objects that an expression constructs with a literal such as `Object.spec{replicas: 3}`. It also
+// converts CEL values to JSON, so that they can be applied to an API object.
 
 import { encodeBase64 } from '../../../runtime/std/index.js'
 import { wholeNumber } from '../../object/index.js'
@@ -37,7 +38,7 @@ export class Message extends Structure {
   }
 }
 
-/** A Failure: it has no form in JSON. */
+/** Returns a `Failure` if the value cannot be represented in JSON. */
 export function jsonOf(value: Value): unknown {
   if (typeof value === 'bigint') return wholeNumber(value)
   if (value instanceof Uint) return Number(value.value)
@@ -59,7 +60,10 @@ function objectOf(entries: readonly (readonly [string, Value])[]): unknown {
 
 const all = (values: readonly unknown[]): unknown => values.find(value => value instanceof Failure) ?? values
 
-/** What is named otherwise than the place where it stands; as upstream, lists and maps have no name of their own. */
+/**
+ * Returns an error if the type name of an object literal does not match its field path. As in upstream, lists and maps
+ * add no segment to the path.
+ */
 export function misnamed(value: Value, path: string): string | undefined {
   if (value instanceof List) return first(value.items, path)
   if (value instanceof Dictionary)

@@ -1,15 +1,17 @@
-// Meter: what an evaluation has cost, and the end of one that costs too much.
+// Tracks the cost of an evaluation, and aborts the evaluation when it exceeds the limit.
 //
-// It counts twice. The cost is upstream's, which users see and tune their rules by. Some of it is a guess, and some operations are free there that
-// are not here (joining lists), so `work` counts what is really done: items and characters that were touched. Both have a limit, and neither is time,
-// so an expression ends in the same place on every machine.
+// The meter has two counters. The cost follows upstream, and users see it and tune their rules by it. It is partly a
+// guess, and some operations that are free upstream are not free here, such as concatenating lists. The work counter
+// therefore counts the items and characters that are actually processed.
+//
+// Both counters have a limit. Neither measures time, so an expression is aborted at the same point on every machine.
 
 import type { Gates } from '../../gates/index.js'
 
-/** Steps for each unit of cost that may be spent. */
+/** The units of work that are allowed per unit of the cost limit. */
 const workPerCost = 20
 
-/** Ends the evaluation; the text is upstream's. */
+/** Aborts the evaluation, with the same message as upstream. */
 export class CostExceeded extends Error {
   constructor() {
     super('operation cancelled: actual cost limit exceeded')
@@ -17,7 +19,7 @@ export class CostExceeded extends Error {
 }
 
 export class Meter {
-  /** A few functions give other results in later versions. */
+  /** The feature gates, which a few functions need because their results differ between Kubernetes versions. */
   readonly gates: Gates | undefined
   readonly #costMax: number
   readonly #workMax: number
@@ -30,7 +32,7 @@ export class Meter {
     this.#workMax = costMax * workPerCost
   }
 
-  /** What it counts for among all rules of an object: no rule is cheaper than what it made us do. */
+  /** The cost to charge against the object's budget. It is at least the equivalent of the work done, and at most the limit. */
   get cost(): number {
     return Math.min(this.#costMax, Math.max(this.#cost, Math.floor(this.#work / workPerCost)))
   }
@@ -40,12 +42,12 @@ export class Meter {
     if (this.#cost > this.#costMax) throw new CostExceeded()
   }
 
-  /** Ends the evaluation before a call that will cost at least this much, if that is too much. */
+  /** Aborts the evaluation ahead of a call if the call's minimum cost would exceed the limit. */
   afford(cost: number): void {
     if (this.#cost + cost > this.#costMax) this.spend(cost)
   }
 
-  /** Called before the work is done. */
+  /** Counts work against the limit. Call this before doing the work. */
   work(steps: number): void {
     this.#work += steps
     if (this.#work > this.#workMax) throw new CostExceeded()

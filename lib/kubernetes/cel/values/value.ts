@@ -1,4 +1,4 @@
-// Value: what an expression computes with. Errors are values, too, since `||` and `&&` may make them irrelevant.
+// The run-time values of CEL. Errors are also values, because `||` and `&&` can discard them.
 //
 // An int is a bigint and a double is a number, so that the two are never confused.
 
@@ -23,7 +23,7 @@ export type Value =
   | Special
   | Failure
 
-/** Why there is no value, in upstream's words. */
+/** An evaluation error, with the same message as upstream's. */
 export class Failure {
   readonly text: string
 
@@ -51,9 +51,9 @@ export class Duration {
 }
 
 export class Timestamp {
-  /** Since 1970. */
+  /** Nanoseconds since the Unix epoch. */
   readonly nanos: bigint
-  /** East of UTC. It only shows when the time is written. */
+  /** The offset east of UTC. It affects only how the timestamp is formatted. */
   readonly offsetMinutes: number
 
   constructor(nanos: bigint, offsetMinutes = 0) {
@@ -82,7 +82,7 @@ export class List {
   }
 }
 
-/** 1, 1u and 1.0 are one key. */
+/** A normalized map key. The values 1, 1u and 1.0 are the same key. */
 export type Key = string | boolean | bigint
 
 export interface Entry {
@@ -111,25 +111,25 @@ export class Dictionary {
     return known === undefined ? undefined : this.entries.get(known)?.value
   }
 
-  /** What `map[key]` gives: some maps have something for every key. */
+  /** Implements `map[key]`. A subclass can override this to return a default for missing keys. */
   at(key: Value): Value | undefined {
     return this.get(key)
   }
 }
 
-/** Undefined: nothing can have such a key. */
+/** Returns undefined if the value cannot be used as a map key. */
 export function keyOf(value: Value): Key | undefined {
   if (typeof value === 'string' || typeof value === 'boolean' || typeof value === 'bigint') return value
   if (value instanceof Uint) return value.value
   return typeof value === 'number' && Number.isInteger(value) ? BigInt(value) : undefined
 }
 
-/** An object whose fields a schema knows. Fields that are null count as absent. */
+/** An object whose fields are declared by a schema. Fields that are null count as absent. */
 export abstract class Structure {
   abstract readonly type: Type
-  /** By the name that expressions use; undefined if absent. */
+  /** Looks up a field by the name that expressions use for it. Returns undefined if the field is absent. */
   abstract get(field: string): Value | undefined
-  /** How many fields it has, unknown ones included. */
+  /** The number of fields, including those that the schema does not declare. */
   abstract readonly size: number
   /** Both structures must have the same type. */
   abstract equals(other: Structure, meter: Meter): boolean | Failure
@@ -153,11 +153,11 @@ export class TypeValue {
   }
 }
 
-/** A value of a Kubernetes library: an address, a quantity. */
+/** A value whose type comes from a Kubernetes library, such as an IP address or a quantity. */
 export abstract class Special {
   abstract readonly type: Type
   abstract equals(other: Special): boolean
-  /** As upstream counts it for the cost. */
+  /** The size that upstream uses in cost calculations. */
   get size(): number {
     return 1
   }

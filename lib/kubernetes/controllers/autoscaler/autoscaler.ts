@@ -1,5 +1,5 @@
-// HorizontalPodAutoscaler controller: gives whatever can be scaled as many replicas as its metrics ask for, every 15 seconds of the cluster's
-// clock. The flows around usage and pace.
+// The HorizontalPodAutoscaler controller sets the replica count of a scalable resource from its metrics, every 15
+// seconds of cluster time. This file makes the API calls. The calculations are in `usage.ts` and `pace.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Recorder, type Resource, resources } from '../../client/index.js'
@@ -30,9 +30,9 @@ export const autoscalerController: ControllerDefinition = {
   start: scope => new AutoscalerController(scope)
 }
 
-const everyMs = 15_000 // --horizontal-pod-autoscaler-sync-period
-const triesMax = 5 // When others write the target at the same time.
-const usualTolerance = 0.1 // --horizontal-pod-autoscaler-tolerance
+const everyMs = 15_000 // Upstream's default for `--horizontal-pod-autoscaler-sync-period`.
+const triesMax = 5 // Limits the attempts to update the scale when other writers cause conflicts.
+const usualTolerance = 0.1 // Upstream's default for `--horizontal-pod-autoscaler-tolerance`.
 const belowMin = 'Current number of replicas below Spec.MinReplicas'
 
 interface Scaled {
@@ -40,7 +40,7 @@ interface Scaled {
   readonly scale: Scale
 }
 
-/** What one look says, besides a change of size. */
+/** Collects the status fields that one sync will write, apart from the replica counts. */
 class Look {
   conditions: readonly Condition[]
   metrics: readonly MetricStatus[]
@@ -49,7 +49,7 @@ class Look {
 
   constructor({ status }: HorizontalPodAutoscaler, nowMs: number) {
     this.conditions = status?.conditions ?? []
-    this.metrics = status?.currentMetrics ?? [] // Until it is known what there is to be scaled.
+    this.metrics = status?.currentMetrics ?? [] // The previous metrics stay in the status until the target's scale has been read.
     this.observedGeneration = status?.observedGeneration
     this.#nowMs = nowMs
   }
@@ -89,7 +89,7 @@ class AutoscalerController {
       this.#selectors.delete(key)
       return 'done'
     }
-    // What failed is tried again at its time, too: metrics come when they come.
+    // A failed sync also waits for the regular period, because retrying sooner would not make metrics available sooner.
     this.#queue.addAfter(key, everyMs, 'cluster')
     const look = new Look(autoscaler, this.#scope.ctx.clusterMs)
     const found = yield* this.#scaleOf(autoscaler)
@@ -116,7 +116,7 @@ class AutoscalerController {
     return 'done'
   }
 
-  /** Undefined: no number can be told. */
+  /** Returns the desired replica count and the reason for it, or undefined if the count cannot be computed. */
   *#decide(
     key: string,
     autoscaler: HorizontalPodAutoscaler,
@@ -147,7 +147,10 @@ class AutoscalerController {
     return { replicas: Math.max(replicas, minReplicas), reason: asked.replicas > current ? `${asked.name} above target` : otherwise }
   }
 
-  /** Whether a target without replicas is scaled up. Since 1.36 it is only if the autoscaler itself scaled it to zero. */
+  /**
+   * Returns whether a target with zero replicas may be scaled up. Since 1.36, this is allowed only if the autoscaler
+   * itself scaled it to zero.
+   */
   #mayWake({ spec, status }: HorizontalPodAutoscaler): boolean {
     const { gates } = this.#scope
     if (!gates.has('ScaledToZeroCondition')) return spec.minReplicas === 0
@@ -162,7 +165,10 @@ class AutoscalerController {
     else look.say('ScaledToZero', false, 'NotScaledToZero', 'the HPA controller did not scale the workload to zero')
   }
 
-  /** The most that any metric asks for. Of several, those that fail are left out, unless there would be fewer pods then. */
+  /**
+   * Returns the highest replica count that any metric proposes. Metrics that fail are ignored, unless the remaining
+   * ones would scale the target down. In that case the result is undefined.
+   */
   *#ask(
     key: string,
     autoscaler: HorizontalPodAutoscaler,
@@ -238,15 +244,15 @@ class AutoscalerController {
       .filter(pod => matchesLabels(parsed.selector, pod.metadata.labels))
   }
 
-  // The target --------------------------------------------------------------------------------------
+  // Reading and updating the scale target ------------------------------------------------------------
 
-  /** What is scaled, or why it cannot be told. */
+  /** Returns the target's resource and its current scale, or an error message. */
   *#scaleOf({ metadata, spec }: HorizontalPodAutoscaler): Flow<Scaled | string> {
     const { apiVersion = 'v1', kind, name }: ScaleTarget = spec.scaleTargetRef
     const resource = yield* this.#scope.kinds.findInGroup(apiVersion, kind)
     if (resource === undefined) return `no matches for kind "${kind}" in group "${apiVersion.split('/').slice(0, -1).join('')}"`
     const at = { namespace: metadata.namespace, name }
-    // What is read and written of it is its scale.
+    // The cast is safe because only the `scale` subresource is read and written.
     const scaled = resource as Resource<Scale>
     const found = yield* this.#scope.client.get(scaled, at, { subresource: 'scale' })
     return found.ok ? { resource: scaled, scale: found.value } : found.error.message

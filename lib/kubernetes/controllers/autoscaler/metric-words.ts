@@ -1,12 +1,12 @@
-// Metric words: how events and conditions name a metric, and what went wrong with it. Pure. Upstream's horizontal.go.
+// Pure functions that format metric names and metric errors for events and conditions. The wording follows upstream's horizontal.go.
 
 import type { MetricName, MetricSpec } from '../../kinds/index.js'
 import { selectorInGo } from '../../object/index.js'
 
-/** `FailedGet…Metric`, for what went wrong with a metric. */
+/** Returns the `FailedGet…Metric` reason that is reported when a metric cannot be fetched. */
 export const failureOf = ({ type }: MetricSpec): string => `FailedGet${type}Metric`
 
-/** As the event of the whole look tells it, which says of which metric it speaks. */
+/** Prefixes an error with the metric that failed, for the `FailedComputeMetricsReplicas` event. */
 export function failureToldOf(spec: MetricSpec, message: string): string {
   const { containerResource, external, object, resource } = spec
   switch (spec.type) {
@@ -31,5 +31,8 @@ export function failureToldOf(spec: MetricSpec, message: string): string {
   }
 }
 
-/** `external metric queue(&LabelSelector{…})`: so also that of an object of which each pod is to have its part. */
+/**
+ * Formats a name such as `external metric queue(&LabelSelector{…})`. Object metrics with an `averageValue` target are
+ * named the same way.
+ */
 export const externalName = ({ name, selector }: MetricName): string => `external metric ${name}(${selectorInGo(selector)})`

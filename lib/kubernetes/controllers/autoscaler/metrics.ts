@@ -1,6 +1,7 @@
-// Metrics: what an autoscaler's metrics say, from the APIs that serve them: metrics.k8s.io, custom.metrics.k8s.io and external.metrics.k8s.io.
+// Fetches an autoscaler's metrics from metrics.k8s.io, custom.metrics.k8s.io and external.metrics.k8s.io, and proposes
+// a replica count for each.
 //
-// A metric that cannot be told throws a Fault in upstream's words.
+// If a metric cannot be evaluated, a `Fault` with upstream's message is thrown.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -35,8 +36,8 @@ export interface Target {
   readonly autoscaler: HorizontalPodAutoscaler
   readonly selector: string
   readonly pods: readonly Pod[]
-  readonly replicas: number // That there should be.
-  readonly observed: number // That there are.
+  readonly replicas: number // The desired replica count, from the scale's spec.
+  readonly observed: number // The actual replica count, from the scale's status.
   readonly tolerance: Tolerance
   readonly nowMs: number
   readonly gates?: Gates
@@ -44,7 +45,7 @@ export interface Target {
 
 export interface Answer {
   readonly replicas: number
-  readonly name: string // As events tell it.
+  readonly name: string // The metric's name as it appears in events.
   readonly status: MetricStatus
 }
 
@@ -68,7 +69,7 @@ export function* askMetric(client: ApiClient, target: Target, spec: MetricSpec):
 const shown = (milli: number): string => formatQuantity(fromMilli(milli))
 const namespaceOf = ({ autoscaler }: Target): string => autoscaler.metadata.namespace ?? ''
 
-// What pods use -------------------------------------------------------------------------------------
+// Resource metrics ---------------------------------------------------------------------------------
 
 interface PodMetrics {
   readonly metadata: { readonly name: string }
@@ -96,7 +97,7 @@ function* askResource(
     if (!(error instanceof Fault)) throw error
     throw new Fault(`failed to get ${name} ${byValue ? 'usage' : 'utilization'}: ${error.message}`)
   }
-  // As metrics are told: memory in powers of two.
+  // Memory is formatted with binary suffixes, as in the metrics API.
   const averageValue = formatQuantity(fromMilli(proposal.milli, name === 'memory' ? 'BinarySI' : 'DecimalSI'))
   const current = { averageValue, ...(proposal.percent === undefined ? {} : { averageUtilization: proposal.percent }) }
   const what = container === undefined ? 'resource' : 'container resource'
@@ -133,7 +134,7 @@ function secondsOf(duration: string): number {
   return Number(minutes) * 60 + Number(seconds)
 }
 
-// What others measure -------------------------------------------------------------------------------
+// Custom and external metrics ----------------------------------------------------------------------
 
 interface ApiGroup {
   readonly versions?: readonly { readonly version: string }[]
@@ -150,9 +151,9 @@ interface MetricValues {
 
 const windowSeconds = 60 // Default for a custom metric that gives no window.
 const customGroup = 'custom.metrics.k8s.io'
-const customVersions = ['v1beta2', 'v1beta1'] // Adapters serve either.
+const customVersions = ['v1beta2', 'v1beta1'] // A metrics adapter may serve either version.
 
-/** `path`: of the metric, below its namespace. */
+/** Fetches a metric from the custom metrics API. `path` is relative to the namespace. */
 function* askCustom(client: ApiClient, target: Target, path: string, { name, selector }: MetricName, ofPods = false): Flow<MetricValues> {
   const unable = 'unable to fetch metrics from custom metrics API'
   const group = yield* client.call<ApiGroup>('GET', `/apis/${customGroup}`)
@@ -191,7 +192,7 @@ function* askPods(client: ApiClient, target: Target, { type, pods: metric }: Met
 function* askObject(client: ApiClient, target: Target, { type, object: source }: MetricSpec): Flow<Answer> {
   if (source === undefined) throw new Fault('invalid object metric source: neither a value target nor an average value target was set')
   const { describedObject, metric } = source
-  // Before 1.37, what went wrong stands where the name should.
+  // Before 1.37, upstream's message puts the error where the object's name should be.
   const where = target.gates?.has('AutoscalerMessagesReworded')
     ? `unable to get metric ${metric.name} on ${describedObject.kind} ${namespaceOf(target)}/${describedObject.name}: `
     : `unable to get metric ${metric.name}: ${describedObject.kind} on ${namespaceOf(target)} ${describedObject.name}/`
@@ -210,8 +211,9 @@ function* askObject(client: ApiClient, target: Target, { type, object: source }:
 /** The path of an object's metrics, relative to its namespace. */
 function pathOf({ apiVersion = '', kind, name }: ScaleTarget): string {
   const group = apiVersion.includes('/') ? `.${apiVersion.split('/')[0]}` : ''
-  if (kind === 'Namespace' && group === '') return 'metrics' // Its own, whatever name it was given.
-  // The adapter knows kinds by their plural; those that have metrics form it regularly.
+  // A Namespace reference always means the autoscaler's own namespace, whatever name it specifies.
+  if (kind === 'Namespace' && group === '') return 'metrics'
+  // The adapter identifies kinds by their plural names. The kinds that have metrics all have regular English plurals.
   const lower = kind.toLowerCase()
   const plural = /(s|x|ch|sh)$/.test(lower) ? `${lower}es` : /[^aeiou]y$/.test(lower) ? `${lower.slice(0, -1)}ies` : `${lower}s`
   return `${plural}${group}/${name}`
@@ -243,7 +245,7 @@ function byTarget(target: Target, milli: number, wanted: MetricAmount): { readon
   return { proposal, current: { value: shown(milli) } }
 }
 
-/** What a flow throws, with the words of whoever asked before it. */
+/** Runs a flow, and adds a prefix to the message of any `Fault` that it throws. */
 function* prefixed<V>(words: string, flow: Flow<V>, link = ': '): Flow<V> {
   try {
     return yield* flow
@@ -252,7 +254,10 @@ function* prefixed<V>(words: string, flow: Flow<V>, link = ': '): Flow<V> {
   }
 }
 
-/** As client-go words an answer that is no Status: nobody serves that, or its server does not answer. */
+/**
+ * Formats an API error. Uses client-go's wording for responses that are not a Status, which occur when the API is not
+ * registered (404) or its server is unavailable (503).
+ */
 function told({ code, reason, message }: ApiError, resource: string): string {
   const nobody = errors.unknownPath().message
   if (code === 404 && (reason === '' || message === nobody)) return `${nobody} (get ${resource})`

@@ -1,12 +1,12 @@
-// Pace: what becomes of a recommended number of replicas: not more nor fewer than allowed, not too fast, and not back and forth. Pure.
-// Upstream's horizontal.go, with and without `behavior`.
+// Pure functions that apply an autoscaler's stabilization windows, rate limits and replica bounds to a recommended
+// replica count. They follow upstream's horizontal.go, both with and without `spec.behavior`.
 
 import type { HorizontalPodAutoscaler, ScalingRules } from '../../kinds/index.js'
 
-/** What is remembered of an autoscaler. */
+/** The recent recommendations and scale events of one autoscaler. */
 export interface Past {
   readonly recommended: readonly { readonly replicas: number; readonly atMs: number }[]
-  readonly changes: readonly { readonly by: number; readonly atMs: number }[] // More: above 0.
+  readonly changes: readonly { readonly by: number; readonly atMs: number }[] // The change is positive for a scale-up.
 }
 
 export const noPast: Past = { recommended: [], changes: [] }
@@ -23,8 +23,8 @@ interface Said {
   readonly message: string
 }
 
-const pastMaxMs = 3_600_000 // The longest window that rules may have.
-const downWindowSeconds = 300 // --horizontal-pod-autoscaler-downscale-stabilization
+const pastMaxMs = 3_600_000 // The longest stabilization window that scaling rules may specify.
+const downWindowSeconds = 300 // Upstream's default for `--horizontal-pod-autoscaler-downscale-stabilization`.
 
 export function pace({ spec }: HorizontalPodAutoscaler, current: number, desired: number, past: Past, nowMs: number): Paced {
   const { behavior, minReplicas = 1, maxReplicas } = spec
@@ -32,7 +32,7 @@ export function pace({ spec }: HorizontalPodAutoscaler, current: number, desired
   const within = (seconds: number): number[] => recommended.filter(one => one.atMs > nowMs - seconds * 1000).map(({ replicas }) => replicas)
   const highest = Math.max(desired, ...within(behavior?.scaleDown?.stabilizationWindowSeconds ?? downWindowSeconds))
   const lowest = Math.min(desired, ...within(behavior?.scaleUp?.stabilizationWindowSeconds ?? 0))
-  // Without rules, only what is recommended counts, wherever it is now.
+  // Without `behavior`, the highest recent recommendation is used regardless of the current replica count.
   const stable = behavior === undefined ? highest : Math.min(Math.max(current, lowest), highest)
   const limits = { low: minReplicas, high: maxReplicas, ...rateLimits(behavior, current, past, nowMs) }
   const { replicas, reason, message } = limit(current, stable, limits, behavior !== undefined)
@@ -62,8 +62,8 @@ const stabilizedDown = {
 interface Limits {
   readonly low: number
   readonly high: number
-  readonly slowestUp: number // The most that the rate allows.
-  readonly slowestDown: number // The fewest.
+  readonly slowestUp: number // The highest replica count that the rate limit allows.
+  readonly slowestDown: number // The lowest replica count that the rate limit allows.
 }
 
 const upFactor = 2
@@ -82,7 +82,10 @@ function rateLimits(
   }
 }
 
-/** `way`: 1 up, -1 down. Each policy allows a change since its period began. */
+/**
+ * Returns the furthest replica count that the policies allow when scaling up (1) or down (-1). Each policy limits the
+ * change since the start of its period.
+ */
 function rateLimit({ selectPolicy, policies = [] }: ScalingRules, way: 1 | -1, current: number, past: Past, nowMs: number): number {
   if (selectPolicy === 'Disabled') return current
   const proposals = policies.map(({ type, value, periodSeconds }) => {
@@ -92,7 +95,7 @@ function rateLimit({ selectPolicy, policies = [] }: ScalingRules, way: 1 | -1, c
     const share = start * (1 + (way * value) / 100)
     return way === 1 ? Math.ceil(share) : Math.trunc(share)
   })
-  // The largest change, or the smallest.
+  // `Min` selects the policy that allows the smallest change. Otherwise the largest change wins.
   return (selectPolicy === 'Min') === (way === 1) ? Math.min(...proposals) : Math.max(...proposals)
 }
 

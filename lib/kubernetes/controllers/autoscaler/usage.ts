@@ -1,6 +1,8 @@
-// Usage: how many replicas a metric asks for. Pure; amounts are in thousandths of a unit. Upstream's replica_calculator.go.
+// Pure functions that calculate the replica count that a metric calls for, following upstream's replica_calculator.go.
+// Amounts are in thousandths of a unit.
 //
-// Pods that say nothing, or are not ready, never decide: they count so that they pull the answer towards what there is.
+// Pods that have no metrics or are not ready never cause scaling. They are given values that pull the result towards
+// the current replica count.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -11,12 +13,12 @@ import { isPodReady } from '../pods/pod-state.js'
 export interface Sample {
   readonly milli: number
   readonly atMs: number
-  readonly windowMs: number // It is the average of that time.
+  readonly windowMs: number // The sample is an average over a window of this length.
 }
 
-export type Samples = ReadonlyMap<string, Sample> // By pod.
+export type Samples = ReadonlyMap<string, Sample> // Keyed by pod name.
 
-/** How far from its target a metric may be without a change: 0.1 is a tenth. */
+/** The fraction by which a metric may deviate from its target without causing scaling. For example, 0.1 means 10%. */
 export interface Tolerance {
   readonly up: number
   readonly down: number
@@ -24,19 +26,19 @@ export interface Tolerance {
 
 export interface Proposal {
   readonly replicas: number
-  readonly milli: number // What is used: of a pod, or of all.
+  readonly milli: number // The measured value, which is either a per-pod average or a total.
   readonly percent?: number // Percentage of the pods' requests.
 }
 
-/** Why no number can be told. */
+/** Thrown when no replica count can be calculated from a metric. */
 export class Fault extends Error {}
 
-const initialMs = 300_000 // --horizontal-pod-autoscaler-cpu-initialization-period
-const readinessDelayMs = 30_000 // --horizontal-pod-autoscaler-initial-readiness-delay
+const initialMs = 300_000 // Upstream's default for `--horizontal-pod-autoscaler-cpu-initialization-period`.
+const readinessDelayMs = 30_000 // Upstream's default for `--horizontal-pod-autoscaler-initial-readiness-delay`.
 
 export interface Question {
   readonly pods: readonly Pod[]
-  readonly current: number // Replicas.
+  readonly current: number // The current replica count.
   readonly samples: Samples
   readonly tolerance: Tolerance
   readonly nowMs: number
@@ -45,7 +47,7 @@ export interface Question {
 
 const isWithin = (ratio: number, { up, down }: Tolerance): boolean => ratio >= 1 - down && ratio <= 1 + up
 
-/** By what a pod uses on average. */
+/** Calculates the replica count from the average value per pod. */
 export function replicasByAmount(question: Question, targetMilli: number): Proposal {
   return propose(question, samples => {
     const milli = Math.trunc(sum(samples.values()) / samples.size)
@@ -53,7 +55,10 @@ export function replicasByAmount(question: Question, targetMilli: number): Propo
   })
 }
 
-/** By what pods use of what they request, in percent. `requested` is asked only when something is known of what they use. */
+/**
+ * Calculates the replica count from the pods' usage as a percentage of their requests. `requested` is called only if
+ * there are usable samples.
+ */
 export function replicasByShare(question: Question, targetPercent: number, requested: () => ReadonlyMap<string, number>): Proposal {
   return propose(question, samples => {
     const requests = requested()
@@ -68,10 +73,10 @@ export function replicasByShare(question: Question, targetPercent: number, reque
 }
 
 interface Measured {
-  readonly ratio: number // To the target.
+  readonly ratio: number // The measured value divided by the target.
   readonly milli: number
   readonly percent?: number
-  readonly missing: (pod: string) => number // What a pod without a sample counts when there are too many pods.
+  readonly missing: (pod: string) => number // Returns the value that is assumed for a pod without a sample when scaling down.
 }
 
 function propose(question: Question, measure: (samples: ReadonlyMap<string, number>) => Measured): Proposal {
@@ -124,10 +129,10 @@ function isStarting({ status }: Pod, sample: Sample, nowMs: number): boolean {
   const changedMs = parseTime(condition.lastTransitionTime ?? '') ?? 0
   const isUnready = condition.status === 'False'
   if (startMs + initialMs > nowMs) return isUnready || sample.atMs < changedMs + sample.windowMs
-  return isUnready && startMs + readinessDelayMs > changedMs // It was never ready.
+  return isUnready && startMs + readinessDelayMs > changedMs // The pod has never been ready.
 }
 
-/** By one amount for all of them. */
+/** Calculates the replica count from a single value that covers all pods. */
 export function replicasByTotal({ pods, current, tolerance }: Omit<Question, 'samples'>, milli: number, targetMilli: number): Proposal {
   const ratio = milli / targetMilli
   if (current === 0) return { replicas: Math.ceil(ratio), milli }
@@ -136,13 +141,16 @@ export function replicasByTotal({ pods, current, tolerance }: Omit<Question, 'sa
   return { replicas: Math.ceil(ratio * pods.filter(pod => pod.status?.phase === 'Running' && isPodReady(pod)).length), milli }
 }
 
-/** By one amount, of which each pod is to have its part. */
+/** Calculates the replica count from a single value that is divided among the pods and compared with a per-pod target. */
 export function replicasByPart(current: number, tolerance: Tolerance, milli: number, targetMilli: number): Proposal {
   const isNear = isWithin(milli / (targetMilli * current), tolerance)
   return { replicas: isNear ? current : Math.ceil(milli / targetMilli), milli: current === 0 ? milli : Math.ceil(milli / current) }
 }
 
-/** What each pod requests of a resource: as a whole, if it says so; or all its containers, or the one named. */
+/**
+ * Returns each pod's request for a resource. If `container` is set, only that container counts. Otherwise the pod-level
+ * request is used, or the sum over all containers if there is none.
+ */
 export function requestsOf(
   pods: readonly Pod[],
   resource: string,

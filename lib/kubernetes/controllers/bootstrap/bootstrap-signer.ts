@@ -1,5 +1,6 @@
-// Bootstrap signer: signs the ConfigMap `cluster-info` of kube-public, by which machines that want to join learn of the cluster, with every bootstrap
-// token that is for that. Who has a token can tell that what he was shown is the cluster's own.
+// The bootstrap signer signs the `cluster-info` ConfigMap in kube-public with every bootstrap token that is enabled for
+// signing. A joining machine discovers the cluster through this ConfigMap, and uses its token to verify that the
+// content is authentic.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -45,7 +46,10 @@ class BootstrapSigner {
 
 type Data = Readonly<Record<string, string>>
 
-/** With the signatures of all tokens, and no others. What has no kubeconfig stays as it is. */
+/**
+ * Returns the data with one signature for each valid token, and without any other signatures. Data without a kubeconfig
+ * is returned unchanged.
+ */
 export function signed(data: Data, secrets: Iterable<Secret>, nowMs: number): Data {
   const { kubeconfig } = data
   if (kubeconfig === undefined) return data

@@ -1,4 +1,5 @@
-// Bootstrap token: what a Secret of type `bootstrap.kubernetes.io/token` says, and a signature by it. Pure. Upstream's k8s.io/cluster-bootstrap.
+// Pure functions that read Secrets of type `bootstrap.kubernetes.io/token` and sign content with these tokens. They
+// follow upstream's k8s.io/cluster-bootstrap.
 
 import { concatBytes, encodeBase64Url, sha256 } from '../../../runtime/std/index.js'
 import type { Secret } from '../../kinds/index.js'
@@ -19,13 +20,16 @@ export interface BootstrapToken {
 
 const textOf = ({ data = {} }: Secret, name: string): string => atob(data[name] ?? '')
 
-/** In Unix milliseconds; Infinity: never. A time that is none counts as over, as upstream. */
+/**
+ * Returns the expiry time in Unix milliseconds, or Infinity if the token never expires. Like upstream, this treats an
+ * unparsable time as expired.
+ */
 export function expiresMs(secret: Secret): number {
   const text = textOf(secret, 'expiration')
   return text === '' ? Number.POSITIVE_INFINITY : (parseTime(text) ?? 0)
 }
 
-/** The token that others may know the cluster by. Undefined: it is for something else, or wrong, or over. */
+/** Returns the token in the Secret, or undefined if it is malformed, expired or not enabled for signing. */
 export function signingToken(secret: Secret, nowMs: number): BootstrapToken | undefined {
   const id = textOf(secret, 'token-id')
   const own = textOf(secret, 'token-secret')
@@ -33,7 +37,7 @@ export function signingToken(secret: Secret, nowMs: number): BootstrapToken | un
   return isRight && expiresMs(secret) > nowMs && textOf(secret, 'usage-bootstrap-signing') === 'true' ? { id, secret: own } : undefined
 }
 
-/** A JSON Web Signature without its content (RFC 7515, appendix F), by HMAC-SHA256. */
+/** Returns an HMAC-SHA256 JSON Web Signature with detached content (RFC 7515, appendix F). */
 export function detachedSignature(content: string, { id, secret }: BootstrapToken): string {
   const header = encodeBase64Url(encoder.encode(JSON.stringify({ alg: 'HS256', kid: id })))
   const text = `${header}.${encodeBase64Url(encoder.encode(content))}`
@@ -42,7 +46,7 @@ export function detachedSignature(content: string, { id, secret }: BootstrapToke
 
 const blockBytes = 64
 
-/** RFC 2104. Tokens are shorter than a block. */
+/** Computes HMAC-SHA256 as specified in RFC 2104. Bootstrap tokens, which serve as keys, are shorter than one block. */
 function hmac(key: Uint8Array, text: Uint8Array): Uint8Array {
   const padded = new Uint8Array(blockBytes)
   padded.set(key.length > blockBytes ? sha256(key) : key)

@@ -1,4 +1,4 @@
-// Token cleaner: deletes bootstrap tokens whose time is over, by the cluster's clock.
+// The token cleaner deletes bootstrap tokens that have expired according to the cluster's clock.
 
 import { resources } from '../../client/index.js'
 import { objectKey } from '../../object/index.js'

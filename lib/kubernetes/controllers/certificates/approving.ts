@@ -1,5 +1,6 @@
-// Certificate approving controller: approves what kubelets ask for, if whoever asks may have it: who may `create` the subresource `nodeclient` of
-// requests, or `selfnodeclient` for a certificate in his own name. Others wait for a person.
+// The approving controller automatically approves requests for kubelet client certificates. The requester must be
+// allowed to `create` the `nodeclient` subresource of CertificateSigningRequests, or `selfnodeclient` if the
+// certificate is in the requester's own name. All other requests need manual approval.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -39,13 +40,13 @@ export const certificateApproval: ControllerDefinition = {
             'Conflict'
           )
         }
-        return permissions.length === 0 ? 'done' : 'retry' // Who may not have it now may be allowed to.
+        return permissions.length === 0 ? 'done' : 'retry' // Retry, because the requester may be granted the permission later.
       }
     })
   }
 }
 
-/** Nobody has decided yet, and it is for a kubelet. */
+/** Returns whether the request is for a kubelet client certificate and has not been approved, denied or issued. */
 const isOpen = ({ spec, status }: CertificateSigningRequest): boolean =>
   spec.signerName === kubeletSigner &&
   (status?.certificate ?? '') === '' &&
@@ -56,7 +57,10 @@ interface Permission {
   readonly message: string
 }
 
-/** Any of them will do. None: it is no request of a kubelet, or not as theirs have to be. */
+/**
+ * Returns the permissions that allow automatic approval. Any one of them is sufficient. The list is empty if the
+ * request is not a valid kubelet request.
+ */
 export function permissionsFor(request: CertificateSigningRequest): readonly Permission[] {
   const subject = parseRequest(request.spec.request)
   if (!subject.ok || faultOfRequest(request) !== undefined) return []
@@ -67,7 +71,7 @@ export function permissionsFor(request: CertificateSigningRequest): readonly Per
     : [any]
 }
 
-/** Undefined: nobody could say. */
+/** Checks the requester's permission with a SubjectAccessReview. Returns undefined if the API call fails. */
 function* mayHave({ client }: ControllerScope, { spec }: CertificateSigningRequest, subresource: string): Flow<boolean | undefined> {
   const { username: user, uid, groups, extra } = spec
   const group = 'certificates.k8s.io'

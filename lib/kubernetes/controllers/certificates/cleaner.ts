@@ -1,13 +1,14 @@
-// Certificate request cleaners: delete the CertificateSigningRequests and PodCertificateRequests of which nothing more will come.
+// These two controllers delete CertificateSigningRequests and PodCertificateRequests that are finished or have been
+// pending for too long.
 
 import { resources } from '../../client/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
 import { isBeingDeleted, objectKey, parseTime } from '../../object/index.js'
 import { type ControllerDefinition, doneIf } from '../controller.js'
 
-const decidedMs = 3_600_000 // Signed, denied or failed.
+const decidedMs = 3_600_000 // Applies to requests that were issued, were denied or failed.
 const pendingMs = 86_400_000
-const podRequestMs = 900_000 // Answered or not.
+const podRequestMs = 900_000 // Applies whether or not a signer has responded.
 
 export const certificateCleaner: ControllerDefinition = {
   name: 'certificatesigningrequest-cleaner-controller',
@@ -50,7 +51,10 @@ export const podCertificateCleaner: ControllerDefinition = {
   }
 }
 
-/** In Unix milliseconds; Infinity: somebody still has to sign it. */
+/**
+ * Returns the time at which to delete the request, in Unix milliseconds. Returns Infinity if the request must be kept
+ * until it is signed.
+ */
 export function cleanedAtMs({ metadata, status }: CertificateSigningRequest, removesUnissued = false): number {
   const { conditions = [], certificate = '' } = status ?? {}
   if (conditions.length === 0) return (parseTime(metadata.creationTimestamp ?? '') ?? Number.POSITIVE_INFINITY) + pendingMs

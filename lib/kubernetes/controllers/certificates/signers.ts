@@ -1,13 +1,14 @@
-// Signers: what each signer of Kubernetes' own asks of a request (upstream's pkg/controller/certificates/signer and pkg/apis/certificates/helpers.go).
+// Validates a CertificateSigningRequest against the rules of the built-in Kubernetes signers. The rules come from
+// upstream's pkg/controller/certificates/signer and pkg/apis/certificates/helpers.go.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { type CertificateSigningRequest, parseRequest } from '../../kinds/index.js'
 
 interface Signer {
-  /** What the certificate is for: has to be among its usages. */
+  /** The key usage that every request for this signer must include. */
   readonly purpose: string
   readonly noun: string
-  /** It names a node. */
+  /** Whether the certificate's subject must identify a node. */
   readonly isNode: boolean
 }
 
@@ -18,7 +19,7 @@ const signers: Readonly<Record<string, Signer>> = {
 }
 const usagesOfAll = ['digital signature', 'key encipherment']
 
-/** Undefined: it can be signed. */
+/** Returns the reason why the request cannot be signed, or undefined if it is valid. */
 export function faultOfRequest({ spec }: CertificateSigningRequest): string | undefined {
   const signer = getOwn(signers, spec.signerName)
   if (signer === undefined) return 'another signer'

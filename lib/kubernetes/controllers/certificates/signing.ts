@@ -1,4 +1,5 @@
-// Certificate signing controller: makes the certificates of approved requests, by the cluster's authority, for the signers that are Kubernetes' own.
+// The signing controller issues certificates for approved requests that name a built-in Kubernetes signer. It signs
+// them with the cluster's certificate authority.
 
 import { cryptoPort } from '../../../io/crypto/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -9,8 +10,8 @@ import { type ControllerDefinition, type ControllerScope, doneIf, type Reconcile
 import { faultOfRequest } from './signers.js'
 
 const timeoutMs = 30_000
-const secondsMax = 365 * 86_400 // --cluster-signing-duration
-const backdateMs = 5 * 60_000 // Clocks differ.
+const secondsMax = 365 * 86_400 // Upstream's default for `--cluster-signing-duration`.
+const backdateMs = 5 * 60_000 // Certificates are backdated to tolerate clock skew.
 
 export const certificateSigningController: ControllerDefinition = {
   name: 'certificatesigningrequest-signing-controller',
@@ -60,7 +61,7 @@ class CertificateSigningController {
 
 const conditionsOf = ({ status }: CertificateSigningRequest): readonly Condition[] => status?.conditions ?? []
 
-/** Approved, and nothing came of it yet. */
+/** Returns whether the request is approved, has no certificate yet, and is neither denied nor failed. */
 function isWaiting(request: CertificateSigningRequest): boolean {
   const types = conditionsOf(request).map(({ type }) => type)
   if (isBeingDeleted(request) || (request.status?.certificate ?? '') !== '') return false

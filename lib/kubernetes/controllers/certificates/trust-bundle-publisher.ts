@@ -1,5 +1,6 @@
-// Trust bundle publisher: keeps exactly one ClusterTrustBundle of the signer `kubernetes.io/kube-apiserver-serving`, with the authorities
-// by which clients verify the API server. It is named after its content.
+// The trust bundle publisher maintains exactly one ClusterTrustBundle for the signer
+// `kubernetes.io/kube-apiserver-serving`. The bundle holds the CA certificates that clients use to verify the API
+// server. Its name contains a hash of its content.
 
 import { formatPem, hexOf, readPem, sha256 } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
@@ -17,7 +18,8 @@ export const trustBundlePublisher: ControllerDefinition = {
   needs: [],
   start(scope) {
     const { client, options } = scope
-    // With --tls-cert-file clients also trust the server's own certificate, which a bundle may not hold.
+    // With `--tls-cert-file`, clients also trust the server's own certificate. It is filtered out because a bundle may
+    // only contain CA certificates.
     const authorities = readPem(options.rootCaPem).filter(block => parseCertificate(block)?.isAuthority)
     if (authorities.length === 0) return
     const trustBundle = [...new Set(authorities.map(formatPem))].join('')

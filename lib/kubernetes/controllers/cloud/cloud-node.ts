@@ -1,7 +1,9 @@
-// Cloud nodes: upstream's cloud-node, cloud-node-lifecycle and route controllers, for a cloud whose instances are the machines of this process.
+// Implements upstream's cloud-node, cloud-node-lifecycle and route controllers for a cloud whose instances are the
+// machines of this process.
 //
-// A node comes with a taint that keeps pods away until the cloud has said where it is. A node that is not ready is looked up: one whose instance is
-// turned off gets a taint, one whose instance is gone is deleted. What has no instance here is left alone.
+// A new node has a taint that keeps pods off it until this controller has set its zone. When a node is not ready, the
+// controller looks up its instance. It taints the node if the instance is shut down, and deletes the node if the
+// instance is gone. Nodes that do not belong to this cloud are left alone.
 
 import { ask, type Flow, type Outcome, type Ref } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -13,7 +15,10 @@ import { type ControllerDefinition, type ControllerScope, doneIf, type Keep, typ
 import { readyStatus } from '../nodes/node-health.js'
 import { initialized, isInitialized, type Taints, withoutShutdown, withShutdown } from './cloud-plan.js'
 
-/** A machine, by whoever keeps its components running. None are left of one that is gone; those of one that is turned off are held. */
+/**
+ * The protocol of the supervisor that runs a machine's components. A removed machine has no children. In a machine that
+ * is shut down, all children are in the state "held".
+ */
 export interface Instance {
   children(): readonly { readonly state: string }[]
 }
@@ -45,7 +50,7 @@ class CloudNodeController {
     const { cloud, nodeMonitorPeriodMs } = this.#scope.options
     const { name = '' } = node.metadata
     if (cloud === undefined || isBeingDeleted(node)) return 'done'
-    // The kubelet of an instance that was added later says its zone itself.
+    // An instance that was added after startup is not in the configured zones. Its kubelet sets the zone label itself.
     const zone = node.metadata.labels?.['topology.kubernetes.io/zone'] ?? getOwn(cloud.zones, name)
     if (zone === undefined || (getOwn(cloud.zones, name) === undefined && !(yield* lookUp(name)).ok)) return 'done'
     if (!isInitialized(node)) return yield* this.#initialize(node, zone)
@@ -65,7 +70,7 @@ class CloudNodeController {
     const made = yield* client.patch(resources.nodes, { name }, { metadata: { uid, resourceVersion, labels }, spec })
     if (!made.ok) return doneIf(made)
     this.#recorder.event({ kind: 'Node', name, uid: uid ?? '' }, 'Normal', 'Synced', 'Node synced successfully')
-    // Every address here is one of the loopback interface: it needs no route.
+    // All addresses are on the loopback interface, so no route has to be created.
     const reason = { reason: 'RouteCreated', message: 'RouteController created a route' }
     const conditions = setCondition([], { type: 'NetworkUnavailable', status: 'False', ...reason }, ctx.clusterMs)
     const patch = { status: { conditions } }

@@ -1,4 +1,4 @@
-// CloudPlan: what a cloud says of a node: labels, taints, its number. Pure.
+// Pure functions that compute the labels, taints and provider ID that the cloud provider sets on a node.
 
 import type { Node, Taint } from '../../kinds/index.js'
 import { uninitializedTaint } from '../../names/index.js'
@@ -28,8 +28,8 @@ export function initialized(node: Node, zone: string): { readonly labels: Readon
   return { labels, spec: { providerID, taints: without(node, uninitializedTaint) } }
 }
 
-/** Undefined: it has it already. */
+/** Returns the node's taints plus the shutdown taint, or undefined if the node already has that taint. */
 export const withShutdown = (node: Node): Taints | undefined =>
   has(node, shutdownTaint) ? undefined : [...(node.spec?.taints ?? []), shutdownTaint]
-/** Undefined: it has none. */
+/** Returns the node's taints without the shutdown taint, or undefined if the node does not have that taint. */
 export const withoutShutdown = (node: Node): Taints | undefined => (has(node, shutdownTaint) ? without(node, shutdownTaint) : undefined)

@@ -1,4 +1,5 @@
-// CronJob controller: makes a Job whenever a CronJob's schedule says so, by the cluster's clock. The flows around cron-plan.
+// The CronJob controller creates Jobs on each CronJob's schedule, using the cluster's clock. This file makes the API
+// calls. The decisions are in `cron-plan.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, isNamespaceTerminating, type Recorder, referenceOf, resources } from '../../client/index.js'
@@ -43,7 +44,7 @@ class CronJobController {
     this.#jobs.addHandler({ add: jobChanged, update: (old, job) => [old, job].forEach(jobChanged), delete: jobChanged })
   }
 
-  /** Times of the new schedule that are past are not made up for. */
+  /** Queues the CronJob for the next run of its new schedule. Runs of the new schedule that lie in the past are skipped. */
   #rescheduled(cronJob: CronJob): void {
     const { nextMs } = planCronJob(cronJob, this.#scope.ctx.clusterMs)
     if (nextMs === undefined) this.#queue.add(objectKey(cronJob.metadata))
@@ -60,7 +61,7 @@ class CronJobController {
     const { startMs, nextMs, notes } = planCronJob({ ...cronJob, status: seen }, this.#scope.ctx.clusterMs)
     for (const { type, reason, message } of notes) this.#recorder.event(cronJob, type, reason, message)
     if (nextMs !== undefined) this.#queue.addAfter(key, nextMs - this.#scope.ctx.clusterMs, 'cluster')
-    // What was seen and deleted is written even if the new Job cannot be made.
+    // The status records finished and deleted Jobs even if the new Job cannot be created.
     const replaces = startMs !== undefined && cronJob.spec.concurrencyPolicy === 'Replace'
     const before = replaces ? yield* this.#replace(cronJob, seen) : seen
     const isBlocked = replaces && (before.active ?? []).length > 0
@@ -68,7 +69,7 @@ class CronJobController {
     return (yield* this.#store(cronJob, status ?? before)) && status !== undefined && !isBlocked ? 'done' : 'retry'
   }
 
-  /** What its Jobs have come to. Undefined: somebody could not be asked. */
+  /** Returns the CronJob's status with `active` and `lastSuccessfulTime` updated from the current state of its Jobs. */
   *#look(cronJob: CronJob, jobs: readonly Job[]): Flow<Status | undefined> {
     const { active = [], ...status } = cronJob.status ?? {}
     const left: ObjectReference[] = []
@@ -95,13 +96,13 @@ class CronJobController {
     }
   }
 
-  /** The informer may lie behind. */
+  /** Checks with the API server whether the Job exists, because the informer's cache may be stale. */
   *#exists(reference: ObjectReference): Flow<boolean> {
     const found = yield* this.#scope.client.get(resources.jobs, reference)
     return found.ok ? found.value.metadata.uid === reference.uid : found.error.reason !== 'NotFound'
   }
 
-  /** Deletes the active Jobs. Those that are left in the status could not be deleted. */
+  /** Deletes the active Jobs, stopping at the first failure. The returned status lists the Jobs that were not deleted. */
   *#replace(cronJob: CronJob, { active = [], ...status }: Status): Flow<Status> {
     for (const [index, reference] of active.entries()) {
       const found = yield* this.#scope.client.get(resources.jobs, reference)
@@ -112,7 +113,7 @@ class CronJobController {
     return status
   }
 
-  /** The status with the new Job. Undefined: try again. */
+  /** Creates the Job and returns the status that includes it. Returns undefined if the caller should retry. */
   *#start(cronJob: CronJob, status: Status, startMs: number): Flow<Status | undefined> {
     const wanted = jobOf(cronJob, startMs)
     const made = yield* this.#scope.client.create(resources.jobs, wanted)
@@ -121,7 +122,7 @@ class CronJobController {
       job = made.value
       this.#recorder.event(cronJob, 'Normal', 'SuccessfulCreate', `Created job ${job.metadata.name}`)
     } else if (made.error.reason === 'AlreadyExists') {
-      // Ours, made before we could note it; or somebody else's.
+      // Either an earlier sync created this Job but did not record it in the status, or the Job has another owner.
       const found = yield* this.#scope.client.get(resources.jobs, wanted.metadata)
       if (!found.ok) return undefined
       if (!isControlledBy(found.value, cronJob)) return status

@@ -1,4 +1,5 @@
-// Cron plan: whether a CronJob is to make a Job now, and when to look again. Pure. Upstream's cronjob/utils.go.
+// Pure functions that decide whether a CronJob should create a Job now, and when to sync it next. They follow
+// upstream's cronjob/utils.go.
 
 import { type CronJob, type Job, parseSchedule } from '../../kinds/index.js'
 import { controllerReference, formatTime, parseTime, zoneOffsetMinutes } from '../../object/index.js'
@@ -6,8 +7,8 @@ import { compareText, createdMs } from '../pods/pod-state.js'
 import { nextRunMs } from './next-run.js'
 
 export interface CronPlan {
-  readonly startMs?: number // The time that a Job is to be made for; it may be past.
-  readonly nextMs?: number // When to look again. Undefined: not before the CronJob changes.
+  readonly startMs?: number // The scheduled time of the Job to create. It may be in the past.
+  readonly nextMs?: number // The time of the next sync, or undefined if no sync is needed until the CronJob changes.
   readonly notes: readonly Note[]
 }
 
@@ -18,7 +19,7 @@ export interface Note {
 }
 
 const warning = (reason: string, message: string): Note => ({ type: 'Warning', reason, message })
-const delayMs = 100 // As upstream: clocks may differ a little.
+const delayMs = 100 // Upstream adds the same delay to tolerate clock skew.
 const missedMax = 100
 
 export function planCronJob(cronJob: CronJob, nowMs: number): CronPlan {
@@ -57,8 +58,9 @@ export function planCronJob(cronJob: CronJob, nowMs: number): CronPlan {
 }
 
 /**
- * The last run that is due, and about how many are. As upstream, it is looked for only within the last two intervals, taking the first interval
- * for all. So an uneven schedule makes up for no run that is long past.
+ * Returns the most recent run that is due, and an estimate of how many runs are due. Like upstream, this assumes that
+ * all intervals are as long as the first, and searches only the last two. An irregular schedule therefore does not
+ * catch up on a run that was missed long ago.
  */
 function mostRecent(
   after: (ms: number) => number | undefined,
@@ -75,7 +77,7 @@ function mostRecent(
   return startMs === undefined ? { missed } : { startMs, missed }
 }
 
-/** One name for each time: no Job is made twice. */
+/** Derives the Job's name from its scheduled time, so that the same run cannot be created twice. */
 export const jobName = ({ metadata }: CronJob, startMs: number): string => `${metadata.name}-${Math.floor(startMs / 60_000)}`
 
 export function jobOf(cronJob: CronJob, startMs: number): Omit<Job, 'apiVersion' | 'kind'> {
@@ -101,7 +103,7 @@ function zonedTime(ms: number, offsetMinutes: number): string {
   return `${local.slice(0, -1)}${offsetMinutes < 0 ? '-' : '+'}${two(Math.floor(minutes / 60))}:${two(minutes % 60)}`
 }
 
-/** Finished Jobs beyond those that are kept, the oldest first. */
+/** Returns the finished Jobs that exceed the history limits, oldest first. */
 export function surplusJobs({ spec }: CronJob, jobs: readonly Job[]): readonly Job[] {
   const surplus = (type: string, limit = jobs.length): readonly Job[] => {
     const over = jobs.filter(({ status }) => status?.conditions?.some(one => one.type === type && one.status === 'True'))

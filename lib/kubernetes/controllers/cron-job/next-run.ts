@@ -1,6 +1,7 @@
-// Next run: when a schedule comes round next, in its time zone. Pure. As github.com/robfig/cron, which upstream asks.
+// Computes the next run of a cron schedule in its time zone. The code is pure and behaves like github.com/robfig/cron,
+// which upstream uses.
 //
-// A time that the clocks skip is left out; of an hour that comes twice, both have their runs.
+// A run is skipped if a daylight saving change skips its time. If an hour occurs twice, its runs happen both times.
 
 import type { Schedule } from '../../kinds/index.js'
 import { formatTime, zoneOffsetMinutes } from '../../object/index.js'
@@ -8,9 +9,9 @@ import { formatTime, zoneOffsetMinutes } from '../../object/index.js'
 const minuteMs = 60_000
 const hourMs = 3_600_000
 const dayMs = 86_400_000
-const yearsMax = 5 // The 31st of February never comes.
+const yearsMax = 5 // Bounds the search for schedules that never match, such as February 31.
 
-/** After that moment, in Unix milliseconds; undefined: never. The zone exists. */
+/** Returns the first run after `afterMs` in Unix milliseconds, or undefined if there is none. `zone` must be a valid time zone. */
 export function nextRunMs(schedule: Schedule | { readonly everyMs: number }, zone: string, afterMs: number): number | undefined {
   if ('everyMs' in schedule) return Math.floor(afterMs / 1000) * 1000 + schedule.everyMs
   let ms = (Math.floor(afterMs / minuteMs) + 1) * minuteMs

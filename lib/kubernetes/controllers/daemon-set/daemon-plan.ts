@@ -1,4 +1,5 @@
-// Daemon plan: which nodes get a pod of a DaemonSet, which pods go, and what the status says. Pure. Upstream's daemon_controller.go and update.go.
+// Pure functions that decide on which nodes a DaemonSet creates pods, which pods it deletes, and what its status is.
+// They follow upstream's daemon_controller.go and update.go.
 
 import { addTo } from '../../../runtime/std/index.js'
 import type { DaemonSet, DaemonSetStatus, Node, Pod } from '../../kinds/index.js'
@@ -16,12 +17,15 @@ export interface DaemonView {
 }
 
 export interface DaemonSteps {
-  readonly create: readonly string[] // Names of nodes.
+  readonly create: readonly string[] // The names of the nodes that need a new pod.
   readonly remove: readonly Pod[]
-  readonly over: readonly Pod[] // Removed pods that failed or exited, which should not happen.
+  readonly over: readonly Pod[] // The pods that are deleted because they failed or exited. Daemon pods are expected to keep running.
 }
 
-/** Every node that should has its pod, and no other. `mayReplace`: whether the failed pod's node gets another already. */
+/**
+ * Plans one pod for every eligible node, and the deletion of all excess pods. `mayReplace` returns whether the backoff
+ * for replacing a failed pod has expired.
+ */
 export function planDaemons(view: DaemonView, mayReplace: (pod: Pod) => boolean): DaemonSteps {
   const { set, nodes } = view
   const create: string[] = []
@@ -47,13 +51,16 @@ export function planDaemons(view: DaemonView, mayReplace: (pod: Pod) => boolean)
     else if (running.length === 0 && shouldRun) create.push(name)
     else remove.push(...surplusOfSurge(view, running))
   }
-  // Nobody else cleans up what waits for a node that is gone.
+  // No other controller deletes unscheduled pods whose target node no longer exists.
   const names = new Set(nodes.map(({ metadata }) => metadata.name))
   for (const [name, pods] of byNode) if (!names.has(name)) remove.push(...pods.filter(({ spec }) => (spec.nodeName ?? '') === ''))
   return { create, remove: [...remove, ...over], over }
 }
 
-/** An old and a new pod share a node only until the new one is available, and only while the old one is ready. */
+/**
+ * Returns the pods to delete on one node when surging is enabled. An old pod stays next to a new pod only while the old
+ * one is ready and the new one is not yet available.
+ */
 function surplusOfSurge(view: DaemonView, running: readonly Pod[]): readonly Pod[] {
   const isNew = ({ metadata }: Pod): boolean => metadata.labels?.[hashLabel] === view.hash
   const newest = running.find(isNew)
@@ -63,7 +70,7 @@ function surplusOfSurge(view: DaemonView, running: readonly Pod[]): readonly Pod
   return isPodReady(oldest) && !isAvailable(view, newest) ? surplus : [...surplus, oldest]
 }
 
-/** The next step of a rolling update, once `planDaemons` has nothing to do. */
+/** Plans the next step of a rolling update. Call this only when `planDaemons` has nothing to do. */
 export function planDaemonUpdate(view: DaemonView): Omit<DaemonSteps, 'over'> {
   const { set, nodes } = view
   if (set.spec.updateStrategy?.type !== 'RollingUpdate') return { create: [], remove: [] }
@@ -81,7 +88,8 @@ interface Place {
   readonly name: string
   readonly newest?: Pod | undefined
   readonly old?: Pod | undefined
-  readonly isCrowded: boolean // More than one old or new pod: these go first.
+  /** The node has more than one old pod or more than one new pod. The extra pods must be deleted before the node is updated. */
+  readonly isCrowded: boolean
 }
 
 function placeOf({ set, hash }: DaemonView, pods: readonly Pod[]): Omit<Place, 'name'> {
@@ -132,7 +140,7 @@ function planSurge(view: DaemonView, places: readonly Place[], maxSurge: number,
     } else if (fits.has(name)) create.push(name)
     else remove.push(old)
   }
-  // Where it should not run any more it stays until there are enough elsewhere.
+  // An old pod on a node that is no longer eligible is kept until enough pods are available on other nodes.
   remove.push(...misplaced.slice(0, Math.max(0, available - desired.length)))
   return { create: [...create, ...candidates.slice(0, Math.max(0, maxSurge - surging))], remove }
 }
@@ -165,7 +173,7 @@ export function daemonStatus(view: DaemonView, collisionCount: number | undefine
   const numberUnavailable = status.desiredNumberScheduled - numberAvailable
   const observedGeneration = set.metadata.generation
   const optional = { updatedNumberScheduled, numberAvailable, numberUnavailable, observedGeneration, collisionCount }
-  // Go leaves these out while they are zero.
+  // Upstream omits these fields when they are zero (`omitempty`).
   return { ...always, ...Object.fromEntries(Object.entries(optional).filter(([, value]) => (value ?? 0) !== 0)) }
 }
 
@@ -173,7 +181,7 @@ function podsByNode({ pods }: DaemonView): Map<string, Pod[]> {
   const byNode = new Map<string, Pod[]>()
   for (const pod of pods) {
     const name = nodeOf(pod)
-    // What is over and about to go concerns nobody.
+    // Terminal pods that are already being deleted are ignored.
     if (name === undefined || (isPodTerminal(pod) && isBeingDeleted(pod))) continue
     addTo(byNode, name, pod)
   }

@@ -1,4 +1,5 @@
-// Daemon pod: a pod of a DaemonSet, made for one node, and which nodes want one. Pure. Upstream's daemonset_util.go.
+// Pure functions that build a DaemonSet's pod for a node, and decide which nodes should run such a pod. They follow
+// upstream's daemonset_util.go.
 
 import type { DaemonSet, Node, Pod, Taint, Toleration } from '../../kinds/index.js'
 import { compileRequired, matchesRequired, toleratesTaint } from '../../scheduler/index.js'
@@ -11,7 +12,7 @@ const nameField = 'metadata.name'
 
 export interface Fitness {
   readonly shouldRun: boolean
-  readonly mayStay: boolean // A pod that is there already.
+  readonly mayStay: boolean // Whether a pod that is already on the node may keep running.
 }
 
 export function fitnessOf(node: Node, set: DaemonSet): Fitness {
@@ -27,7 +28,7 @@ export function fitnessOf(node: Node, set: DaemonSet): Fitness {
   return { shouldRun: !keepsOff(['NoSchedule', 'NoExecute']), mayStay: !keepsOff(['NoExecute']) }
 }
 
-/** The scheduler binds it to that node, and to no other. */
+/** Builds a daemon pod whose node affinity lets the scheduler bind it only to `nodeName`. */
 export function daemonPod(set: DaemonSet, nodeName: string, hash: string): NewPod {
   const { metadata, spec } = podOf(set, set.spec.template)
   const generation = set.metadata.annotations?.[generationAnnotation]
@@ -49,7 +50,7 @@ export function daemonPod(set: DaemonSet, nodeName: string, hash: string): NewPo
   }
 }
 
-/** Where it runs, or will. */
+/** Returns the node that the pod is bound to, or else the node that its affinity targets. */
 export function nodeOf({ spec }: Pod): string | undefined {
   if ((spec.nodeName ?? '') !== '') return spec.nodeName
   const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
@@ -57,7 +58,10 @@ export function nodeOf({ spec }: Pod): string | undefined {
   return field?.values?.length === 1 ? field.values[0] : undefined
 }
 
-/** By its hash; or by its generation, for pods of before there were hashes. */
+/**
+ * Returns whether the pod has the current template. It compares the revision hash, or the template generation for
+ * legacy pods that have no hash.
+ */
 export function isUpdated({ metadata }: Pod, set: DaemonSet, hash: string): boolean {
   const generation = set.metadata.annotations?.[generationAnnotation]
   return metadata.labels?.[hashLabel] === hash || (generation !== undefined && metadata.labels?.[generationLabel] === generation)
@@ -72,13 +76,13 @@ const troubles: readonly (readonly [key: string, effect: string])[] = [
   ['unschedulable', 'NoSchedule']
 ]
 
-/** They stay on a node in trouble, and come to it. */
+/** Adds the tolerations that let daemon pods be scheduled to, and stay on, unhealthy or cordoned nodes. */
 function withDaemonTolerations(own: readonly Toleration[] = [], isOnHostNetwork: boolean): Toleration[] {
   const all = isOnHostNetwork ? [...troubles, ['network-unavailable', 'NoSchedule'] as const] : troubles
   const added = all.map(([key, effect]) => ({ key: `node.kubernetes.io/${key}`, operator: 'Exists', effect }))
   const isSame = (one: Toleration, { key, effect }: Toleration): boolean =>
     one.key === key && one.effect === effect && (one.value ?? '') === '' && one.operator === 'Exists'
-  // One that the template has keeps its place, and loses its time limit.
+  // A matching toleration from the template is replaced in place, which drops its `tolerationSeconds`.
   const replaced = own.map(one => added.find(other => isSame(one, other)) ?? one)
   return [...replaced, ...added.filter(one => !replaced.includes(one))]
 }

@@ -1,4 +1,5 @@
-// DaemonSet controller: keeps one pod on every node that fits. The flows around daemon-plan and daemon-pod.
+// The DaemonSet controller keeps one pod running on every eligible node. This file makes the API calls. The decisions
+// are in `daemon-plan.ts` and `daemon-pod.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Recorder, resources } from '../../client/index.js'
@@ -20,11 +21,11 @@ export const daemonSetController: ControllerDefinition = {
   start: scope => new DaemonSetController(scope)
 }
 
-const burstPods = 250 // As upstream: pods created or deleted in one go.
-// A pod that its node turns away fails at once, and would again.
+const burstPods = 250 // The maximum number of pods created or deleted in one sync. Upstream has the same limit.
+// Failed pods are replaced with a backoff. A pod that its kubelet rejects fails immediately, and so would its replacement.
 const failedDelayMs = 1_000
 const failedDelayMaxMs = 900_000
-const failuresMax = 10_000 // Nodes and sets remembered; the oldest is forgotten.
+const failuresMax = 10_000 // Limits the backoff entries, which are kept per DaemonSet and node. The oldest entry is evicted first.
 
 interface Failures {
   readonly delayMs: number
@@ -68,7 +69,7 @@ class DaemonSetController {
   *#reconcile(key: string): Flow<Reconciled> {
     const set = this.#sets.store.get(key)
     if (set === undefined) return 'done'
-    // Its revisions may be gone before its pods: nothing true can be said of it any more.
+    // The revisions of a terminating DaemonSet may be deleted before its pods, so its status can no longer be computed correctly.
     if (isBeingDeleted(set)) return 'done'
     if (isVast(set)) {
       const message = 'This daemon set is selecting all pods. A non-empty selector is required.'
@@ -96,7 +97,7 @@ class DaemonSetController {
     return { set, pods, hash, nodes: [...this.#nodes.store.values()], nowMs: this.#scope.ctx.clusterMs }
   }
 
-  /** False: something failed. */
+  /** Creates and deletes pods according to the plan. Returns false if any request failed. */
   *#manage(view: DaemonView): Flow<boolean> {
     const { set } = view
     const first = planDaemons(view, pod => this.#mayReplace(set, pod))
@@ -114,7 +115,10 @@ class DaemonSetController {
     return made.failure === undefined && gone.failure === undefined
   }
 
-  /** Whether a failed pod has waited for its turn; the next one of its node waits for twice as long. */
+  /**
+   * Returns whether the backoff for replacing a failed pod has expired. If so, it doubles the backoff for the next
+   * failure on the same node.
+   */
   #mayReplace(set: DaemonSet, pod: Pod): boolean {
     const nowMs = this.#scope.ctx.clusterMs
     const key = `${set.metadata.uid}/${set.status?.observedGeneration}/${nodeOf(pod)}`
@@ -123,7 +127,7 @@ class DaemonSetController {
       this.#queue.addAfter(objectKey(set.metadata), known.untilMs - nowMs, 'cluster')
       return false
     }
-    // Long without a failure: it begins anew.
+    // The backoff is reset after a long period without failures.
     const isOld = known === undefined || nowMs > known.untilMs + 2 * failedDelayMaxMs
     const delayMs = isOld ? failedDelayMs : Math.min(failedDelayMaxMs, known.delayMs * 2)
     this.#failures.delete(key)
@@ -148,6 +152,6 @@ class DaemonSetController {
 const isVast = ({ spec }: DaemonSet): boolean =>
   Object.keys(spec.selector.matchLabels ?? {}).length === 0 && (spec.selector.matchExpressions ?? []).length === 0
 
-/** Heartbeats change nothing of where pods go. */
+/** Compares the node fields that affect pod placement, so that heartbeats do not trigger a sync. */
 const isLike = (a: Node, b: Node): boolean =>
   semanticEqual(a.metadata.labels, b.metadata.labels) && semanticEqual(a.spec?.taints, b.spec?.taints)

@@ -1,4 +1,4 @@
-// Deployment annotations: what a deployment writes on its replica sets, and reads back: revision, desired and greatest size.
+// Reads and writes the annotations that a Deployment sets on its ReplicaSets: the revision, and the desired and maximum replica counts.
 
 import type { Deployment, ReplicaSet } from '../../kinds/index.js'
 import { resolveBounds } from './rollout-bounds.js'
@@ -31,7 +31,10 @@ export const maxRevision = (replicaSets: readonly ReplicaSet[]): bigint =>
     .sort((a, b) => (a < b ? -1 : 1))
     .at(-1) ?? 0n
 
-/** The sizes a replica set is to remember, so that a later change of the deployment's size can be told from a rollout. */
+/**
+ * Returns the annotations that record the Deployment's size on a ReplicaSet. The controller uses them later to
+ * distinguish a scaling event from a rollout.
+ */
 export function sizeAnnotations(deployment: Deployment): Record<string, string> {
   const replicas = deployment.spec.replicas ?? 1
   return { [desiredAnnotation]: String(replicas), [maxAnnotation]: String(replicas + resolveBounds(deployment).maxSurge) }
@@ -46,8 +49,9 @@ export function maxReplicasOf(replicaSet: ReplicaSet): number | undefined {
 }
 
 /**
- * Annotations of the replica set that has the deployment's template: the deployment's own, and the revision, which only rises.
- * A revision it had before goes into its history.
+ * Returns the annotations for the ReplicaSet that matches the Deployment's template. They include the Deployment's own
+ * annotations and the revision, which never decreases. The ReplicaSet's previous revision is appended to its revision
+ * history.
  */
 export function newReplicaSetAnnotations(
   deployment: Deployment,

@@ -1,7 +1,9 @@
-// Deployment plan: which replica set gets which size next. Pure; one step of a rollout at a time, each safe by itself.
+// Pure functions that decide the next size of each ReplicaSet of a Deployment. They plan one rollout step at a time,
+// and each step is safe on its own.
 //
-// Upstream's rolling.go, recreate.go and sync.go: a rolling update never has more than desired + maxSurge pods, and takes away
-// available ones only above desired - maxUnavailable. A change of size in the middle of a rollout is shared out in proportion.
+// The rules come from upstream's rolling.go, recreate.go and sync.go. A rolling update never has more than desired +
+// maxSurge pods, and removes available pods only while there are more than desired - maxUnavailable. If the Deployment
+// is scaled during a rollout, the change is distributed proportionally over its ReplicaSets.
 
 import type { Deployment, ReplicaSet } from '../../kinds/index.js'
 import { byCreation, createdMs } from '../pods/pod-state.js'
@@ -20,7 +22,7 @@ export const totalAvailable = (replicaSets: readonly ReplicaSet[]): number =>
 export const isActive = (replicaSet: ReplicaSet): boolean => sizeOf(replicaSet) > 0
 const desiredOf = (deployment: Deployment): number => deployment.spec.replicas ?? 1
 
-/** The size of the new replica set: up to desired, while all of them stay within the surge. */
+/** Returns the next size of the new ReplicaSet. It grows towards the desired size as far as `maxSurge` allows. */
 export function newReplicaSetSize(deployment: Deployment, all: readonly ReplicaSet[], newSize: number): number {
   if (deployment.spec.strategy?.type === 'Recreate') return desiredOf(deployment)
   const room = desiredOf(deployment) + resolveBounds(deployment).maxSurge - totalSize(all)
@@ -28,7 +30,7 @@ export function newReplicaSetSize(deployment: Deployment, all: readonly ReplicaS
   return newSize + Math.max(0, Math.min(room, desiredOf(deployment) - newSize))
 }
 
-/** The next step of a rolling update: first the new one up, then the old ones down. */
+/** Plans the next step of a rolling update. It scales the new ReplicaSet up if possible, and otherwise scales the old ones down. */
 export function planRollingUpdate(deployment: Deployment, newest: ReplicaSet, old: readonly ReplicaSet[]): Scaling[] {
   const all = [...old, newest]
   const desired = desiredOf(deployment)
@@ -47,7 +49,7 @@ function planOldDown(deployment: Deployment, newest: ReplicaSet, old: readonly R
   const sizes = new Map(old.map(replicaSet => [replicaSet, sizeOf(replicaSet)]))
   const oldestFirst = [...old].sort(byCreation)
   const take = (replicaSet: ReplicaSet, count: number): void => void sizes.set(replicaSet, (sizes.get(replicaSet) ?? 0) - count)
-  // Pods that are not available serve nobody: they go first, so that a broken rollout cannot block itself.
+  // Unavailable pods are removed first. This does not reduce availability, and it keeps unhealthy old pods from blocking the rollout.
   let left = surplus
   for (const replicaSet of oldestFirst) {
     const unhealthy = sizeOf(replicaSet) - (replicaSet.status?.availableReplicas ?? 0)
@@ -65,17 +67,18 @@ function planOldDown(deployment: Deployment, newest: ReplicaSet, old: readonly R
 }
 
 /**
- * Its available pods without those that are to go: a status from before it was scaled down counts them still. (Upstream counts them
- * here, and may take away more than maxUnavailable allows.)
+ * Returns the number of available pods, capped at the ReplicaSet's desired size. After a scale-down, a stale status
+ * still counts pods that are about to be deleted. Upstream does count those, and so it can remove more pods than
+ * `maxUnavailable` allows.
  */
 const staying = (replicaSet: ReplicaSet): number => Math.min(sizeOf(replicaSet), replicaSet.status?.availableReplicas ?? 0)
 
-/** Whether the deployment's size was changed since its replica sets were last told. */
+/** Returns whether the Deployment's replica count differs from the count recorded on any of its active ReplicaSets. */
 export function isScalingEvent(deployment: Deployment, all: readonly ReplicaSet[]): boolean {
   return all.some(one => isActive(one) && (desiredReplicasOf(one) ?? desiredOf(deployment)) !== desiredOf(deployment))
 }
 
-/** What a change of size, or a pause, asks for. */
+/** Plans the ReplicaSet sizes for a Deployment that was scaled or is paused. */
 export function planScale(deployment: Deployment, newest: ReplicaSet | undefined, old: readonly ReplicaSet[]): Scaling[] {
   const desired = desiredOf(deployment)
   const single = activeOrLatest(newest, old)
@@ -89,7 +92,7 @@ function planProportionally(deployment: Deployment, active: readonly ReplicaSet[
   const desired = desiredOf(deployment)
   const allowed = desired > 0 ? desired + resolveBounds(deployment).maxSurge : 0
   const toAdd = allowed - totalSize(active)
-  // The largest take most; between equals the newer when growing, the older when shrinking.
+  // The largest ReplicaSets come first. Ties go to the newer one when scaling up, and to the older one when scaling down.
   const bySize = (a: ReplicaSet, b: ReplicaSet): number => sizeOf(b) - sizeOf(a) || (toAdd > 0 ? byCreation(b, a) : byCreation(a, b))
   const sorted = [...active].sort(bySize)
   let added = 0
@@ -117,7 +120,7 @@ function fraction(replicaSet: ReplicaSet, deployment: Deployment): number {
   return Math.floor(size + 0.5) - sizeOf(replicaSet)
 }
 
-/** The only one with pods; with none, the one that would get them. Undefined: several have pods. */
+/** Returns the only active ReplicaSet, or the latest one if none is active. Returns undefined if several are active. */
 function activeOrLatest(newest: ReplicaSet | undefined, old: readonly ReplicaSet[]): ReplicaSet | undefined {
   const active = [...old, ...(newest === undefined ? [] : [newest])].filter(isActive)
   if (active.length > 1) return undefined
@@ -134,7 +137,10 @@ function isSaturated(deployment: Deployment, newest: ReplicaSet | undefined): bo
   )
 }
 
-/** Old replica sets beyond the revision history limit, the lowest revisions first; never one that has pods or is not settled. */
+/**
+ * Returns the old ReplicaSets that exceed the revision history limit, lowest revision first. It skips any that still
+ * have pods or whose status is out of date.
+ */
 export function planCleanup(
   deployment: Deployment,
   old: readonly ReplicaSet[],

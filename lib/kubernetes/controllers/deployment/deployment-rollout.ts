@@ -1,4 +1,5 @@
-// Rollout: one look at a deployment and its replica sets, and the next step. The flows around deployment-plan and -status.
+// A `Rollout` performs one sync of a Deployment and its ReplicaSets. This file makes the API calls. The decisions are
+// in `deployment-plan.ts` and `deployment-status.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { isNamespaceTerminating, type Recorder, resources, type WorkQueue } from '../../client/index.js'
@@ -47,7 +48,7 @@ import {
   withTerminating
 } from './deployment-status.js'
 
-/** A write that failed: the look is given up, and the deployment looked at again. */
+/** Thrown when a write fails. It aborts the current sync, and the Deployment is retried later. */
 class GivenUp extends Error {}
 
 const nameMax = 253
@@ -128,17 +129,24 @@ export class Rollout {
 
   // Replica sets ------------------------------------------------------------------------------------
 
-  /** The oldest with the deployment's template: should there be two, everyone agrees on which. */
+  /**
+   * Returns the ReplicaSet that matches the Deployment's template. If several match, the oldest is preferred so that
+   * every sync picks the same one.
+   */
   #newest(): ReplicaSet | undefined {
     const { template } = this.#deployment.spec
     const same = this.#all.filter(one => sameTemplate(one.spec.template, template) || standsFor(one, one.spec.template, template))
     if (same.length < 2) return same[0]
-    // Earlier releases made a ReplicaSet for each spelling of a quantity.
+    // Earlier kabuki releases created separate ReplicaSets for templates that differed only in how a quantity was written.
     same.sort(byCreation)
     return same.find(({ spec }) => templatesEqual(withoutHash(spec.template), withoutHash(template), 'legacy')) ?? same[0]
   }
 
-  /** Updated pods without a ReplicaSet of the template mean that an earlier release counted them. */
+  /**
+   * Avoids a needless rollout after a kabuki upgrade. If the status reports updated pods but no ReplicaSet matches the
+   * template, an earlier release considered the latest ReplicaSet a match. That ReplicaSet is then annotated as
+   * current.
+   */
   *#keepLegacyRevision(): Flow<void> {
     const deployment = this.#deployment
     if (!deployment.status?.updatedReplicas || this.#newest() !== undefined) return
@@ -152,7 +160,10 @@ export class Rollout {
     return this.#all.filter(one => one.metadata.uid !== newest?.metadata.uid)
   }
 
-  /** Brings the newest replica set's revision and annotations up to date, and the deployment's; creates it if it is to. */
+  /**
+   * Updates the revision and annotations of the new ReplicaSet and of the Deployment. A missing ReplicaSet is created
+   * only if `create` is true.
+   */
   *#revise(create: boolean): Flow<ReplicaSet | undefined> {
     const existing = this.#newest()
     const revision = maxRevision(this.#old()) + 1n
@@ -225,7 +236,11 @@ export class Rollout {
     }
   }
 
-  /** There is one of that name. Ours, made before we knew: then it is the one. An orphan is adopted at the next look. Otherwise the hash must change. */
+  /**
+   * Handles a ReplicaSet name that is already taken. If this Deployment created that ReplicaSet and the cache has not
+   * caught up, it is returned. A matching orphan is adopted in the next sync. Otherwise `collisionCount` is incremented
+   * to change the hash.
+   */
   *#collided(name: string): Flow<ReplicaSet> {
     const found = yield* this.#scope.client.get(resources.replicaSets, { namespace: this.#deployment.metadata.namespace, name })
     if (!found.ok) throw new GivenUp()
@@ -236,7 +251,7 @@ export class Rollout {
     throw new GivenUp()
   }
 
-  // One write for both: annotations may be changed together with the status.
+  // The revision annotation and the condition need only one write, because a status update may also change annotations.
   *#noteRevision(newest: ReplicaSet, condition: ReturnType<typeof progressing> | undefined): Flow<void> {
     const { metadata, status } = this.#deployment
     const revision = annotationsOf(newest)[revisionAnnotation]
@@ -296,7 +311,8 @@ export class Rollout {
   *#setStatus(status: DeploymentStatus): Flow<void> {
     const next = { ...this.#deployment, status: { ...this.#deployment.status, ...status } }
     for (const count of ['replicas', 'updatedReplicas', 'readyReplicas', 'availableReplicas', 'unavailableReplicas'] as const) {
-      // A count that fell to zero is absent in a whole status; a part leaves the others as they were.
+      // A full status (one with `observedGeneration`) omits zero counts, so their old values must be removed. A partial
+      // status leaves the other fields unchanged.
       if (status.observedGeneration !== undefined && status[count] === undefined) delete next.status[count]
     }
     const result = yield* this.#scope.client.updateStatus(resources.deployments, next)

@@ -1,4 +1,5 @@
-// Deployment status: what a deployment says of its rollout: counts, Available, Progressing, ReplicaFailure. Pure; upstream's words.
+// Pure functions that compute a Deployment's status: the replica counts and the Available, Progressing and
+// ReplicaFailure conditions. Reasons and messages match upstream.
 
 import type { Gates } from '../../gates/index.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../kinds/index.js'
@@ -6,7 +7,7 @@ import { type Condition, findCondition, formatTime, parseTime, removeCondition }
 import { totalAvailable } from './deployment-plan.js'
 import { resolveBounds } from './rollout-bounds.js'
 
-export const noDeadlineSeconds = 2_147_483_647 // Spelled so, a progress deadline is none.
+export const noDeadlineSeconds = 2_147_483_647 // This value of `progressDeadlineSeconds` means that there is no deadline.
 
 export const hasProgressDeadline = ({ spec }: Deployment): boolean =>
   spec.progressDeadlineSeconds !== undefined && spec.progressDeadlineSeconds !== noDeadlineSeconds
@@ -16,7 +17,10 @@ export function progressing(status: string, reason: string, message: string, now
   return { type: 'Progressing', status, lastUpdateTime: now, lastTransitionTime: now, reason, message }
 }
 
-/** Replaces the condition of that type unless status and reason stay; the transition time moves only with the status. */
+/**
+ * Replaces the condition of the same type, unless its status and reason are unchanged. The transition time changes only
+ * when the status does.
+ */
 export function withCondition(conditions: readonly Condition[] | undefined, condition: Condition): Condition[] {
   const old = findCondition(conditions, condition.type)
   if (old !== undefined && old.status === condition.status && old.reason === condition.reason) return [...(conditions ?? [])]
@@ -37,7 +41,7 @@ export function isComplete(deployment: Deployment, status: DeploymentStatus): bo
   )
 }
 
-/** Counts and Available. */
+/** Computes the replica counts and the Available condition. */
 export function countedStatus(
   deployment: Deployment,
   all: readonly ReplicaSet[],
@@ -79,7 +83,7 @@ export function withTerminating(status: DeploymentStatus, all: readonly ReplicaS
   return { ...status, terminatingReplicas: all.reduce((total, one) => total + (one.status?.terminatingReplicas ?? 0), 0) }
 }
 
-/** The status during and after a rollout: counts, Available, Progressing and ReplicaFailure. */
+/** Computes the full status during and after a rollout, including the Progressing and ReplicaFailure conditions. */
 export function rolloutStatus(
   deployment: Deployment,
   all: readonly ReplicaSet[],
@@ -91,7 +95,7 @@ export function rolloutStatus(
   const current = findCondition(deployment.status?.conditions, 'Progressing')
   if (!hasProgressDeadline(deployment)) conditions = removeCondition(conditions, 'Progressing')
   else {
-    // Once complete, it stays so until the template or size changes: pods that come and go are no rollout.
+    // A completed rollout stays complete until the template or size changes. Replacing individual pods does not count as a rollout.
     const settled = (status.replicas ?? 0) === (status.updatedReplicas ?? 0) && current?.reason === 'NewReplicaSetAvailable'
     if (!settled) conditions = progressOf(deployment, status, newest, current, conditions, nowMs)
   }
@@ -114,7 +118,7 @@ function progressOf(
   }
   if (hasProgressed(deployment, status)) {
     const condition = progressing('True', 'ReplicaSetUpdated', `${what} is progressing.`, nowMs)
-    // Its update time moves with every step: the deadline counts from the last one.
+    // `lastUpdateTime` is refreshed on every step, because the progress deadline is measured from it.
     const transition = current?.status === 'True' ? current.lastTransitionTime : condition.lastTransitionTime
     return [
       ...removeCondition(conditions, 'Progressing'),
@@ -150,13 +154,16 @@ function deadlineMs(deployment: Deployment, condition: Condition): number | unde
   return fromMs === undefined ? undefined : fromMs + (deployment.spec.progressDeadlineSeconds ?? 600) * 1000
 }
 
-/** How long until a rollout that stands still is past its deadline; undefined: it has none, is complete or is past it already. */
+/**
+ * Returns the time until a stalled rollout exceeds its progress deadline. Returns undefined if there is no deadline,
+ * the rollout is complete, or the deadline was already exceeded.
+ */
 export function deadlineAfterMs(deployment: Deployment, status: DeploymentStatus, nowMs: number): number | undefined {
   const condition = findCondition(deployment.status?.conditions, 'Progressing')
   if (!hasProgressDeadline(deployment) || condition === undefined) return undefined
   if (isComplete(deployment, status) || condition.reason === 'ProgressDeadlineExceeded') return undefined
   const atMs = deadlineMs(deployment, condition)
-  // Times have whole seconds: one more, so that it is over then.
+  // Timestamps have a resolution of one second, so wait an extra second to be sure that the deadline has passed.
   return atMs === undefined ? undefined : Math.max(0, atMs - nowMs) + 1000
 }
 
@@ -169,7 +176,10 @@ function replicaFailure(all: readonly ReplicaSet[], newest: ReplicaSet | undefin
   return undefined
 }
 
-/** The condition that a pause or its end puts in; undefined: none, or the deadline was exceeded before. */
+/**
+ * Returns the Progressing condition to set when the Deployment is paused or resumed. Returns undefined if nothing
+ * changed or the progress deadline was already exceeded.
+ */
 export function pausedCondition(deployment: Deployment, nowMs: number): Condition | undefined {
   if (!hasProgressDeadline(deployment)) return undefined
   const current = findCondition(deployment.status?.conditions, 'Progressing')

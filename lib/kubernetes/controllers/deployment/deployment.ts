@@ -1,4 +1,4 @@
-// Deployment controller: rolls a deployment's pods out through replica sets, one per pod template.
+// The Deployment controller rolls out a Deployment's pods through ReplicaSets, with one ReplicaSet per pod template.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Informer, indexers, resources } from '../../client/index.js'
@@ -21,7 +21,7 @@ class DeploymentController {
   readonly #deployments
   readonly #replicaSets
   readonly #queue
-  #pods: Informer<Pod> | undefined // Only for Recreate, which waits until the old pods are gone.
+  #pods: Informer<Pod> | undefined // Pods are watched only for the Recreate strategy, which waits until the old pods are gone.
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -76,7 +76,7 @@ class DeploymentController {
     return yield* rollout.sync(podsGone)
   }
 
-  /** Whether no pod of that replica set runs any more, not even one that is being deleted. */
+  /** Returns whether all pods of the ReplicaSet have stopped. A terminating pod still counts as running. */
   #isVacated(replicaSet: ReplicaSet): boolean {
     const pods = this.#pods?.store.byIndex('controller', replicaSet.metadata.uid ?? '') ?? []
     return pods.every(({ status }) => status?.phase === 'Failed' || status?.phase === 'Succeeded')

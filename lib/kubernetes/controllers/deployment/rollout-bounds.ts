@@ -1,11 +1,12 @@
-// Rollout bounds: how many pods more, and how many fewer, than asked for a rolling update may have.
+// Resolves `maxSurge` and `maxUnavailable`, which limit how far a rolling update may go above and below the desired replica count.
 
 import type { Deployment } from '../../kinds/index.js'
 import type { IntOrString } from '../../object/index.js'
 
 /**
- * Percentages of the desired size: surge rounds up, unavailable down. Both zero would never move, so then one pod may be missing
- * (upstream's ResolveFenceposts). Not more may be missing than there are.
+ * Converts both bounds to pod counts. A percentage of the desired size rounds up for `maxSurge` and down for
+ * `maxUnavailable`. If both are zero the rollout could not progress, so `maxUnavailable` becomes 1, as in upstream's
+ * ResolveFenceposts. It never exceeds the replica count.
  */
 export function resolveBounds(deployment: Deployment): { readonly maxSurge: number; readonly maxUnavailable: number } {
   const { strategy, replicas = 1 } = deployment.spec

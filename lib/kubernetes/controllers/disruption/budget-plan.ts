@@ -1,4 +1,4 @@
-// Budget plan: how many pods a PodDisruptionBudget can spare. Pure. Upstream's pkg/controller/disruption.
+// Pure functions that compute how many disruptions a PodDisruptionBudget allows. They follow upstream's pkg/controller/disruption.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod, PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../kinds/index.js'
@@ -6,10 +6,10 @@ import { type Condition, findCondition, isBeingDeleted, parseTime, setCondition 
 import { scaled } from '../deployment/rollout-bounds.js'
 import { isPodReady, isPodTerminal } from '../pods/pod-state.js'
 
-/** How long an evicted pod may take until it is being deleted; else the eviction came to nothing. */
+/** If the deletion of an evicted pod has not started within this time, the eviction is assumed to have failed. */
 export const disruptionMaxMs = 120_000
 
-/** Whether the budget counts from the sizes of the workloads that its pods belong to, not from the pods that there are. */
+/** Returns whether the budget is computed from the desired size of the pods' workloads instead of the number of existing pods. */
 export const needsScale = ({ spec }: PodDisruptionBudget): boolean =>
   spec.maxUnavailable !== undefined || typeof spec.minAvailable === 'string'
 
@@ -18,7 +18,7 @@ export interface Expected {
   readonly desiredHealthy: number
 }
 
-/** `scale`: how many pods the workloads of these pods should have. */
+/** `scale` is the total desired replica count of the workloads that own the selected pods. */
 export function expectedOf({ spec }: PodDisruptionBudget, pods: number, scale: number): Expected {
   const { minAvailable, maxUnavailable } = spec
   if (maxUnavailable !== undefined) {
@@ -30,7 +30,7 @@ export function expectedOf({ spec }: PodDisruptionBudget, pods: number, scale: n
 
 export interface Judged {
   readonly status: PodDisruptionBudgetStatus
-  /** Evicted long ago, and still there. */
+  /** The pods that were evicted but not deleted within the timeout. */
   readonly kept: readonly Pod[]
   readonly recheckMs: number | undefined
 }
@@ -55,7 +55,7 @@ export function judgeBudget(budget: PodDisruptionBudget, pods: readonly Pod[], e
     if (isPodReady(pod)) currentHealthy++
   }
   const { expectedPods, desiredHealthy } = expected
-  // Without pods none is allowed: the first to come are safe before this is looked at again.
+  // Allow no disruptions while no pods are expected. This protects the first pods that appear until the next sync.
   const disruptionsAllowed = expectedPods <= 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy)
   const status = {
     currentHealthy,
@@ -80,7 +80,10 @@ function allowedCondition(
   return setCondition(conditions, generation === undefined ? condition : { ...condition, observedGeneration: generation }, nowMs)
 }
 
-/** When to take back the word that the pod is about to go; undefined: it stands, or there is none. */
+/**
+ * Returns the time at which the pod's DisruptionTarget condition becomes stale and should be reset. Returns undefined
+ * if the condition is not set or must be kept.
+ */
 export function staleAtMs(pod: Pod): number | undefined {
   const condition = findCondition(pod.status?.conditions, 'DisruptionTarget')
   if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet') return undefined

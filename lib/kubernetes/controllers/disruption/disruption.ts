@@ -1,5 +1,5 @@
-// Disruption controller: keeps what PodDisruptionBudgets say of their pods up to date, by which evictions are granted (the server's
-// pods/eviction).
+// The disruption controller keeps the status of PodDisruptionBudgets up to date. The API server uses that status to
+// allow or deny requests to `pods/eviction`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { groupResource, indexers, type Recorder, type Resource, resources } from '../../client/index.js'
@@ -30,7 +30,7 @@ interface Size {
   readonly replicas: number
 }
 
-/** Why the size of a workload cannot be told. */
+/** Thrown when the desired size of a workload cannot be determined. */
 class Unknown extends Error {}
 
 class DisruptionController {
@@ -62,7 +62,7 @@ class DisruptionController {
     this.#pods.addHandler({
       add: podChanged,
       update: (old, pod) => {
-        // A pod that is selected no more counts no more.
+        // Budgets that matched the old labels must stop counting the pod.
         if (!semanticEqual(old.metadata.labels, pod.metadata.labels)) this.#budgetsOf(old).forEach(enqueue)
         podChanged(pod)
       },
@@ -98,7 +98,7 @@ class DisruptionController {
     return (yield* this.#store(budget, status)) ? 'done' : 'retry'
   }
 
-  /** Whatever is not known might be missed: no eviction is granted. */
+  /** Sets `disruptionsAllowed` to zero. This is the safe choice when the expected pod count is unknown. */
   #forbid(budget: PodDisruptionBudget, message: string): Flow<boolean> {
     const status = budget.status ?? { currentHealthy: 0, desiredHealthy: 0, expectedPods: 0, disruptionsAllowed: 0 }
     const failed = {
@@ -118,7 +118,7 @@ class DisruptionController {
     return result.ok || result.error.reason === 'NotFound'
   }
 
-  // How many pods there should be -------------------------------------------------------------------
+  // Expected pod count -------------------------------------------------------------------------------
 
   *#scaleOf(budget: PodDisruptionBudget, pods: readonly Pod[]): Flow<number> {
     const controllers = new Map<string, { readonly reference: OwnerReference; readonly pod: string }>()
@@ -141,7 +141,10 @@ class DisruptionController {
     return [...sizes.values()].reduce((sum, replicas) => sum + replicas, 0)
   }
 
-  /** For a ReplicaSet that a Deployment controls, uses the Deployment's size, as a rollout has several. Undefined if the owner is gone. */
+  /**
+   * Returns the desired size of a pod's owner, or undefined if the owner is gone. For a ReplicaSet that a Deployment
+   * controls, it returns the Deployment's size, because a rollout spreads the pods over several ReplicaSets.
+   */
   *#sizeOf(reference: OwnerReference, namespace: string): Flow<Size | undefined> {
     if (reference.kind === 'ReplicaSet') {
       const found = yield* this.#scope.client.get(resources.replicaSets, { namespace, name: reference.name })
@@ -160,12 +163,12 @@ class DisruptionController {
     if (found.ok)
       return found.value.metadata.uid === uid ? { uid, replicas: (found.value as unknown as Scale).spec?.replicas ?? 0 } : undefined
     if (found.error.reason !== 'NotFound') throw new Unknown(found.error.message)
-    // Either it is gone, or its kind has no scale: then no name is told.
+    // A NotFound error with a name means that the object is gone. Without a name, it means that the kind has no scale subresource.
     if (found.error.status.details?.name !== undefined) return undefined
     throw new Unknown(`${groupResource(resource)} does not implement the scale subresource`)
   }
 
-  // Pods that were to go, and stayed ----------------------------------------------------------------
+  // Stale DisruptionTarget conditions ----------------------------------------------------------------
 
   *#takeBack(key: string): Flow<Reconciled> {
     const pod = this.#pods.store.get(key)

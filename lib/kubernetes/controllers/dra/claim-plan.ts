@@ -1,25 +1,29 @@
-// ClaimPlan: what is to be done for the ResourceClaims of a pod, and what becomes of a claim when pods end. Pure.
+// Pure functions that decide which ResourceClaims to create or reserve for a pod, and how to clean up a claim after its
+// pods have finished.
 
 import { claimOf, isMadeFor, isReservedFor, type PodClaim, protection } from '../../devices/index.js'
 import type { Pod, ResourceClaim, ResourceClaimTemplate } from '../../kinds/index.js'
 import { controllerOf } from '../../object/index.js'
 
-/** On a claim that was made from a template: which of the pod's claims it is. */
+/** On a claim that was generated from a template, this annotation names the matching entry in the pod's `spec.resourceClaims`. */
 export const podClaimAnnotation = 'resource.kubernetes.io/pod-claim-name'
-const generatedNameMax = 57 // Room for a hyphen and five letters in a name of 63.
+const generatedNameMax = 57 // Leaves space for a hyphen and five random characters in a 63-character name.
 
 export interface Known {
   claim(name: string): ResourceClaim | undefined
-  /** Those that the pod controls. */
+  /** The claims that the pod controls. */
   readonly own: readonly ResourceClaim[]
 }
 
 export interface PodPlan {
-  /** Claims to be made from their templates. */
+  /** The claims to create from their templates. */
   readonly make: readonly PodClaim[]
-  /** Made already, but the pod's status does not name them. */
+  /** The claims that were already created but are missing from the pod's status. */
   readonly name: Readonly<Record<string, string>>
-  /** The pod has a node, and its claim has devices, but not for it: somebody else than the scheduler bound it. */
+  /**
+   * The allocated claims that are not reserved for the pod although it has a node. This happens when a pod is bound
+   * without the scheduler.
+   */
   readonly reserve: readonly ResourceClaim[]
 }
 
@@ -59,21 +63,21 @@ export function claimFor({ metadata }: Pod, { name: claim }: PodClaim, { spec }:
   }
 }
 
-// Claims whose pods end ----------------------------------------------------------------------------------
+// Cleanup after pods finish ------------------------------------------------------------------------
 
 export const isDone = ({ metadata, spec, status }: Pod): boolean =>
   status?.phase === 'Succeeded' || status?.phase === 'Failed' || (metadata.deletionTimestamp !== undefined && (spec.nodeName ?? '') === '')
 
 export interface ClaimPlan {
-  /** The new status; undefined: it stays. */
+  /** The new status, or undefined if it does not change. */
   readonly status?: ResourceClaim['status']
-  /** Nobody has its devices any more: it may be deleted. */
+  /** Whether to remove the protection finalizer, because no pod uses the claim's devices any more. */
   readonly unprotect: boolean
-  /** Its pod does not need it any more. */
+  /** Whether to delete the claim, because the pod that owns it no longer needs it. */
   readonly remove: boolean
 }
 
-/** `podOf`: undefined if there is no such pod. */
+/** `podOf` looks up a pod by name, and returns undefined if it does not exist. */
 export function planForClaim(claim: ResourceClaim, podOf: (name: string) => Pod | undefined): ClaimPlan {
   const { metadata, status = {} } = claim
   const reserved = status.reservedFor ?? []

@@ -1,5 +1,6 @@
-// NodeDevices: simulated devices: a node that is annotated with `kabuki.dev/devices: gpu.example.com=4` has four, as the driver of
-// kubernetes-sigs/dra-example-driver would tell of them. A class of the driver's name selects them.
+// Publishes simulated devices for nodes. A node annotated with `kabuki.dev/devices: gpu.example.com=4` gets four
+// devices, described as kubernetes-sigs/dra-example-driver would describe them. The controller also creates a
+// DeviceClass that is named after the driver and selects its devices.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Recorder, resources } from '../../client/index.js'
@@ -8,15 +9,15 @@ import { dns1123SubdomainFaults, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
 
 const annotation = 'kabuki.dev/devices'
-/** On slices that are made here: of which node. */
+/** Marks the ResourceSlices that this controller creates. The value is the node's name. */
 const ownLabel = 'kabuki.dev/devices-of'
-const devicesMax = 128 // Per ResourceSlice.
+const devicesMax = 128 // The maximum number of devices in one ResourceSlice.
 
 export const nodeDevicesController: ControllerDefinition = {
   name: 'node-devices-controller',
   interests: [
     { resource: resources.nodes, wants: ({ metadata }) => metadata.annotations?.[annotation] !== undefined },
-    // The annotation may have gone while nobody looked.
+    // Existing slices also start the controller, because the annotation may have been removed while it was not running.
     { resource: resources.resourceSlices, initialListOnly: true, wants: ({ metadata }) => metadata.labels?.[ownLabel] !== undefined }
   ],
   needs: [],
@@ -75,7 +76,7 @@ class NodeDevicesController {
   }
 }
 
-/** `gpu.example.com=4,nic.example.com=1`: how many of each driver; or what is wrong. */
+/** Parses a value such as `gpu.example.com=4,nic.example.com=1`. Returns the device count per driver, or an error message. */
 export function devicesOf(text: string): ReadonlyMap<string, number> | string {
   const found = new Map<string, number>()
   for (const part of text.split(',').filter(one => one.trim() !== '')) {

@@ -1,4 +1,5 @@
-// ResourceClaim controller (DRA): makes the claims of pods that name a template, and takes the devices back from pods that have ended.
+// The ResourceClaim controller (Dynamic Resource Allocation) creates claims for pods that reference a claim template.
+// It also releases the devices of pods that have finished.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Recorder, resources } from '../../client/index.js'
@@ -44,7 +45,7 @@ class ResourceClaimController {
     this.#claims.addHandler({ add: lookAtClaim, update: (_old, claim) => lookAtClaim(claim), delete: lookAtClaim })
   }
 
-  /** Its own, and those that are reserved for it. */
+  /** Yields the claims that the pod owns or that are reserved for it. */
   *#claimsOf({ metadata }: Pod): Iterable<ResourceClaim> {
     for (const claim of this.#claims.store.values()) {
       if (claim.metadata.namespace !== metadata.namespace) continue

@@ -1,4 +1,4 @@
-// Rule condition: what a DeviceTaintRule's status says of its evictions, in upstream's words. Pure.
+// Builds the EvictionInProgress condition of a DeviceTaintRule, with upstream's messages. The code is pure.
 
 import type { Pod } from '../../kinds/index.js'
 import type { Condition } from '../../object/index.js'
@@ -6,10 +6,10 @@ import type { Condition } from '../../object/index.js'
 export const evictionInProgress = 'EvictionInProgress'
 
 interface Progress {
-  /** Devices that the rule selects. */
+  /** The number of published devices that the rule selects. */
   readonly published: number
   readonly allocated: number
-  /** Those that have to go, or would if the effect were NoExecute. */
+  /** The pods that must be evicted, or that would be if the effect were NoExecute. */
   readonly pods: readonly Pod[]
   readonly evicted: number
 }

@@ -1,5 +1,5 @@
-// Device taint eviction: deletes pods whose devices have a NoExecute taint, once their claims no longer tolerate it, and says in each
-// DeviceTaintRule how far that has come.
+// The device taint eviction controller deletes pods whose devices have a NoExecute taint, once their claims no longer
+// tolerate it. It reports its progress in the status of each DeviceTaintRule.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -17,7 +17,7 @@ export const deviceTaintEvictionController: ControllerDefinition = {
   start: scope => new TaintEviction(scope)
 }
 
-const statusEveryMs = 10_000 // As upstream, for one rule.
+const statusEveryMs = 10_000 // The minimum time between status updates of one rule. Upstream uses the same interval.
 const eventReason = 'DeviceTaintManagerEviction'
 const statusPatch = { type: 'strategic', subresource: 'status' } as const
 const disruption = {
@@ -29,7 +29,10 @@ const disruption = {
 
 const resultsOf = ({ status }: ResourceClaim): readonly AllocatedDevice[] => status?.allocation?.devices?.results ?? []
 
-/** When the rule evicts the user of these devices, if it has that taint. */
+/**
+ * Returns the time at which the rule evicts a pod that uses these devices, or Infinity if it never does. Pass `taint`
+ * to override the rule's own taint.
+ */
 const dueByRule = (rule: DeviceTaintRule, devices: readonly AllocatedDevice[], taint = rule.spec.taint): number =>
   Math.min(...devices.filter(one => ruleSelects(rule, one.driver, one.pool, one.device)).map(one => evictionMs(taint, one.tolerations)))
 
@@ -40,9 +43,9 @@ class TaintEviction {
   readonly #claims
   readonly #rules
   readonly #pools = new DevicePools()
-  /** By the key of a pod that will be evicted: the names of the rules that want it. */
+  /** Maps the key of each pod that is awaiting eviction to the names of the rules that cause the eviction. */
   readonly #pending = new Map<string, readonly string[]>()
-  /** How many pods, by the name of a rule. */
+  /** The number of evicted pods, by rule name. */
   readonly #evicted = new Map<string, number>()
 
   constructor(scope: ControllerScope) {
@@ -77,7 +80,7 @@ class TaintEviction {
     })
   }
 
-  /** None, if it has no node or is being deleted. */
+  /** Returns the devices allocated to the pod. The list is empty if the pod is unscheduled or terminating. */
   #devicesOf(pod: Pod): AllocatedDevice[] {
     if (!pod.spec.nodeName || pod.metadata.deletionTimestamp !== undefined) return []
     return podClaimsOf(pod).flatMap(wanted => {

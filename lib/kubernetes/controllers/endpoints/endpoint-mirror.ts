@@ -1,7 +1,8 @@
-// Endpoint mirror: makes EndpointSlices of Endpoints that somebody wrote by hand, for a service without a selector: proxies read slices.
+// Mirrors manually managed Endpoints of Services without a selector into EndpointSlices, because proxies only read
+// slices.
 //
-// Upstream's endpointslicemirroring-controller. What says `skip-mirror`, or is a lock of old leader elections, is left alone. Slices
-// belong to their Endpoints, and go with them.
+// This is upstream's endpointslicemirroring-controller. It ignores Endpoints that have the `skip-mirror` label or serve
+// as a legacy leader election lock. The slices are owned by their Endpoints object and are deleted with it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -17,7 +18,8 @@ const mirrorManager = 'endpointslicemirroring-controller.k8s.io'
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror'
 const electionAnnotation = 'control-plane.alpha.kubernetes.io/leader'
 const notCopied = [triggerTimeAnnotation, 'kubectl.kubernetes.io/last-applied-configuration']
-const endpointsPerSliceMax = 1000 // As --mirroring-max-endpoints-per-subset; what is more gets a slice of its own.
+/** Matches upstream's `--mirroring-max-endpoints-per-subset`. Further endpoints go into additional slices. */
+const endpointsPerSliceMax = 1000
 
 const isMirrored = (endpoints: ApiObject): boolean => objectKey(endpoints.metadata) !== 'default/kubernetes' && isWished(endpoints)
 
@@ -70,7 +72,7 @@ class EndpointMirror {
     for (const type of ['IPv4', 'IPv6'] as const) {
       const slices = existing.filter(({ addressType }) => addressType === type)
       const groups = mirroredGroups(endpoints.subsets ?? [], type)
-      // Without any address there is no slice, not even an empty one.
+      // Endpoints without any address get no slice, not even an empty placeholder.
       const plan = groups.length === 0 ? { create: [], update: [], remove: slices } : planSlices(groups, slices, endpointsPerSliceMax)
       if ((yield* writeSlices(this.#client, plan, slices, type, traitsOf(endpoints))).length > 0) settled = false
     }

@@ -1,8 +1,12 @@
-// Endpoint plan: which pods are behind a service, under which ports, and how they are laid into slices. Pure.
+// Pure functions that compute which pods and ports back a Service, and how to distribute these endpoints over
+// EndpointSlices.
 //
-// Upstream's endpointslice reconciler: endpoints are grouped by the ports they resolve to; existing slices keep what they have,
-// are corrected in place, filled up before new ones are made, and dropped when empty; a service without any keeps one empty slice.
-// Hints here are those of spec.trafficDistribution (upstream's endpointslice/trafficdist); those of zones are made of all endpoints (zone-hints).
+// They follow upstream's endpointslice reconciler. Endpoints are grouped by their resolved ports. Existing slices keep
+// their endpoints, are updated in place, are filled before new slices are created, and are deleted when empty. A
+// Service without endpoints keeps one empty slice.
+//
+// This file also sets the hints for `spec.trafficDistribution` (upstream's endpointslice/trafficdist). Topology-aware
+// hints depend on all endpoints together, and are computed in `zone-hints.ts`.
 
 import { addTo } from '../../../runtime/std/index.js'
 import type { Endpoint, EndpointPort, EndpointSlice, Node, Pod, Service } from '../../kinds/index.js'
@@ -35,7 +39,7 @@ export function addressTypesOf(service: Service): AddressType[] {
 
 export const isHeadless = (service: Service): boolean => service.spec.clusterIP === 'None'
 
-/** Whether a pod can have endpoints at all: it has an address and is not over. */
+/** Returns whether the pod can be an endpoint. It must have an IP address and must not be in a terminal phase. */
 export function isReachable(pod: Pod, terminatingToo: boolean): boolean {
   if (isPodTerminal(pod)) return false
   if ((pod.status?.podIP ?? '') === '' && (pod.status?.podIPs ?? []).length === 0) return false
@@ -47,7 +51,7 @@ export function addressesOf(pod: Pod, type: AddressType): string[] {
   return all.filter(ip => ip !== '' && ip.includes(':') === (type === 'IPv6')).slice(0, 1)
 }
 
-/** The number a service's port has in that pod; undefined: it names a port that the pod has not. */
+/** Resolves a Service port to a port number of the pod. Returns undefined if the pod has no port with the target's name. */
 export function targetPortOf(pod: Pod, port: NonNullable<Service['spec']['ports']>[number]): number | undefined {
   const target = port.targetPort ?? port.port
   if (typeof target === 'number') return target === 0 ? port.port : target
@@ -63,7 +67,7 @@ export function targetPortOf(pod: Pod, port: NonNullable<Service['spec']['ports'
   return undefined
 }
 
-/** Ports that the pod has not are left out. */
+/** Resolves the Service's ports for one pod, omitting named ports that the pod does not have. */
 export function portsOf(service: Service, pod: Pod): EndpointPort[] {
   const ports: EndpointPort[] = []
   for (const port of service.spec.ports ?? []) {
@@ -83,7 +87,7 @@ export function portsOf(service: Service, pod: Pod): EndpointPort[] {
 export function endpointOf(service: Service, pod: Pod, node: Node | undefined, type: AddressType): Endpoint {
   const serving = isPodReady(pod)
   const terminating = isBeingDeleted(pod)
-  // A service that publishes unready addresses calls all of them ready, terminating ones too.
+  // With `publishNotReadyAddresses`, every endpoint is reported as ready, even a terminating one.
   const ready = service.spec.publishNotReadyAddresses === true || (serving && !terminating)
   const { namespace, name, uid } = pod.metadata
   const zone = node?.metadata.labels?.['topology.kubernetes.io/zone'] || undefined
@@ -103,7 +107,7 @@ export function endpointOf(service: Service, pod: Pod, node: Node | undefined, t
 
 const closeDistributions = ['PreferClose', 'PreferSameZone', 'PreferSameNode']
 
-/** From where traffic had better go to an endpoint that is ready. */
+/** Returns the hints for a ready endpoint, which name the zone and node whose traffic should prefer it. */
 function hintsOf({ metadata, spec }: Service, zone: string | undefined, nodeName: string | undefined): Endpoint['hints'] {
   const { trafficDistribution = '' } = spec
   if (!closeDistributions.includes(trafficDistribution) || wantsZoneHints(metadata.annotations)) return undefined
@@ -113,7 +117,10 @@ function hintsOf({ metadata, spec }: Service, zone: string | undefined, nodeName
   return hints.forZones === undefined && hints.forNodes === undefined ? undefined : hints
 }
 
-/** `pods`: those the selector selects. One whose node does not exist is left out, unless unready addresses are wanted too. */
+/**
+ * Groups the endpoints of the selected pods by their ports. A pod whose node does not exist is skipped, unless the
+ * Service sets `publishNotReadyAddresses`.
+ */
 export function desiredEndpoints(
   service: Service,
   pods: readonly Pod[],
@@ -134,7 +141,7 @@ export function desiredEndpoints(
   return [...groups.values()]
 }
 
-/** `existing`: this service's slices of one address type. */
+/** Plans which slices to create, update and delete. `existing` holds the Service's current slices of one address type. */
 export function planSlices(groups: readonly DesiredGroup[], existing: readonly EndpointSlice[], perSliceMax: number): SlicePlan {
   const plan = { create: [] as DesiredGroup[], update: [] as EndpointSlice[], remove: [] as EndpointSlice[] }
   const wanted = groups.length === 0 ? [{ ports: [], endpoints: [] }] : groups
@@ -149,7 +156,7 @@ export function planSlices(groups: readonly DesiredGroup[], existing: readonly E
     byPorts.delete(key)
   }
   for (const slices of byPorts.values()) plan.remove.push(...slices)
-  // Rather than making one and deleting another, that one is changed.
+  // Reuse a slice that would be deleted instead of creating a new one.
   for (let slice = plan.remove[0]; slice !== undefined && plan.create.length > 0; slice = plan.remove[0]) {
     const { ports, endpoints } = plan.create.pop() as DesiredGroup
     plan.update.push({ ...slice, ports: [...ports], endpoints: [...endpoints] })
@@ -176,7 +183,7 @@ function planGroup(
     return { slice, endpoints, changed: !semanticEqual(endpoints, slice.endpoints ?? []) }
   })
   const rest = [...left.values()]
-  // Slices that are written anyway are filled first, then the fullest of the others: fewest writes.
+  // To minimize writes, first fill the slices that must be updated anyway, and then the fullest of the others.
   const order = [...kept].sort((a, b) => Number(b.changed) - Number(a.changed) || b.endpoints.length - a.endpoints.length)
   for (const one of order) {
     const room = perSliceMax - one.endpoints.length
@@ -195,7 +202,7 @@ function planGroup(
   if (isPlaceholder && placeholder === undefined) plan.create.push(group)
 }
 
-/** An endpoint is the same while its pod and addresses are. */
+/** An endpoint is identified by its pod's UID and its addresses. */
 const endpointKey = ({ addresses, targetRef }: Endpoint): string => `${targetRef?.uid ?? ''}/${[...addresses].sort().join(',')}`
 
 const portKey = (ports: readonly EndpointPort[]): string =>

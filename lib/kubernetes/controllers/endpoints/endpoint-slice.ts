@@ -1,7 +1,9 @@
-// EndpointSlice controller: tells who is behind each service with a selector, as EndpointSlices and as Endpoints.
+// The EndpointSlice controller publishes the pods behind each Service that has a selector, both as EndpointSlices and
+// as Endpoints.
 //
-// Both objects in one controller (upstream has two): they are made of the same services and pods, and both are served. Slices of a
-// deleted service go with it by their owner reference; its Endpoints are deleted here, as upstream does.
+// Upstream has a separate controller for each kind. One is enough here, because both are computed from the same
+// Services and pods. The slices of a deleted Service are garbage collected through their owner reference. Its Endpoints
+// are deleted by this controller, as upstream does.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, isNamespaceTerminating, resources } from '../../client/index.js'
@@ -28,10 +30,11 @@ import { wantsZoneHints, zoneShares, zonesOf } from './zone-hints.js'
 
 export const endpointSliceController: ControllerDefinition = {
   name: 'endpointslice-controller',
-  // The service of the API itself has no selector: apiservers publish themselves.
+  // The `kubernetes` Service does not need this controller. It has no selector, and the API servers publish their own endpoints.
   interests: [
     { resource: resources.services, wants: service => !isOfServer(service) },
-    // Their service may have gone while no controller ran: nobody else deletes them.
+    // Managed Endpoints also start the controller. Their Service may have been deleted while it was not running, and no
+    // other component deletes them.
     { resource: resources.endpoints, wants: ({ metadata }) => metadata.labels?.[endpointsManagedByLabel] === endpointsManager }
   ],
   needs: [],
@@ -51,7 +54,7 @@ class EndpointSliceController {
   readonly #endpointsRecorder
   readonly #sliceTimes = new TriggerTimes()
   readonly #endpointsTimes = new TriggerTimes()
-  readonly #deleted = new Map<string, number>() // Services, with the revision of their deletion.
+  readonly #deleted = new Map<string, number>() // Maps the key of a deleted Service to the revision at which it was deleted.
   #zones: ReadonlyMap<string, number> | undefined
 
   constructor(scope: ControllerScope) {
@@ -78,7 +81,7 @@ class EndpointSliceController {
       },
       delete: pod => this.#podChanged(pod)
     })
-    // Its pods were left out while it was not there.
+    // Pods are left out of the slices while their node does not exist, so their Services must be synced when the node appears.
     this.#nodes.addHandler({
       add: ({ metadata }, initial) => {
         if (initial) return
@@ -93,18 +96,19 @@ class EndpointSliceController {
     }
     this.#slices.addHandler({ add: sliceChanged, update: (_, slice) => sliceChanged(slice), delete: sliceChanged })
     this.#endpoints.addHandler({
-      // Made while its service was being deleted, or left over: nobody else looks at it again (upstream's checkLeftoverEndpoints).
+      // Endpoints without a Service are left over, or were created while it was being deleted. No other event would
+      // trigger their cleanup (upstream's checkLeftoverEndpoints).
       add: ({ metadata }) => {
         const key = objectKey(metadata)
         if (this.#services.store.get(key) === undefined) this.#endpointsQueue.add(key)
       },
-      // A write whose answer was lost may show only now.
+      // The update may be one of this controller's own writes whose response was lost, so sync again.
       update: (_, { metadata }) => this.#endpointsQueue.add(objectKey(metadata)),
       delete: ({ metadata }) => this.#endpointsQueue.add(objectKey(metadata))
     })
   }
 
-  /** Hints of zones go by what each zone has of processors. */
+  /** Syncs the Services that use topology-aware hints when the distribution of CPU across zones changes. */
   #zonesChanged(): void {
     const hinted = [...this.#services.store.values()].filter(({ metadata }) => wantsZoneHints(metadata.annotations))
     const shares = hinted.length === 0 ? undefined : zoneShares(this.#nodes.store.values())
@@ -153,7 +157,7 @@ class EndpointSliceController {
     if (pods === undefined) return 'done'
     const own = this.#slices.store.byIndex('service', key).filter(({ metadata }) => metadata.labels?.[managedByLabel] === sliceManager)
     const types = addressTypesOf(service)
-    // Those of a service of that name that was before go with it: the garbage collector is about to delete them.
+    // Slices owned by an earlier Service of the same name cannot be reused, because the garbage collector is about to delete them.
     const isUsable = ({ addressType, metadata }: EndpointSlice): boolean =>
       types.includes(addressType as AddressType) && metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid) === true
     const traits = { ...this.#traitsOf(service), triggerTime: this.#sliceTimes.next(service, pods) }
@@ -163,7 +167,7 @@ class EndpointSliceController {
       const slices = own.filter(slice => slice.addressType === type && isUsable(slice) && !isBeingDeleted(slice))
       const groups = desiredEndpoints(service, pods, name => this.#nodes.store.get(name), type)
       const plan = planSlices(this.#hinted(service, groups, slices, type), slices, this.#scope.options.endpointsPerSliceMax)
-      // A new slice could be one that the garbage collector has just deleted.
+      // Create no slices for a terminating Service, since that could recreate a slice that the garbage collector has just deleted.
       const allowed = isBeingDeleted(service) ? { ...plan, create: [] } : plan
       faults.push(...(yield* writeSlices(client, allowed, slices, type, traits)))
     }
@@ -237,7 +241,10 @@ class EndpointSliceController {
     return 'retry'
   }
 
-  /** Endpoints that somebody wrote by hand go with their service, but may come before it. */
+  /**
+   * Returns whether the Endpoints belong to a deleted Service. Manually created Endpoints are also deleted with their
+   * Service, but they may exist before it is created.
+   */
   #isLeftOver(key: string, { metadata }: Endpoints): boolean {
     if (Number(metadata.resourceVersion) < (this.#deleted.get(key) ?? 0)) return true
     return this.#services.store.get(key) === undefined && metadata.labels?.[endpointsManagedByLabel] === endpointsManager

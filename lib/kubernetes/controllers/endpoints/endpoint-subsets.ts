@@ -1,4 +1,4 @@
-// Endpoint subsets: the older Endpoints object of a service: ready and unready addresses by their ports. Pure.
+// Pure functions that build the subsets of a Service's legacy Endpoints object, which group ready and unready addresses by port.
 
 import type { EndpointAddress, EndpointSubset, Pod, Service } from '../../kinds/index.js'
 import { compareText, isPodReady } from '../pods/pod-state.js'
@@ -7,17 +7,20 @@ import { addressesOf, addressTypesOf, isReachable, portsOf } from './endpoint-pl
 export const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity'
 export const endpointsManagedByLabel = 'endpoints.kubernetes.io/managed-by'
 export const endpointsManager = 'endpoint-controller'
-const addressesMax = 1000 // As upstream: what does not fit is cut, and an annotation says so.
+const addressesMax = 1000 // Upstream has the same limit. Further addresses are dropped, and the over-capacity annotation is set.
 
 type Port = NonNullable<EndpointSubset['ports']>[number]
 
 interface Entry {
   readonly address: EndpointAddress
   readonly ready: boolean
-  readonly ports: readonly (Port | undefined)[] // Undefined: the service has none, and is headless.
+  readonly ports: readonly (Port | undefined)[] // Holds a single undefined entry for a headless Service without ports.
 }
 
-/** Ports of the same addresses share a subset (upstream's RepackSubsets); `truncated`: some addresses did not fit. */
+/**
+ * Builds the subsets so that ports with the same addresses share one, like upstream's RepackSubsets. `truncated` is
+ * true if addresses were dropped because of the limit.
+ */
 export function endpointSubsets(
   service: Service,
   pods: readonly Pod[]
@@ -45,7 +48,7 @@ export function endpointSubsets(
   return { subsets: [...subsets.values()], truncated }
 }
 
-/** In the order of their addresses. */
+/** Returns one entry for each eligible pod, sorted by IP address. */
 function entriesOf(service: Service, pods: readonly Pod[]): Entry[] {
   const unready = service.spec.publishNotReadyAddresses === true
   const family = addressTypesOf(service)[0] ?? 'IPv4'

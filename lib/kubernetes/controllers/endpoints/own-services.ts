@@ -1,10 +1,10 @@
-// OwnServices: those that API servers make and publish themselves: no controller is needed for them.
+// Identifies the Services that the API servers create and publish endpoints for. These Services need no controller.
 
 import { dnsReplacedAnnotation } from '../../names/index.js'
 import type { ApiObject } from '../../object/index.js'
 
 const own = ['default/kubernetes', 'kube-system/kube-dns']
 
-/** Controllers start by metadata alone, where a selector does not show. */
+/** Checks the name instead of the selector, because only metadata is available when deciding whether to start a controller. */
 export const isOfServer = ({ metadata: { namespace, name, annotations } }: ApiObject): boolean =>
   own.includes(`${namespace}/${name}`) && annotations?.[dnsReplacedAnnotation] === undefined

@@ -1,4 +1,4 @@
-// Slice writer: carries out what is planned for the slices of a service.
+// Creates, updates and deletes the EndpointSlices of a Service according to a plan.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiClient, isNamespaceTerminating, resources } from '../../client/index.js'
@@ -7,24 +7,27 @@ import { type OwnerReference, sameMap } from '../../object/index.js'
 import { type AddressType, type DesiredGroup, type SlicePlan, serviceNameLabel } from './endpoint-plan.js'
 import { withTriggerTime } from './trigger-times.js'
 
-/** What all slices of one service have in common. */
+/** The metadata that all slices of one Service share. */
 export interface SliceTraits {
   readonly namespace: string
   readonly service: string
   readonly labels: Readonly<Record<string, string>>
-  /** Left as they are if undefined. */
+  /** If this is undefined, each slice keeps its existing annotations. */
   readonly annotations?: Readonly<Record<string, string>>
   readonly owner: OwnerReference
-  /** Noted on the slices that are written, and no reason to write one. */
+  /** The trigger time is recorded on every slice that is written, but a new value does not cause a write by itself. */
   readonly triggerTime?: string | undefined
 }
 
-/** The key of its service. */
+/** Returns the `namespace/name` key of the slice's Service. */
 export const serviceKeyOf = ({ metadata }: EndpointSlice): string => `${metadata.namespace}/${metadata.labels?.[serviceNameLabel] ?? ''}`
 
 export const bySliceService = (slice: EndpointSlice): string[] => [serviceKeyOf(slice)]
 
-/** `existing`: what was planned over; what stays gets the traits too. Answers with what failed, in upstream's words. */
+/**
+ * Applies the plan, and returns upstream's error message for each failed write. `existing` holds the slices that the
+ * plan was computed from. Those that the plan leaves unchanged are still updated if their metadata is out of date.
+ */
 export function* writeSlices(
   client: ApiClient,
   plan: SlicePlan,
@@ -61,7 +64,7 @@ export function* writeSlices(
   return [...faults, ...(yield* removeSlices(client, plan.remove))]
 }
 
-/** Upstream's empty lists arrive as none, by protobuf. */
+/** Omits empty lists to match upstream, whose controller writes protobuf and so cannot send an empty list. */
 const listsOf = ({ endpoints, ports }: DesiredGroup) =>
   ({
     ...(endpoints.length === 0 ? {} : { endpoints: [...endpoints] }),

@@ -1,6 +1,8 @@
-// TriggerTimes: when the change happened that a write of Endpoints or slices tells of. Proxies measure their delay from it.
+// Tracks the time of the change that triggered a write of Endpoints or EndpointSlices. Proxies measure their latency
+// from this time.
 //
-// Upstream's TriggerTimeTracker: the service's creation at first, then the earliest change of a pod's readiness since the last look.
+// As in upstream's TriggerTimeTracker, the first trigger time is the Service's creation. After that, it is the earliest
+// change in any pod's readiness since the previous sync.
 
 import type { Pod, Service } from '../../kinds/index.js'
 import { findCondition, objectKey } from '../../object/index.js'
@@ -8,10 +10,11 @@ import { findCondition, objectKey } from '../../object/index.js'
 export const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
 
 export class TriggerTimes {
-  // By service; of the service itself under '', and of its pods by name. Times in UTC sort as texts.
+  // The last seen times for each Service. The inner map is keyed by pod name, with '' for the Service itself. UTC
+  // timestamps can be compared as strings.
   readonly #known = new Map<string, ReadonlyMap<string, string>>()
 
-  /** Undefined: nothing that has a time has changed. */
+  /** Returns the trigger time for this sync, or undefined if no tracked timestamp has changed. */
   next({ metadata }: Service, pods: readonly Pod[]): string | undefined {
     const before = this.#known.get(objectKey(metadata))
     const times = new Map([['', metadata.creationTimestamp ?? '']])
@@ -28,7 +31,7 @@ export class TriggerTimes {
   }
 }
 
-/** The annotations with that time, or without any. */
+/** Returns the annotations with the trigger time set, or with it removed if `time` is undefined. */
 export function withTriggerTime(annotations: Readonly<Record<string, string>> = {}, time: string | undefined): Record<string, string> {
   const { [triggerTimeAnnotation]: _, ...others } = annotations
   return time === undefined ? others : { ...others, [triggerTimeAnnotation]: time }

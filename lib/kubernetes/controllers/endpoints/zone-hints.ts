@@ -1,14 +1,16 @@
-// Zone hints: from which zone traffic had better go to an endpoint, so that each zone has about the share of endpoints that it has of processors.
-// Pure. What the annotation `service.kubernetes.io/topology-mode: Auto` asks for; upstream's endpointslice/topologycache.
+// Pure functions that compute topology-aware hints, which the annotation `service.kubernetes.io/topology-mode: Auto`
+// enables. Each endpoint is assigned to a zone, so that a zone's share of the endpoints roughly matches its share of
+// the CPU. They follow upstream's endpointslice/topologycache.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Endpoint, Node } from '../../kinds/index.js'
 import { isConditionTrue, milliValue, quantity } from '../../object/index.js'
 import { compareText } from '../pods/pod-state.js'
 
-/** By how much more than its share an endpoint may get. */
+/** The fraction by which an endpoint's traffic may exceed its fair share. */
 const overload = 0.2
-const topologyAnnotations = ['service.kubernetes.io/topology-aware-hints', 'service.kubernetes.io/topology-mode'] // The first that is set counts.
+/** If both annotations are set, the first takes precedence. */
+const topologyAnnotations = ['service.kubernetes.io/topology-aware-hints', 'service.kubernetes.io/topology-mode']
 const controlPlaneLabels = ['node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master']
 const zoneLabel = 'topology.kubernetes.io/zone'
 
@@ -17,7 +19,10 @@ export function wantsZoneHints(annotations: Readonly<Record<string, string>> | u
   return mode === 'Auto' || mode === 'auto'
 }
 
-/** Which share of the processors each zone has. Undefined: of some node it is not known, or there is only one zone. */
+/**
+ * Returns each zone's share of the allocatable CPU. Returns undefined if a node has no zone or no CPU, or if there are
+ * fewer than two zones.
+ */
 export function zoneShares(nodes: Iterable<Node>): ReadonlyMap<string, number> | undefined {
   const processors = new Map<string, number>()
   let all = 0
@@ -33,7 +38,10 @@ export function zoneShares(nodes: Iterable<Node>): ReadonlyMap<string, number> |
   return processors.size < 2 ? undefined : new Map([...processors].map(([zone, own]) => [zone, own / all]))
 }
 
-/** For each endpoint that is ready its zone, or why there can be none. The same for the same endpoints, in whatever order. */
+/**
+ * Assigns a zone to each ready endpoint, or returns the reason why hints cannot be set. The result does not depend on
+ * the order of the endpoints.
+ */
 export function zonesOf(
   endpoints: readonly Endpoint[],
   shares: ReadonlyMap<string, number> | undefined
@@ -58,7 +66,7 @@ export function zonesOf(
   return { zones: allocate(ready, wanted) }
 }
 
-/** Each endpoint serves its own zone, but for those that a zone with too many gives to one with too few. */
+/** Starts with every endpoint in its own zone, and then moves endpoints from zones that have too many to zones that have too few. */
 function allocate(ready: readonly Endpoint[], wanted: ReadonlyMap<string, number>): ReadonlyMap<Endpoint, string> {
   const zones = new Map(ready.map(endpoint => [endpoint, endpoint.zone as string]))
   const surplus = new Map([...wanted].map(([zone, target]) => [zone, ready.filter(one => one.zone === zone).length - target]))

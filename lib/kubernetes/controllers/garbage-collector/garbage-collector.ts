@@ -1,11 +1,16 @@
-// Garbage collector: deletes what belongs to nobody any more, and carries out foreground deletion and orphaning.
+// The garbage collector deletes objects whose owners are all gone. It also implements foreground deletion and
+// orphaning.
 //
-// It follows what is tied to something else, of every kind the API serves, and every deletion; other owners it asks for. Guarantee: nothing is deleted because of a cache: an owner counts as gone
-// only after its deletion was seen or a live read said so (NotFound, or another uid), for references of that kind, apiVersion,
-// namespace, name and uid only. A deletion is of the object whose owners were looked at, as it was then.
+// For every kind that the API serves, it watches all deletions and the objects that have owner references or
+// finalizers. It reads other owners from the API server on demand.
 //
-// A kind that cannot be read holds up nothing but its own objects and their dependents. Only an owner that orphans its dependents, or waits for
-// them, first gives new kinds a moment to be listed: its dependents may be among them.
+// It never deletes an object based on a cache alone. An owner counts as gone only after its deletion was observed, or
+// after a live read returned NotFound or a different UID. That result applies only to references with the same kind,
+// apiVersion, namespace, name and UID. Each delete has preconditions, so it fails if the object changed after its
+// owners were checked.
+//
+// A kind that cannot be read delays only its own objects and their dependents. The exception is orphaning and
+// foreground deletion, which wait briefly for newly discovered kinds to be listed because those may include dependents.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { groupResource, type Informer, type ObjectName, type Recorder, type Resource, resources } from '../../client/index.js'
@@ -25,14 +30,20 @@ import {
   orphanFinalizer
 } from './owner-graph.js'
 
-/** An owner that goes is noticed by what it owned, but for a node: its lease is always there. */
+/**
+ * Returns whether the object is a reason to start the collector. Normally the dependents start it. Leases are ignored
+ * because every node has one, so a node's deletion starts it instead.
+ */
 const wants = ({ kind, metadata }: ApiObject, deleted: boolean): boolean => {
   if (deleted) return kind === 'Node'
   if (metadata.finalizers?.some(name => name === foregroundFinalizer || name === orphanFinalizer) === true) return true
   return kind !== 'Lease' && (metadata.ownerReferences ?? []).length > 0
 }
 
-/** Somebody names an owner that is gone already, or never was there; or one that nobody watches yet, since it is tied to nothing itself. */
+/**
+ * Returns whether any object references an owner that is not among `objects`. That owner may be gone, may never have
+ * existed, or may not be watched yet because it has no owner references or finalizers of its own.
+ */
 function isUrgent(objects: Iterable<ApiObject>): boolean {
   const there = new Set<string>()
   const named = new Set<string>()
@@ -46,7 +57,7 @@ function isUrgent(objects: Iterable<ApiObject>): boolean {
 export const garbageCollector: ControllerDefinition = {
   name: 'garbage-collector',
   interests: [
-    // Owners of most of what there is: their deletion is noticed from the start.
+    // These kinds own most objects, so their deletions are watched from the start.
     { resource: resources.deployments, wants },
     { resource: resources.replicaSets, wants },
     { resource: resources.services, wants },
@@ -59,12 +70,14 @@ export const garbageCollector: ControllerDefinition = {
   start: scope => new GarbageCollector(scope)
 }
 
-const discoverEveryMs = 30_000 // As upstream; CRDs that come and go are noticed at once.
-const removalsMax = 10 // Attempts on an object that keeps changing, before backing off.
-// How long a new kind that gives no answer is waited for. A dependent that is missed would be deleted instead of orphaned, so orphaning waits
-// until the manager would have lost its Lease if nothing answered. In the foreground it would only go later than its owner.
+const discoverEveryMs = 30_000 // Upstream uses the same interval. A change to a CRD triggers discovery immediately.
+const removalsMax = 10 // The number of attempts to delete an object that keeps changing, before backing off.
+// How long to wait for the first list of a newly discovered kind that does not respond. During orphaning, a missed
+// dependent would wrongly be deleted. Orphaning therefore waits as long as it would take the controller manager to lose
+// its Lease if the API server were down. During foreground deletion, a missed dependent would merely be deleted after
+// its owner.
 const listWaitMs = { orphan: 15_000, foreground: 4_000 }
-const refusalsMax = 3 // A kind whose list was refused so often is not waited for.
+const refusalsMax = 3 // The collector stops waiting for a kind after its list request was rejected this many times.
 const listPollMs = 20
 const crdGroup = 'apiextensions.k8s.io'
 
@@ -72,8 +85,9 @@ class GarbageCollector {
   readonly #scope: ControllerScope
   readonly #graph = new OwnerGraph()
   readonly #informers = new Map<string, Informer<ApiObject>>()
-  readonly #unlisted = new Map<Informer<ApiObject>, number>() // With the time at which each began.
-  readonly #probed = new Set<string>() // Kinds that cannot be followed, of which an object is being read.
+  /** Maps each informer that has not completed its first list to the time when it started. */
+  readonly #unlisted = new Map<Informer<ApiObject>, number>()
+  readonly #probed = new Set<string>() // The kinds whose informer is unsynced or failing, and for which a live read is in flight.
   readonly #recorder: Recorder
   readonly #queue
   readonly #discovery
@@ -83,13 +97,13 @@ class GarbageCollector {
     this.#recorder = scope.recorder('garbage-collector-controller')
     this.#discovery = scope.loop({ workers: 1, reconcile: () => this.#discover() })
     this.#queue = scope.loop({
-      workers: 20, // As --concurrent-gc-syncs.
+      workers: 20, // Upstream's default for `--concurrent-gc-syncs`.
       reconcile: key => (key.startsWith('orphan/') ? this.#orphan(key.slice('orphan/'.length)) : this.#examine(key))
     })
     this.#discovery.add('')
   }
 
-  // The kinds ---------------------------------------------------------------------------------------
+  // Discovering and watching kinds -------------------------------------------------------------------
 
   *#discover(): Flow<Reconciled> {
     const discovery = yield* discover(this.#scope.client)
@@ -110,7 +124,7 @@ class GarbageCollector {
   }
 
   #follow(name: string, resource: Resource): void {
-    const isDefinition = resource.group === crdGroup // Each brings a kind.
+    const isDefinition = resource.group === crdGroup // All CRDs are watched, because each one adds a kind.
     const informer = this.#scope.optionalInformer({ resource, metadataOnly: true, tiedOnly: !isDefinition })
     this.#unlisted.set(informer, this.#scope.ctx.nowMs)
     this.#informers.set(name, informer)
@@ -128,7 +142,10 @@ class GarbageCollector {
     informer.addHandler({ add: (_, initial) => (initial ? undefined : again()), update: again, delete: again })
   }
 
-  /** Whether some dependents may not be known yet, but will be in a moment. If so, the work of that key is queued again. */
+  /**
+   * Returns true and requeues the key if a newly discovered kind is still being listed, since the graph may then be
+   * missing dependents.
+   */
   #waitsForLists(key: string, waitMs = listWaitMs.foreground): boolean {
     for (const informer of this.#unlisted.keys()) {
       const { synced, failure } = informer
@@ -152,7 +169,7 @@ class GarbageCollector {
     }
   }
 
-  // One object --------------------------------------------------------------------------------------
+  // Processing one object ----------------------------------------------------------------------------
 
   *#examine(uid: string): Flow<Reconciled> {
     const node = this.#graph.get(uid)
@@ -169,10 +186,10 @@ class GarbageCollector {
       if (state === 'unknown') return 'retry'
       if (state === 'impossible') return 'done'
       states.push(state)
-      // Nobody tells of the end of an owner that is not known: it is looked for again, until it is.
+      // The deletion of an owner that is not in the graph would go unnoticed, so keep retrying until the owner is in the graph.
       if (state !== 'gone' && this.#graph.get(owner.uid) === undefined) outcome = 'retry'
     }
-    // Whether it goes in the foreground depends on its own dependents.
+    // The propagation policy depends on whether this object has dependents, so all kinds must be listed first.
     if (states.includes('waiting') && this.#waitsForLists(uid)) return 'done'
     const verdict = judge(live, states, this.#graph.dependentsOf(uid).length > 0)
     switch (verdict.action) {
@@ -185,7 +202,10 @@ class GarbageCollector {
     }
   }
 
-  /** Every owner is known as the references say, and not waiting: should one be gone, its deletion is still to be told. */
+  /**
+   * Returns whether every owner is in the graph, matches its reference, and is not being deleted in the foreground. A
+   * stale result is harmless, because the owner's delete event will trigger another check.
+   */
   *#isOwned(node: GraphNode): Flow<boolean> {
     for (const reference of node.owners) {
       if (this.#graph.get(reference.uid) === undefined && (yield* this.#stateOf(reference, node.namespace)) !== 'solid') return false
@@ -195,11 +215,15 @@ class GarbageCollector {
     return true
   }
 
-  /** Only while it has the owners that were looked at: somebody may give it one that lives. */
+  /**
+   * Deletes the object only if its owner references are still the ones that were checked, because a client may have
+   * added a live owner.
+   */
   *#remove(node: GraphNode, judged: ApiObject, { propagationPolicy }: OwnerVerdict): Flow<Reconciled> {
     let live: ApiObject | 'gone' | 'unknown' = judged
     let owners = judged.metadata.ownerReferences ?? []
-    // Two that wait for each other would wait for ever: the dependent does not block any more.
+    // Objects in an ownership cycle would wait for each other forever. Clearing `blockOwnerDeletion` on this object's
+    // references breaks the cycle.
     const isCircle = propagationPolicy === 'Foreground' && this.#graph.dependentsOf(node.uid).some(one => one.deletesDependents)
     if (isCircle && owners.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true)) {
       owners = owners.map(owner => ({ ...owner, blockOwnerDeletion: false }))
@@ -247,7 +271,8 @@ class GarbageCollector {
     return patched === 'unknown' ? 'retry' : 'done'
   }
 
-  // A merge patch, since custom resources know no other, with the revision that was read: lists are replaced as a whole.
+  // Uses a JSON merge patch, because custom resources do not support strategic merge patches. Such a patch replaces
+  // whole lists, so it includes the `resourceVersion` that was read.
   *#patch(
     node: GraphNode,
     live: ApiObject,
@@ -259,14 +284,17 @@ class GarbageCollector {
     return result.error.reason === 'NotFound' ? 'gone' : 'unknown'
   }
 
-  // What is there, live -------------------------------------------------------------------------------
+  // Live reads ---------------------------------------------------------------------------------------
 
   *#live(node: GraphNode): Flow<ApiObject | 'gone' | 'unknown'> {
     const found = yield* this.#read(node.resource, node)
     return typeof found === 'string' || found.metadata.uid === node.uid ? found : 'gone'
   }
 
-  /** Reads of a kind that cannot be followed may hang, too. They go one at a time, so that they never occupy all workers. */
+  /**
+   * Reads an object from the API server. If the kind's informer is unsynced or failing, reads may hang too. Only one
+   * such read runs per kind, so that they cannot occupy all workers.
+   */
   *#read(resource: Resource, at: ObjectName): Flow<ApiObject | 'gone' | 'unknown'> {
     const name = groupResource(resource)
     const informer = this.#informers.get(name)
@@ -279,23 +307,28 @@ class GarbageCollector {
     return result.error.reason === 'NotFound' ? 'gone' : 'unknown'
   }
 
-  /** `impossible`: an object of no namespace cannot have an owner in one, and is kept (upstream does not try again either). */
+  /**
+   * Determines the state of an owner. Returns "impossible" if a cluster-scoped object references a namespaced owner.
+   * Such an object is kept and not retried, as in upstream.
+   */
   *#stateOf(owner: OwnerReference, namespace: string | undefined): Flow<OwnerState | 'unknown' | 'impossible'> {
     const family = this.#graph.familyOf(owner.uid)
-    // Known to be gone, even if its kind went with it.
+    // An owner that is recorded as absent counts as gone, even if its kind is no longer served.
     if (family?.absent.has(identityOf(owner, undefined)) || family?.absent.has(identityOf(owner, namespace))) return 'gone'
     const resource = yield* this.#scope.kinds.find(owner.apiVersion, owner.kind)
-    // A kind that is not served is no proof that its object is gone.
+    // If the kind is not served, that does not prove that the owner is gone.
     if (resource === undefined) return 'unknown'
     if (resource.namespaced && namespace === undefined) return 'impossible'
     const at = { namespace: resource.namespaced ? namespace : undefined, name: owner.name }
     const found = yield* this.#read(resource, at)
     if (found === 'unknown') return 'unknown'
     if (found === 'gone' || found.metadata.uid !== owner.uid) {
-      // First the look elsewhere: once the owner counts as absent, other workers delete its dependents without an event.
+      // Search the other namespaces first. Once the owner is recorded as absent, other workers delete its dependents
+      // without recording a warning event.
       if (family !== undefined && resource.namespaced) yield* this.#lookElsewhere(owner, resource, family)
       const latest = this.#graph.familyOf(owner.uid)
-      if (latest !== family && latest?.isOver === false) return 'unknown' // A list came between, and the look did not count.
+      // A relist happened during the search and invalidated its result.
+      if (latest !== family && latest?.isOver === false) return 'unknown'
       family?.absent.add(identityOf(owner, at.namespace))
       return 'gone'
     }
@@ -305,7 +338,10 @@ class GarbageCollector {
     return 'solid'
   }
 
-  /** An owner that is not where it should be may be in another namespace: then its dependents are told. */
+  /**
+   * Searches all namespaces for an owner that is missing from its dependent's namespace. If the owner is found, its
+   * dependents get a warning event.
+   */
   *#lookElsewhere({ uid, name }: OwnerReference, resource: Resource, family: Family): Flow<void> {
     if (family.isOver || this.#graph.familyOf(uid) !== family || this.#graph.get(uid) !== undefined) return
     const named = yield* this.#scope.client.list(resource, { fieldSelector: `metadata.name=${name}`, heads: true })

@@ -1,14 +1,19 @@
-// OwnerGraph: who owns whom, as the garbage collector's informers tell it. Pure.
+// `OwnerGraph` holds the ownership relations that the garbage collector's informers report. It performs no I/O.
 //
-// An owner is known by its uid, and is the one a reference means only if kind, apiVersion, name and namespace are right too: objects
-// can name owners of their own namespace and those of none (upstream's garbagecollector/graph_builder.go). Every change answers
-// which objects have to be looked at: `examine` (is an owner gone? does a reference mean it? may a foreground deletion end?) and
-// `orphan` (an owner that is to leave its dependents behind). The graph may be behind: what is deleted is verified live before.
+// Owners are indexed by UID. A reference matches an owner only if the kind, apiVersion and name also match, and the
+// owner is cluster-scoped or in the dependent's namespace (upstream's garbagecollector/graph_builder.go). Every change
+// to the graph returns the objects to process:
+// - `examine` lists objects whose owner may be gone or mismatched, or whose foreground deletion may be complete.
+// - `orphan` lists owners whose dependents must be orphaned.
 //
-// Informers tell of objects that are tied to something else, and of every deletion. An owner that is tied to nothing is known once a live read
-// has found it (upstream's virtual nodes), or the informer has told that it is tied no more, for as long as it has dependents. Guarantee: an owner
-// that is known is there, or its end is still to be told: an answer that was overtaken by such news is not taken (`found`), and what a list may have
-// passed over is not known any more (`doubted`).
+// The graph may be stale, so the collector verifies each deletion with a live read.
+//
+// The informers report all deletions, but otherwise only objects with owner references or finalizers. Any other owner
+// enters the graph when a live read finds it (like upstream's virtual nodes), or when its informer reports that it lost
+// those references and finalizers. It stays in the graph while it has dependents.
+//
+// Every owner in the graph either exists or has a delete event still to come. To guarantee this, `found` ignores a read
+// that a delete event has overtaken, and `doubted` drops the owners whose deletion a relist may have hidden.
 
 import { groupResource, type Resource } from '../../client/index.js'
 import { type ApiObject, apiVersionOf, type OwnerReference } from '../../object/index.js'
@@ -23,7 +28,7 @@ export interface GraphNode {
   readonly name: string
   readonly owners: readonly OwnerReference[]
   readonly beingDeleted: boolean
-  /** Deleted in the foreground: it stays until its blocking dependents are gone. */
+  /** Whether the object is being deleted in the foreground, in which case it remains until its blocking dependents are gone. */
   readonly deletesDependents: boolean
   readonly orphansDependents: boolean
 }
@@ -42,18 +47,21 @@ export interface Due {
 
 const nothing: Due = { examine: [], orphan: [], misplaced: [] }
 
-/** All that name the same uid as their owner. Another takes its place when what was known of that owner does not hold any more. */
+/**
+ * Tracks all dependents that reference the same owner UID. The record is replaced with a new object whenever the
+ * information about the owner becomes invalid, which lets a live read detect that its result is stale.
+ */
 export interface Family {
-  readonly dependents: Set<string> // Uids.
-  /** By which it was named, and which nobody has nor ever will have. */
-  readonly absent: Set<string> // Identities.
-  /** The owner's end was told. */
+  readonly dependents: Set<string> // The UIDs of the dependents.
+  /** The identities (apiVersion, kind, namespace, name and UID) under which the owner is known not to exist, now or in the future. */
+  readonly absent: Set<string>
+  /** Whether the owner's deletion was observed. */
   readonly isOver: boolean
 }
 
 export class OwnerGraph {
   readonly #nodes = new Map<string, GraphNode>()
-  readonly #families = new Map<string, Family>() // By the owner's uid; the owner itself need not be known.
+  readonly #families = new Map<string, Family>() // Keyed by the owner's UID. The owner itself does not have to be in the graph.
 
   get size(): number {
     return this.#nodes.size
@@ -67,7 +75,7 @@ export class OwnerGraph {
     return [...(this.#families.get(uid)?.dependents ?? [])].map(dependent => this.#nodes.get(dependent) as GraphNode)
   }
 
-  /** Dependents that keep this object from being gone while it is deleted in the foreground. */
+  /** Returns the dependents that block the foreground deletion of this object. */
   blockingDependentsOf(uid: string): GraphNode[] {
     return this.dependentsOf(uid).filter(({ owners }) => owners.some(owner => owner.uid === uid && owner.blockOwnerDeletion === true))
   }
@@ -86,14 +94,16 @@ export class OwnerGraph {
     for (const { uid } of old?.owners ?? []) {
       if (node.owners.some(owner => owner.uid === uid && owner.blockOwnerDeletion === true)) continue
       if (!node.owners.some(owner => owner.uid === uid)) this.#disown(uid, node.uid)
-      if (this.#nodes.get(uid)?.deletesDependents === true) examine.add(uid) // It may not have to wait for this one any more.
+      // This dependent may no longer block the owner's foreground deletion.
+      if (this.#nodes.get(uid)?.deletesDependents === true) examine.add(uid)
     }
     for (const reference of node.owners) {
       if (old?.owners.some(known => hasSameCoordinates(known, reference)) === true) continue
       const family = this.#families.get(reference.uid)
       if (family === undefined) this.#families.set(reference.uid, { dependents: new Set([node.uid]), absent: new Set(), isOver: false })
       else family.dependents.add(node.uid)
-      // An owner that is not known may be gone for long; one that is being deleted in the foreground takes this one along.
+      // An owner that is not in the graph may have been deleted long ago. An owner in foreground deletion requires this
+      // dependent to be deleted too.
       const owner = this.#nodes.get(reference.uid)
       if (owner === undefined || owner.deletesDependents || !means(reference, node, owner)) examine.add(node.uid)
       if (owner !== undefined && isElsewhere(owner, node)) misplaced.push({ dependent: node, reference })
@@ -108,11 +118,14 @@ export class OwnerGraph {
     return { examine: [...examine], orphan, misplaced }
   }
 
-  /** A live read found that owner, asked when this was its family. */
+  /**
+   * Adds an owner that a live read found. `family` is the owner's record from before the read. If it has been replaced
+   * since, the read is stale and is ignored.
+   */
   found({ metadata }: ApiObject, resource: Resource, family: Family): Due {
     const { uid = '', name = '', namespace } = metadata
     if (this.#families.get(uid) !== family || this.#nodes.has(uid)) return nothing
-    // What ties it to others is for its informer to tell.
+    // The owner's own references and deletion state are left empty, because only its informer may set them.
     const owner = { uid, resource, namespace, name, owners: none, beingDeleted: false, deletesDependents: false, orphansDependents: false }
     this.#nodes.set(uid, owner)
     const examine = new Set<string>()
@@ -121,7 +134,10 @@ export class OwnerGraph {
     return { examine: [...examine], orphan: [], misplaced }
   }
 
-  /** The objects of a resource were listed, or are not followed any more: plain ones may have ended without a word. */
+  /**
+   * Called when a resource is relisted or no longer watched. Drops its owners that the informer does not track, because
+   * they may have been deleted without an event.
+   */
   doubted(name: string): Due {
     const examine = new Set<string>()
     for (const [uid, family] of this.#families) {
@@ -134,7 +150,10 @@ export class OwnerGraph {
     return { examine: [...examine], orphan: [], misplaced: [] }
   }
 
-  /** `identity`: what it was, if its end was told. Without, it may only be tied to nothing any more. */
+  /**
+   * Removes an object from the graph. `identity` is passed if its deletion was observed. Otherwise the object may still
+   * exist, and may only have lost its owner references and finalizers.
+   */
   gone(uid: string, identity?: string): Due {
     const node = this.#nodes.get(uid)
     const family = this.#families.get(uid)
@@ -151,7 +170,7 @@ export class OwnerGraph {
     return { examine: [...examine], orphan: [], misplaced: [] }
   }
 
-  /** Dependents that were known before their owner: do they mean this one? */
+  /** Checks whether the references of dependents that entered the graph before this owner actually match it. */
   #recognise(owner: GraphNode, examine: Set<string>, misplaced: Misplaced[]): void {
     for (const dependent of this.dependentsOf(owner.uid)) {
       const references = dependent.owners.filter(({ uid }) => uid === owner.uid)
@@ -169,7 +188,7 @@ export class OwnerGraph {
     this.#forgetPlain(owner)
   }
 
-  /** What has neither owners nor dependents is of no interest. */
+  /** Removes a node that has neither owners nor dependents, unless it is being deleted. */
   #forgetPlain(uid: string): void {
     const node = this.#nodes.get(uid)
     if (node !== undefined && isPlain(node) && !this.#families.has(uid)) this.#nodes.delete(uid)
@@ -193,10 +212,13 @@ function nodeOf({ metadata }: ApiObject, resource: Resource): GraphNode {
 
 const none: readonly OwnerReference[] = []
 
-/** An owner, at most. */
+/** Returns whether the object has no owners and is not being deleted. Such an object matters only as an owner of others. */
 const isPlain = ({ owners, beingDeleted }: GraphNode): boolean => owners.length === 0 && !beingDeleted
 
-/** Whether the graph would be the same with either; names and namespaces of a uid never change. */
+/**
+ * Returns whether two versions of a node are equivalent for the graph. Names and namespaces are not compared, because
+ * they never change for a UID.
+ */
 const isSame = (one: GraphNode, other: GraphNode): boolean =>
   one.resource === other.resource &&
   one.beingDeleted === other.beingDeleted &&
@@ -214,7 +236,10 @@ const hasSameCoordinates = (one: OwnerReference, other: OwnerReference): boolean
 const isElsewhere = (owner: GraphNode, dependent: GraphNode): boolean =>
   owner.namespace !== undefined && owner.namespace !== dependent.namespace
 
-/** Whether that reference of that dependent is a right one to the owner of its uid. If not, it still may be: by another version. */
+/**
+ * Returns whether the dependent's reference exactly matches the owner. A reference that does not match may still be
+ * valid if it uses another API version.
+ */
 export const means = (reference: OwnerReference, dependent: GraphNode, owner: GraphNode): boolean =>
   reference.uid === owner.uid &&
   reference.name === owner.name &&
@@ -222,24 +247,27 @@ export const means = (reference: OwnerReference, dependent: GraphNode, owner: Gr
   reference.apiVersion === apiVersionOf(owner.resource) &&
   !isElsewhere(owner, dependent)
 
-/** What has become of an owner, as a live read tells. */
-export type OwnerState = 'solid' | 'gone' | 'waiting' // waiting: it is being deleted in the foreground.
+/**
+ * The state of an owner according to a live read. As in upstream, a "solid" owner exists and keeps its dependents
+ * alive, and a "waiting" owner is being deleted in the foreground.
+ */
+export type OwnerState = 'solid' | 'gone' | 'waiting'
 
 export interface OwnerVerdict {
   readonly action: 'keep' | 'release' | 'delete'
-  /** With `release`: the references that stay. */
+  /** The owner references to keep when the action is "release". */
   readonly owners: readonly OwnerReference[]
   readonly propagationPolicy: 'Background' | 'Foreground' | 'Orphan'
 }
 
-/** What to do with an object, given the state of each of its owners (upstream's attemptToDeleteItem). */
+/** Decides what to do with an object, given the state of each of its owners (upstream's attemptToDeleteItem). */
 export function judge(object: ApiObject, states: readonly OwnerState[], hasDependents: boolean): OwnerVerdict {
   const owners = object.metadata.ownerReferences ?? []
   const finalizers = object.metadata.finalizers ?? []
   if (owners.length === 0 || states.every(state => state === 'solid')) return { action: 'keep', owners, propagationPolicy: 'Background' }
   const solid = owners.filter((_, index) => states[index] === 'solid')
   if (solid.length > 0) return { action: 'release', owners: solid, propagationPolicy: 'Background' }
-  // An owner that waits for this one to go is waited for by its own dependents in turn.
+  // Foreground deletion cascades. An owner is waiting for this object, so this object must wait for its own dependents.
   if (states.includes('waiting') && hasDependents) return { action: 'delete', owners, propagationPolicy: 'Foreground' }
   if (finalizers.includes(orphanFinalizer)) return { action: 'delete', owners, propagationPolicy: 'Orphan' }
   if (finalizers.includes(foregroundFinalizer)) return { action: 'delete', owners, propagationPolicy: 'Foreground' }

@@ -1,4 +1,4 @@
-// Ingress annotations: what those of ingress-nginx ask of the router, with ingress-nginx's defaults. Pure.
+// Pure functions that translate ingress-nginx annotations into router options, using the defaults of ingress-nginx.
 
 import type { SocketAddress } from '../../../io/sockets/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -7,7 +7,7 @@ import type { Canary, RouteOptions } from '../../network/index.js'
 
 const prefix = 'nginx.ingress.kubernetes.io/'
 
-/** Without the prefix. */
+/** The ingress-nginx annotations of an Ingress, keyed by name without the `nginx.ingress.kubernetes.io/` prefix. */
 export type Annotations = Readonly<Record<string, string>>
 
 export const annotationsOf = ({ metadata }: Ingress): Annotations =>
@@ -25,7 +25,7 @@ const among =
   value =>
     values.includes(value.toLowerCase())
 
-/** Which annotations the router does, and with which values. */
+/** The annotations that the router supports, each with a predicate for its supported values. */
 const done: Readonly<Record<string, IsDone>> = {
   ...Object.fromEntries(
     `ssl-redirect force-ssl-redirect rewrite-target use-regex app-root server-alias upstream-vhost x-forwarded-prefix
@@ -45,7 +45,7 @@ const done: Readonly<Record<string, IsDone>> = {
   'backend-protocol': among('http', 'https')
 }
 
-/** Annotations that say what this router does not do. */
+/** Returns the ingress-nginx annotations whose name or value the router does not support. */
 export const unsupportedAnnotations = (ingress: Ingress): readonly string[] =>
   Object.entries(annotationsOf(ingress))
     .filter(([name, value]) => getOwn(done, name)?.(value) !== true)
@@ -101,13 +101,16 @@ const corsOf = (say: Annotations): RouteOptions['cors'] => ({
   maxAgeSeconds: Number(say['cors-max-age'] ?? 1_728_000)
 })
 
-/** Returns the `namespace/name` of the Secret that has the users. */
+/** Returns the `namespace/name` of the Secret that holds the basic auth users. */
 export function loginSecretOf(ingress: Ingress): string {
   const name = annotationsOf(ingress)['auth-secret'] ?? ''
   return name.includes('/') ? name : `${ingress.metadata.namespace ?? ''}/${name}`
 }
 
-/** In a Secret: a file of htpasswd as `auth`, or with `auth-map` a name and its hash each. */
+/**
+ * Reads the basic auth users from a Secret. By default, the key `auth` holds an htpasswd file. With the type
+ * `auth-map`, each key is a user name and its value is the password hash.
+ */
 function loginOf(say: Annotations, secret: Secret | undefined): RouteOptions['login'] {
   const data = secret?.data ?? {}
   const lines =
@@ -127,7 +130,7 @@ const cookieOf = (say: Annotations): RouteOptions['cookie'] => ({
   ...(say['session-cookie-max-age'] !== undefined && { maxAgeSeconds: Number(say['session-cookie-max-age']) })
 })
 
-/** As nginx writes sizes: `8m`. */
+/** Converts an nginx size such as `8m` to bytes. */
 function bytesOf(size: string | undefined): number | undefined {
   const [, number, unit = ''] = /^(\d+)([kmg]?)$/i.exec(size?.trim() ?? '') ?? []
   return number === undefined ? undefined : Number(number) * 1024 ** ' kmg'.indexOf(unit.toLowerCase() || ' ')

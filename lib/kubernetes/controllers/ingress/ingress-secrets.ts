@@ -1,4 +1,5 @@
-// IngressSecrets: the Secrets that Ingresses name. The controller watches only the metadata of Secrets, since the others may take gigabytes.
+// Loads and caches the Secrets that Ingresses reference. Only Secret metadata is watched, because the cluster's other
+// Secrets could take gigabytes of memory.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Informer, resources } from '../../client/index.js'
@@ -16,7 +17,10 @@ export class IngressSecrets {
     this.informer = scope.informer({ resource: resources.secrets, metadataOnly: true })
   }
 
-  /** Returns those that exist, by `namespace/name`, or undefined if one cannot be read. It reads only what has changed. */
+  /**
+   * Returns the referenced Secrets that exist, keyed by `namespace/name`, or undefined if a read fails. Only Secrets
+   * that have changed are fetched again.
+   */
   *namedBy(ingresses: readonly Ingress[]): Flow<ReadonlyMap<string, Secret> | undefined> {
     const secrets = new Map<string, Secret>()
     for (const key of new Set(ingresses.flatMap(keysOf))) {

@@ -1,6 +1,8 @@
-// Ingress controller: tells the fabric which requests go to which services, and the Ingresses where they are served.
+// The Ingress controller sends the HTTP routes to the network fabric, and writes the router's address into the status
+// of each Ingress.
 //
-// Upstream has none of its own: people install one, which cannot run here, since containers are stand-ins.
+// Upstream has no built-in Ingress controller. The ones that users normally install cannot run here, because kabuki's
+// containers are stand-ins.
 
 import { movedText } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -23,9 +25,9 @@ export const ingressController: ControllerDefinition = {
 }
 
 const tellMs = 5_000
-const tellAgainMs = 10_000 // The fabric may have started again, and knows nothing then.
+const tellAgainMs = 10_000 // The routes are resent periodically, because the fabric loses them if it restarts.
 const toldMax = 10_000
-const everything = 'ingresses' // There is one thing to do, whatever changed.
+const everything = 'ingresses' // The queue has a single key, because any change recomputes all routes.
 
 class IngressController {
   readonly #scope: ControllerScope
@@ -36,7 +38,7 @@ class IngressController {
   readonly #services
   readonly #slices
   readonly #secrets
-  readonly #told = new Set<string>() // Events, each told once; all are forgotten beyond `toldMax`.
+  readonly #told = new Set<string>() // Used to record each event only once. The set is cleared when it reaches `toldMax` entries.
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -90,7 +92,8 @@ class IngressController {
   *#locate(ingress: Ingress, ip: string): Flow<boolean> {
     const status = { loadBalancer: { ingress: [{ ip }] } }
     if (semanticEqual(ingress.status, status)) return true
-    // Members on one machine have a router each, and would overwrite each other without end.
+    // Cluster members on the same machine each have their own router. An existing address is kept, since they would
+    // otherwise overwrite each other's forever.
     if (this.#scope.options.isShared === true && (ingress.status?.loadBalancer?.ingress?.length ?? 0) > 0) return true
     const written = yield* this.#scope.client.updateStatus(resources.ingresses, { ...ingress, status })
     return written.ok || written.error.reason === 'NotFound'

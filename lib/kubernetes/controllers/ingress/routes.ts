@@ -1,6 +1,7 @@
-// Routes: what the Ingresses of a cluster come to for the router. Pure.
+// Pure functions that compute the router's hosts, paths and certificates from the cluster's Ingresses.
 //
-// Served are Ingresses without a class, those of `nginx`, whose controller nobody could run here, and those whose class names this router.
+// The router serves Ingresses that have no class or whose class names this router. It also serves the `nginx` class,
+// because the real ingress-nginx controller cannot run here.
 
 import type { Destination } from '../../../io/sockets/index.js'
 import type { EndpointSlice, Ingress, IngressClass, Secret, Service } from '../../kinds/index.js'
@@ -13,7 +14,7 @@ import { type Annotations, annotationsOf, canaryOf, isCanary, routeOptionsOf } f
 export interface IngressWorld {
   readonly ingresses: Iterable<Ingress>
   readonly classes: Iterable<IngressClass>
-  readonly services: ReadonlyMap<string, Service> // By namespace/name.
+  readonly services: ReadonlyMap<string, Service> // Keyed by `namespace/name`.
   readonly slices: Iterable<EndpointSlice>
   readonly secrets: ReadonlyMap<string, Secret>
 }
@@ -72,10 +73,11 @@ export function routesOf(world: IngressWorld): {
   return { hosts, certificates }
 }
 
-/** What the annotations of an Ingress say of each of its paths. */
+/** Returns a function that computes the settings of one path from the Ingress's annotations. */
 function pathSettings(say: Annotations, options: RouteOptions | undefined) {
   const rewrite = say['rewrite-target']
-  // As ingress-nginx: paths are regular expressions as soon as something asks for it, but for those that are Exact.
+  // As in ingress-nginx, all paths except Exact ones are regular expressions if `use-regex` is set or the rewrite
+  // target uses a capture group.
   const hasPatterns = rewrite?.includes('$') === true || say['use-regex'] === 'true'
   return (isExact: boolean, canary: Canary | undefined): Partial<RoutedPath> => ({
     ...(hasPatterns && !isExact && { isPattern: true as const }),
@@ -86,7 +88,10 @@ function pathSettings(say: Annotations, options: RouteOptions | undefined) {
 
 const placeOf = (host: string, path: string): string => `${host.toLowerCase()}${path}`
 
-/** By host and path: a canary stands beside an Ingress that has the same, and serves nothing alone. */
+/**
+ * Returns the canary backends, keyed by host and path. A canary only receives traffic if a regular Ingress has the same
+ * host and path.
+ */
 function canariesOf(
   ingresses: readonly Ingress[],
   endpointsFor: (ingress: Ingress) => (backend: Backend | undefined) => readonly Destination[]
@@ -109,7 +114,7 @@ function certificatesOf({ metadata, spec }: Ingress, secrets: ReadonlyMap<string
   })
 }
 
-const decoded = (base64: string): string => atob(base64) // PEM is ASCII.
+const decoded = (base64: string): string => atob(base64) // `atob` is sufficient because PEM is ASCII.
 
 function endpointsOf(
   backend: Backend | undefined,
@@ -131,6 +136,6 @@ function endpointsOf(
   })
 }
 
-/** In the order of a list: who looks for one by its name finds the last. */
+/** Indexes objects by `namespace/name`. If a key occurs twice, the last object wins. */
 export const byKey = <T extends { metadata: { namespace?: string; name?: string } }>(objects: Iterable<T>): ReadonlyMap<string, T> =>
   new Map([...objects].map(object => [objectKey(object.metadata), object]))

@@ -1,10 +1,10 @@
-// IndexSet: completion indexes of a Job as ordered intervals; as text `1,3-5`, which is how a Job's status keeps them.
+// An `IndexSet` holds completion indexes of a Job as sorted intervals. A Job's status stores it as text such as `1,3-5`.
 
 type Interval = readonly [first: number, last: number]
 
 export type IndexSet = readonly Interval[]
 
-/** Indexes from `completions` on are left out, and so is what is no index. */
+/** Parses the text form. Malformed entries and indexes greater than or equal to `completions` are dropped. */
 export function parseIndexSet(text: string, completions: number): IndexSet {
   const found: Interval[] = []
   for (const part of text === '' ? [] : text.split(',')) {
@@ -40,7 +40,7 @@ export const indexCount = (set: IndexSet): number => set.reduce((sum, [first, la
 
 export const hasIndex = (set: IndexSet, index: number): boolean => set.some(([first, last]) => first <= index && index <= last)
 
-/** How many indexes are in both. */
+/** Returns the number of indexes that are in both sets. */
 export function commonCount(a: IndexSet, b: IndexSet): number {
   let count = 0
   for (const [first, last] of a) {
@@ -49,7 +49,7 @@ export function commonCount(a: IndexSet, b: IndexSet): number {
   return count
 }
 
-/** The first `count` indexes below `completions` that the set does not have. */
+/** Returns the first `count` indexes below `completions` that are not in the set. */
 export function missingIndexes(set: IndexSet, count: number, completions: number): number[] {
   const missing: number[] = []
   let index = 0

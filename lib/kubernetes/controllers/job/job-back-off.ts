@@ -1,19 +1,20 @@
-// Job back-off: how long a Job waits before it replaces a failed pod: 10 s after the first failure, twice as long after each further one, at most
-// ten minutes. A success begins anew. Pure. Upstream's backoff_utils.go.
+// Pure functions that compute how long a Job waits before it replaces a failed pod, following upstream's
+// backoff_utils.go. The delay starts at 10 seconds and doubles with each failure, up to ten minutes. A successful pod
+// resets it.
 
 import type { ContainerStatus, Pod } from '../../kinds/index.js'
 import { findCondition, parseTime } from '../../object/index.js'
 import { createdMs, sidecarStatuses } from '../pods/pod-state.js'
 
 export interface FailureRecord {
-  readonly failures: number // Since the last success.
+  readonly failures: number // The number of failures since the last success.
   readonly lastMs: number
 }
 
 const firstDelayMs = 10_000
 const delayMaxMs = 600_000
 
-/** What is remembered of a Job once these pods are over. */
+/** Returns the Job's backoff record, updated with the newly finished pods. */
 export function recordAfter(
   known: FailureRecord | undefined,
   succeeded: readonly Pod[],
@@ -32,7 +33,10 @@ export function remainingMs(record: FailureRecord | undefined, nowMs: number): n
   return Math.max(0, record.lastMs + delayMs - nowMs)
 }
 
-/** When its last container ended; of a pod without that news, when it stopped being ready or was to be gone. */
+/**
+ * Returns the time when the pod's last container terminated. If that is unknown, it falls back to when the pod became
+ * unready, when its deletion was requested, or when it was created.
+ */
 export function finishedMs(pod: Pod): number {
   const { containerStatuses = [], conditions } = pod.status ?? {}
   const ended = [...containerStatuses, ...sidecarStatuses(pod)].map(endedMs)

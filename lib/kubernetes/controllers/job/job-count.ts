@@ -1,5 +1,6 @@
-// Job count: how pods that are over come into a Job's status, in two steps: first their uids, then, when they have lost the finalizer, their number.
-// Pure. Upstream's trackJobStatusAndRemoveFinalizers.
+// Pure functions that count finished pods in a Job's status, following upstream's trackJobStatusAndRemoveFinalizers. A
+// pod's UID is first added to `uncountedTerminatedPods`. After its tracking finalizer is removed, the pod moves from
+// that list into the succeeded or failed count.
 
 import type { JobStatus, Pod } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
@@ -10,17 +11,20 @@ import { judgeFailure } from './job-policies.js'
 
 export interface Noted {
   readonly status: JobStatus
-  /** To lose the finalizer once the status is stored. */
+  /** The pods whose tracking finalizer can be removed once the status is stored. */
   readonly release: readonly Pod[]
-  /** More pods are over than a status can note at once: look again. */
+  /** True if more pods have finished than one status update can record, so another sync is needed. */
   readonly isFull: boolean
-  /** What ends the Job once all pods are gone: Complete or Failed. */
+  /** The Complete or Failed condition to set once all pods have terminated. */
   readonly end: Condition | undefined
 }
 
-const notedMax = 500 // As upstream: so that the uids take at most 20 KB.
+const notedMax = 500 // Upstream has the same limit, which keeps the UIDs within 20 KB.
 
-/** Notes the pods that are over. `end`: of `endOfJob`, or that the Job has all its successes. */
+/**
+ * Records the finished pods in the status. `end` is the result of `endOfJob`, or a SuccessCriteriaMet condition if the
+ * Job has reached its completions.
+ */
 export function notePods(look: JobLook, status: JobStatus, end: Condition | undefined, nowMs: number): Noted {
   const { job, indexes, tracked } = look
   const noted = settleNoted(status, tracked)
@@ -42,7 +46,7 @@ export function notePods(look: JobLook, status: JobStatus, end: Condition | unde
       !failed.includes(uidOf(pod)) &&
       (hasFailed(pod, job) || (end !== undefined && end.type !== 'SuccessCriteriaMet'))
     ) {
-      // Who still runs when the Job fails has failed, too.
+      // Pods that are still running when the Job fails also count as failed.
       if (judgeFailure(job, pod).counts) failed.push(uidOf(pod))
     }
     isFull = newIndexes.size + succeeded.length + failed.length >= notedMax
@@ -58,7 +62,7 @@ export function notePods(look: JobLook, status: JobStatus, end: Condition | unde
   return { ...withEnd(next, end, nowMs), release, isFull }
 }
 
-/** What is noted and has no finalizer any more is counted. */
+/** Moves pods whose finalizer has been removed from `uncountedTerminatedPods` into the succeeded and failed counts. */
 export function settleNoted(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
   const left = { succeeded: succeeded.filter(uid => tracked.has(uid)), failed: failed.filter(uid => tracked.has(uid)) }
@@ -70,7 +74,7 @@ export function settleNoted(status: JobStatus, tracked: ReadonlySet<string>): Jo
   }
 }
 
-/** The status of a Job that is over, if it is: nothing is left to be counted, and no pod still ends. */
+/** Returns the Job's final status. Returns undefined if the Job is not finishing, or still has uncounted or terminating pods. */
 export function finishJob(status: JobStatus, end: Condition | undefined, nowMs: number): JobStatus | undefined {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
   if (end === undefined || succeeded.length + failed.length > 0 || (status.terminating ?? 0) > 0) return undefined
@@ -79,7 +83,10 @@ export function finishJob(status: JobStatus, end: Condition | undefined, nowMs: 
   return { ...status, conditions, ...(end.type === 'Complete' ? { completionTime: now } : {}) }
 }
 
-/** The sign that it ends is told before the finalizers go; what it ends as, after that. */
+/**
+ * Adds the interim condition (FailureTarget or SuccessCriteriaMet), which must be stored before finalizers are removed.
+ * Also returns the terminal condition to store afterwards.
+ */
 function withEnd(status: JobStatus, end: Condition | undefined, nowMs: number): Pick<Noted, 'status' | 'end'> {
   if (end === undefined || end.type === 'Failed') return { status, end }
   const conditions = status.conditions ?? []

@@ -1,7 +1,9 @@
-// JobLook: a Job and its pods, counted. Pure. All that is decided of a Job is decided from this.
+// A `JobLook` holds a Job together with its classified and counted pods. It is computed without side effects, and all
+// decisions about the Job are based on it.
 //
-// Pods are counted by their finalizer: one that is over is noted in the Job's status before it loses the finalizer, and only after that it can
-// be deleted. So each counts once, whoever dies in between (upstream's tracking with finalizers).
+// As in upstream, pods are tracked with a finalizer. A finished pod is recorded in the Job's status before its
+// finalizer is removed, and only then can it disappear. Each pod is therefore counted exactly once, even if a component
+// crashes in between.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Job, Pod } from '../../kinds/index.js'
@@ -12,7 +14,7 @@ import { finishedMs } from './job-back-off.js'
 import { judgeFailure } from './job-policies.js'
 
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking'
-export const indexAnnotation = 'batch.kubernetes.io/job-completion-index' // And a label.
+export const indexAnnotation = 'batch.kubernetes.io/job-completion-index' // The same key is also used as a label.
 export const failureCountAnnotation = 'batch.kubernetes.io/job-index-failure-count'
 export const ignoredCountAnnotation = 'batch.kubernetes.io/job-index-ignored-failure-count'
 
@@ -22,20 +24,26 @@ export interface JobLook {
   readonly active: readonly Pod[]
   readonly terminating: readonly Pod[]
   readonly ready: number
-  /** With the finalizer: what becomes of them is not counted yet, or noted and not yet counted. */
+  /**
+   * The UIDs of the pods that still have the tracking finalizer. They are not yet included in the status counts, though
+   * they may be listed in `uncountedTerminatedPods`.
+   */
   readonly tracked: ReadonlySet<string>
   readonly newSucceeded: readonly Pod[]
   readonly newFailed: readonly Pod[]
   readonly succeeded: number
   readonly failed: number
-  readonly indexes: JobIndexes | undefined // Set for an indexed Job.
+  readonly indexes: JobIndexes | undefined // This is only set for an Indexed Job.
 }
 
 export interface JobIndexes {
-  readonly before: IndexSet // Succeeded, as the status has them.
+  readonly before: IndexSet // The succeeded indexes that the status already records.
   readonly succeeded: IndexSet
-  readonly failed: IndexSet | undefined // With a back-off limit for each index.
-  /** Failed pods that stay until there is another for their index, which takes over their count of failures. */
+  readonly failed: IndexSet | undefined // This is only set if the Job has `backoffLimitPerIndex`.
+  /**
+   * The failed pods that keep their finalizer until a replacement exists for their index, because the replacement
+   * inherits their failure count.
+   */
   readonly awaited: ReadonlyMap<number, Pod>
 }
 
@@ -88,7 +96,7 @@ function failsIndex(pod: Pod, job: Job): boolean {
   return action === 'FailIndex' || (counts && countOf(pod, failureCountAnnotation) >= (job.spec.backoffLimitPerIndex ?? 0))
 }
 
-/** How often pods of its index failed before it, those that did not count included. */
+/** Returns how many earlier pods with the same index have failed, including failures that the pod failure policy ignored. */
 export const failuresOf = (pod: Pod): number => countOf(pod, failureCountAnnotation) + countOf(pod, ignoredCountAnnotation)
 
 export function countOf({ metadata }: Pod, annotation: string): number {
@@ -101,7 +109,7 @@ export const isSuspended = ({ spec }: Job): boolean => spec.suspend === true
 export const isJobFinished = ({ status }: Job): boolean =>
   status?.conditions?.some(({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True') === true
 
-/** Its completion index; undefined without a valid one. */
+/** Returns the pod's completion index, or undefined if it is missing or invalid. */
 export function indexOf({ metadata }: Pod, { spec }: Job): number | undefined {
   const text = metadata.annotations?.[indexAnnotation] ?? ''
   return /^\d{1,10}$/.test(text) && Number(text) < (spec.completions ?? 0) ? Number(text) : undefined
@@ -114,7 +122,7 @@ export const uidOf = ({ metadata }: Pod): string => metadata.uid ?? ''
 export const hasFinalizer = ({ metadata }: Pod): boolean => metadata.finalizers?.includes(trackingFinalizer) === true
 export const hasSucceeded = ({ status }: Pod): boolean => status?.phase === 'Succeeded'
 
-/** A pod that is being deleted counts as failed, unless its replacement waits until it is over. */
+/** A terminating pod also counts as failed, unless the Job replaces pods only after they reach the Failed phase. */
 export const hasFailed = (pod: Pod, job: Job): boolean =>
   pod.status?.phase === 'Failed' || (!replacesOnlyFailed(job) && isBeingDeleted(pod) && !hasSucceeded(pod))
 

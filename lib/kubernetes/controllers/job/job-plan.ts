@@ -1,4 +1,5 @@
-// Job plan: whether a Job is over, and which pods it needs or can do without. Pure. Upstream's syncJob and manageJob.
+// Pure functions that decide whether a Job has finished, and which pods to create or delete. They follow upstream's
+// syncJob and manageJob.
 
 import type { Job, Pod } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime, parseTime } from '../../object/index.js'
@@ -14,8 +15,9 @@ export const jobCondition = (type: string, reason: string, message: string, nowM
 }
 
 /**
- * Why the Job ends: SuccessCriteriaMet or FailureTarget, which come before its pods are gone, or Failed once FailureTarget was told. Undefined:
- * nothing ends it but that it has all its successes.
+ * Returns the condition that ends the Job, if any. This is SuccessCriteriaMet or FailureTarget, which are set before
+ * the pods are gone, or Failed if the status already has FailureTarget. It does not check whether the Job has reached
+ * its completions; `isComplete` does that.
  */
 export function endOfJob(look: JobLook, nowMs: number): Condition | undefined {
   const { job, pods, indexes, failed } = look
@@ -44,7 +46,10 @@ export function endOfJob(look: JobLook, nowMs: number): Condition | undefined {
   return enough === undefined ? undefined : jobCondition('SuccessCriteriaMet', 'SuccessPolicy', enough, nowMs)
 }
 
-/** When its time is over, in Unix milliseconds. A suspended Job has time. */
+/**
+ * Returns the time at which `activeDeadlineSeconds` expires, in Unix milliseconds. Returns Infinity if the Job has no
+ * deadline or is suspended.
+ */
 export function deadlineMs(job: Job): number {
   const { activeDeadlineSeconds } = job.spec
   const startMs = parseTime(job.status?.startTime ?? '')
@@ -52,7 +57,7 @@ export function deadlineMs(job: Job): number {
   return startMs + activeDeadlineSeconds * 1000
 }
 
-/** Containers that are started again in their pod count as failures, too. */
+/** With the restart policy OnFailure, container restarts also count towards the backoff limit. */
 function hasRestartedTooOften({ spec }: Job, pods: readonly Pod[]): boolean {
   if (spec.template.spec.restartPolicy !== 'OnFailure') return false
   let restarts = 0
@@ -71,14 +76,14 @@ export function isComplete({ job, succeeded }: JobLook, active: number): boolean
 
 export interface PodsPlan {
   readonly remove: readonly Pod[]
-  /** One entry for each new pod: its index, or undefined if the Job has none. */
+  /** The completion index of each pod to create. The entries are undefined if the Job is not Indexed. */
   readonly create: readonly (number | undefined)[]
-  readonly afterMs?: number // Pods are missing, and made after that time.
+  readonly afterMs?: number // The remaining backoff before the missing pods may be created.
 }
 
-const burstPods = 500 // As upstream: pods created or deleted in one go.
+const burstPods = 500 // The maximum number of pods created or deleted in one sync. Upstream has the same limit.
 
-/** Which pods to create or delete now; never both at once. */
+/** Decides which pods to create or delete. A single plan never does both. */
 export function planPods(look: JobLook, record: FailureRecord | undefined, nowMs: number): PodsPlan {
   const { job, active, terminating } = look
   const wanted = isSuspended(job) ? 0 : wantedActive(look)
@@ -96,7 +101,7 @@ export function planPods(look: JobLook, record: FailureRecord | undefined, nowMs
 
 function wantedActive({ job, active, succeeded }: JobLook): number {
   const { parallelism = 1, completions } = job.spec
-  // Without a number of completions, the first success ends it, and who still runs may finish.
+  // Without `completions`, no new pods start after the first success, but running pods may finish.
   if (completions === undefined) return succeeded > 0 ? active.length : parallelism
   return Math.max(0, Math.min(parallelism, completions - succeeded))
 }
@@ -115,12 +120,15 @@ function planIndexes(look: JobLook, missing: number, nowMs: number): Omit<PodsPl
   return create.length > 0 || next.length === 0 ? { create } : { create, afterMs: Math.min(...waits) }
 }
 
-/** At least that many active pods that can go; of an indexed Job also those whose index is none, or another pod's. */
+/**
+ * Selects at least `atLeast` active pods to delete. For an Indexed Job, this always includes the pods with an invalid
+ * or duplicate index.
+ */
 function surplusPods({ job, active, indexes }: JobLook, atLeast: number): readonly Pod[] {
   const ranked = [...active].sort(plainDeletionOrder)
   if (indexes === undefined) return ranked.slice(0, Math.max(0, atLeast))
   const kept = new Map<number, Pod>()
-  // The last in the order of deletion is the one to keep.
+  // For each index, keep the pod that comes last in the deletion order.
   for (const pod of ranked) {
     const index = indexOf(pod, job)
     if (index !== undefined) kept.set(index, pod)

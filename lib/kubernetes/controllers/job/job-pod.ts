@@ -1,14 +1,14 @@
-// Job pod: a new pod of a Job, as its template and its index ask for.
+// Builds a new pod for a Job from the Job's template and the pod's completion index.
 
 import type { Container, Job, Pod } from '../../kinds/index.js'
 import { type NewPod, podOf } from '../pods/pod-control.js'
 import { countOf, failureCountAnnotation, ignoredCountAnnotation, indexAnnotation, trackingFinalizer } from './job-look.js'
 import { judgeFailure } from './job-policies.js'
 
-const prefixMax = 58 // A generated name has 63 characters, five of them by chance.
+const prefixMax = 58 // A generated name has at most 63 characters, five of which are the random suffix.
 const indexVariable = 'JOB_COMPLETION_INDEX'
 
-/** `replaced`: the failed pod of the index whose place it takes. */
+/** `replaced` is the failed pod with the same index that the new pod replaces, if there is one. */
 export function jobPod(job: Job, index: number | undefined, replaced: Pod | undefined): NewPod {
   const { metadata, spec } = podOf(job, job.spec.template)
   const finalizers = [...new Set([...(metadata.finalizers ?? []), trackingFinalizer])]

@@ -1,15 +1,16 @@
-// Job policies: what a failed pod means to its Job, and which successes are enough. Pure. Upstream's pod_failure_policy.go and success_policy.go.
+// Pure functions that evaluate a Job's pod failure policy and success policy. They follow upstream's
+// pod_failure_policy.go and success_policy.go.
 
 import type { ContainerStatus, Job, Pod, PodFailurePolicyRule } from '../../kinds/index.js'
 import { commonCount, type IndexSet, indexCount, parseIndexSet } from './index-set.js'
 
 export interface FailureVerdict {
   readonly action?: string // The matching rule's action.
-  readonly counts: boolean // Towards the back-off limit.
-  readonly failsJob?: string // Why the whole Job fails.
+  readonly counts: boolean // Whether the failure counts towards the backoff limit.
+  readonly failsJob?: string // If the whole Job must fail, this message explains why.
 }
 
-/** The first rule that matches decides; without one, a failure counts. */
+/** Applies the first rule that matches the failed pod. If no rule matches, the failure counts towards the backoff limit. */
 export function judgeFailure({ spec }: Job, pod: Pod): FailureVerdict {
   for (const [index, rule] of (spec.podFailurePolicy?.rules ?? []).entries()) {
     const match = matchOf(rule, pod)
@@ -38,7 +39,7 @@ function matchOf({ onExitCodes, onPodConditions }: PodFailurePolicyRule, pod: Po
   return condition === undefined ? undefined : `Pod ${namespace}/${name} has condition ${condition.type}`
 }
 
-/** Why these indexes are enough; undefined: they are not. */
+/** Returns a message that names the success rule that these indexes satisfy, or undefined if they satisfy none. */
 export function judgeSuccess({ spec }: Job, succeeded: IndexSet): string | undefined {
   if (succeeded.length === 0) return undefined
   for (const [index, { succeededIndexes, succeededCount }] of (spec.successPolicy?.rules ?? []).entries()) {

@@ -1,4 +1,5 @@
-// Job controller: runs pods until enough of them have succeeded, or too many have failed. The flows around job-look, job-plan and job-count.
+// The Job controller runs pods until enough have succeeded or too many have failed. This file makes the API calls. The
+// decisions are in `job-look.ts`, `job-plan.ts` and `job-count.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Recorder, resources } from '../../client/index.js'
@@ -27,16 +28,17 @@ import { jobPod } from './job-pod.js'
 
 export const jobController: ControllerDefinition = {
   name: 'job-controller',
-  // A pod with the finalizer cannot go without it, even if its Job is long gone.
+  // A pod with the tracking finalizer also starts this controller. No other component removes the finalizer, even if
+  // the Job was deleted long ago.
   interests: [{ resource: resources.jobs }, { resource: resources.pods, wants: pod => hasFinalizer(pod as Pod), initialListOnly: true }],
   needs: [],
   start: scope => new JobController(scope)
 }
 
-const retryLimits = { backOffBaseMs: 1_000, backOffMaxMs: 60_000 } // As upstream.
+const retryLimits = { backOffBaseMs: 1_000, backOffMaxMs: 60_000 } // Upstream's Job controller uses the same retry backoff.
 const ownName = 'kubernetes.io/job-controller'
 
-/** What was done with pods in one look; counts that the informer shows later. */
+/** The pod creations and deletions of one sync. They are counted here because the informer only sees them later. */
 interface Managed {
   readonly created: number
   readonly removed: number
@@ -87,7 +89,7 @@ class JobController {
     })
   }
 
-  // Pods whose Job does not count them any more lose the finalizer -----------------------------------
+  // Removing the finalizer from pods that no Job tracks ----------------------------------------------
 
   #orphanPods(job: Job): void {
     for (const pod of this.#pods.of(job)) if (hasFinalizer(pod)) this.#orphans.add(objectKey(pod.metadata))
@@ -133,7 +135,7 @@ class JobController {
     return yield* this.#sync(known, lookAtJob(job, pods))
   }
 
-  /** `stored`: the Job as the server has it; that of the look may have begun just now. */
+  /** `stored` is the Job as the API server has it. The Job in `look` may also have a `startTime` that has not been written yet. */
   *#sync(stored: Job, look: JobLook): Flow<Reconciled> {
     const { ctx } = this.#scope
     const { job, active } = look
@@ -144,7 +146,7 @@ class JobController {
     let suspension: JobStatus = {}
     if (end !== undefined) {
       managed = yield* this.#remove(job, active)
-      // Not over yet: some pods could not be deleted.
+      // The Job cannot finish yet, because some pods could not be deleted.
       if (managed.removed !== active.length) end = undefined
     } else {
       const dueMs = deadlineMs(job)
@@ -169,7 +171,7 @@ class JobController {
     const { create, remove, afterMs } = planPods(look, record, this.#scope.ctx.clusterMs)
     if (afterMs !== undefined) this.#queue.addAwaited(key, afterMs)
     if (remove.length > 0) {
-      // These are not failures: they lose the finalizer before they are deleted.
+      // Remove the finalizer before deleting these pods, so that they are not counted as failures.
       const released = yield* this.#scope.all(remove.map(pod => this.#release(pod)))
       return yield* this.#remove(
         job,
@@ -189,7 +191,7 @@ class JobController {
     return { created: 0, removed: count, readyRemoved: pods.filter(isPodReady).length, failure }
   }
 
-  /** What changes of the status when it is suspended or goes on: its time begins anew then. */
+  /** Returns the status fields that change when the Job is suspended or resumed. Resuming resets `startTime`. */
   #suspension(job: Job): JobStatus {
     const { ctx } = this.#scope
     const { conditions = [] } = job.status ?? {}
@@ -202,9 +204,12 @@ class JobController {
     return suspended ? next : { ...next, startTime: formatTime(ctx.clusterMs) }
   }
 
-  // Counting ----------------------------------------------------------------------------------------
+  // Counting finished pods ---------------------------------------------------------------------------
 
-  /** Notes what is over, lets it go, counts it; and says so if that was all. False: look again. */
+  /**
+   * Records the finished pods in the status, removes their finalizers, and then counts them. Marks the Job as finished
+   * if nothing remains. Returns false if the sync must be retried.
+   */
   *#count(stored: Job, look: JobLook, before: JobStatus, ending: Condition | undefined, record: FailureRecord | undefined): Flow<boolean> {
     const noted = notePods(look, before, ending, this.#scope.ctx.clusterMs)
     const key = objectKey(stored.metadata)
@@ -238,7 +243,7 @@ class JobController {
     this.#recorder.event(job, 'Normal', 'Completed', 'Job completed')
   }
 
-  /** Undefined: somebody else changed it. */
+  /** Writes the status and returns the updated Job. Returns undefined if the write fails, typically because of a conflict. */
   *#store(job: Job, status: JobStatus): Flow<Job | undefined> {
     const next = withoutZeros(status)
     if (semanticEqual(next, job.status)) return job
@@ -249,7 +254,7 @@ class JobController {
 
 const isOurs = ({ spec }: Job): boolean => spec.managedBy === undefined || spec.managedBy === ownName
 
-/** Go leaves out counts of zero, but those that may be unknown. */
+/** Omits zero counts, as upstream does. The counts for which absence means "unknown" are kept. */
 function withoutZeros(status: JobStatus): JobStatus {
   const next = { ...status }
   for (const name of ['active', 'succeeded', 'failed'] as const) if (next[name] === 0) delete next[name]

@@ -1,4 +1,4 @@
-// TTL after finished controller: deletes Jobs that are over for as long as their `ttlSecondsAfterFinished` says, by the cluster's clock.
+// The TTL-after-finished controller deletes a finished Job once its `ttlSecondsAfterFinished` has elapsed on the cluster's clock.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -26,7 +26,7 @@ class TtlAfterFinishedController {
   *#reconcile(known: Job): Flow<Reconciled> {
     const { client } = this.#scope
     if (this.#waits(known)) return 'done'
-    // Its time may have been changed just now: nothing is deleted on the word of a cache.
+    // The TTL may have just changed, so confirm it with a live read before deleting the Job.
     const live = yield* client.get(resources.jobs, known.metadata)
     if (!live.ok) return doneIf(live)
     if (this.#waits(live.value)) return 'done'
@@ -42,7 +42,10 @@ class TtlAfterFinishedController {
   }
 }
 
-/** When it is to be deleted, in Unix milliseconds; undefined: it is not. */
+/**
+ * Returns the time at which to delete the Job, in Unix milliseconds. Returns undefined if it has no TTL, has not
+ * finished, or is already being deleted.
+ */
 export function expiresMs(job: Job): number | undefined {
   const { ttlSecondsAfterFinished: seconds } = job.spec
   const finished = job.status?.conditions?.find(({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True')

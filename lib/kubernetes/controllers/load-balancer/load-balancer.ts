@@ -1,6 +1,8 @@
-// Service controller: gives Services of type LoadBalancer an address that answers: upstream's, with a cloud of loopback addresses.
+// The service controller assigns a reachable address to each Service of type LoadBalancer. It acts like upstream's
+// controller with a cloud provider that allocates loopback addresses.
 //
-// kube-proxies serve what the status names. A Service that names a class of its own is left to whoever has that class.
+// kube-proxy serves the addresses in the Service's status. A Service that sets `loadBalancerClass` is left to the
+// controller for that class.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
@@ -18,10 +20,10 @@ export const serviceController: ControllerDefinition = {
   start: scope => new ServiceController(scope)
 }
 
-const first = 2 // The router of Ingresses is the first.
+const first = 2 // Host number 1 is reserved for the Ingress router.
 const last = 254
 
-/** The one it asks for, if it can have it; else the lowest that nobody has. */
+/** Returns the Service's `loadBalancerIP` if it is available, and otherwise the lowest free address. */
 export function freeAddress(prefix: string, { spec }: Service, services: Iterable<Service>): string | undefined {
   const taken = new Set([...services].flatMap(({ status }) => (status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip)))
   const all = Array.from({ length: last - first + 1 }, (_, index) => addressIn(prefix, first + index)).filter(ip => !taken.has(ip))
@@ -36,7 +38,7 @@ class ServiceController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('service-controller')
-    // One at a time: no two get the same address.
+    // A single worker ensures that no two Services get the same address.
     this.#services = scope.keep({ resource: resources.services, workers: 1, reconcile: service => this.#reconcile(service) })
   }
 

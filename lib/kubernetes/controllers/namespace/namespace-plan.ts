@@ -1,4 +1,5 @@
-// Namespace plan: what a namespace that is being deleted says of what is left in it. Pure; upstream's conditions and words.
+// Pure functions that compute the conditions of a terminating namespace from the content that remains in it. The
+// conditions and messages match upstream.
 
 import { type ApiObject, type Condition, findCondition, formatTime } from '../../object/index.js'
 import type { Discovered } from '../discovery.js'
@@ -36,7 +37,7 @@ const healthy: Record<(typeof conditionTypes)[number], { type: string; reason: s
   }
 }
 
-/** The conditions after a look at the content; the same list if nothing changes. */
+/** Returns the conditions that reflect the report. If nothing changes, it returns the original array. */
 export function namespaceConditions(old: readonly Condition[] | undefined, report: ContentReport, nowMs: number): readonly Condition[] {
   const bad = faults(report)
   let changed = false

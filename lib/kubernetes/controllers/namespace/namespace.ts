@@ -1,7 +1,9 @@
-// Namespace controller: empties a namespace that is being deleted, and lets it go when nothing is left.
+// The namespace controller deletes the content of a terminating namespace, and removes the namespace's finalizer once
+// it is empty.
 //
-// Pods go first and everything else after them (OrderedNamespaceDeletion), so that what guards pods outlives them.
-// While something remains, only its kinds are looked at again, ever more seldom; all kinds once more when it has gone.
+// Pods are deleted before everything else (OrderedNamespaceDeletion), so that the objects that protect pods outlive
+// them. While objects remain, the controller polls only their kinds, at growing intervals. When they are gone, it
+// checks all kinds once more.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { forEachPage, ok, type Result, resources } from '../../client/index.js'
@@ -19,11 +21,12 @@ export const namespaceController: ControllerDefinition = {
 }
 
 const finalizer = 'kubernetes'
-// Nobody tells this controller of the end of what remains. It looks again after a quarter of the time that it has waited, on the real clock.
+// The controller does not watch the remaining objects, so it polls. The delay is a quarter of the time that it has
+// already waited, on the real clock.
 const lookAgainShare = 0.25
 const lookAgainMinMs = 20
-const lookAgainMaxMs = 8_000 // As upstream waits for finalizers.
-const backOffMaxMs = 60_000 // As upstream, after failures.
+const lookAgainMaxMs = 8_000 // Upstream waits equally long for finalizers.
+const backOffMaxMs = 60_000 // The maximum retry delay after failures, which matches upstream.
 
 interface Waiting {
   readonly sinceMs: number
@@ -38,7 +41,8 @@ class NamespaceController {
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    this.#queue = scope.loop({ workers: 10, backOffMaxMs, reconcile: key => this.#reconcile(key) }) // As --concurrent-namespace-syncs.
+    // The worker count is upstream's default for `--concurrent-namespace-syncs`.
+    this.#queue = scope.loop({ workers: 10, backOffMaxMs, reconcile: key => this.#reconcile(key) })
     this.#namespaces = scope.informer({ resource: resources.namespaces })
     const changed = ({ metadata }: Namespace): void => {
       if (metadata.deletionTimestamp !== undefined) this.#queue.add(metadata.name ?? '')
@@ -77,7 +81,10 @@ class NamespaceController {
     return doneIf(result)
   }
 
-  /** After a failure the next look is at all kinds, and the loop's back-off says when. */
+  /**
+   * Schedules the next check of the remaining kinds. After a failure, the queue's backoff sets the time instead, and
+   * all kinds are checked.
+   */
   #wait(name: string, remaining: readonly Remaining[], hasFailed: boolean): void {
     const { nowMs } = this.#scope.ctx
     const sinceMs = this.#waiting.get(name)?.sinceMs ?? nowMs
@@ -95,7 +102,7 @@ class NamespaceController {
     const deletable = served.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list'))
     const isPods = ({ group, plural }: Discovered): boolean => group === '' && plural === 'pods'
     const first = yield* this.#emptyOf(namespace, deletable.filter(isPods))
-    // Discovery that failed may hide pods of other kinds of work, but never pods themselves.
+    // A discovery failure does not stop the deletion here. It can hide other workload kinds, but never pods.
     if (first.remaining.length > 0 || first.deletionFailures.length > 0) return { ...first, discoveryFailures }
     const rest = yield* this.#emptyOf(
       namespace,
@@ -112,7 +119,7 @@ class NamespaceController {
     }
   }
 
-  /** What remains of a kind, or why it could not be deleted. */
+  /** Deletes all objects of one kind in the namespace. Returns the objects that remain, or an error message. */
   *#emptyKind(namespace: string, resource: Discovered): Flow<Remaining | string> {
     const { client } = this.#scope
     const before = yield* this.#objectsOf(namespace, resource)
@@ -132,7 +139,7 @@ class NamespaceController {
     return after.ok ? { resource, objects: after.value } : after.error.message
   }
 
-  /** Returns their metadata without the annotations, which may be large. */
+  /** Lists the metadata of all objects of one kind. Annotations are dropped because they may be large. */
   *#objectsOf(namespace: string, resource: Discovered): Flow<Result<readonly ApiObject[]>> {
     const objects: ApiObject[] = []
     const listed = yield* forEachPage(

@@ -1,7 +1,7 @@
-// NetworkPolicy plan: what the policies of a cluster come to for each pod. Pure.
+// Pure functions that compile the cluster's NetworkPolicies into firewall rules for each pod.
 //
-// As upstream's: a pod that some policy selects for a direction is closed that way, but for what any of those policies lets through.
-// Ports by name are those of the pods behind them.
+// The semantics are upstream's. A pod that any policy selects for a direction is isolated in that direction, except for
+// the traffic that one of those policies allows. Named ports are resolved against the destination pods.
 
 import type { AddressBlock, Firewall, FirewallRule, Isolation, PortSpan, SocketAddress, Transport } from '../../../io/sockets/index.js'
 import type { EndpointSlice, Namespace, NetworkPolicy, Pod, Service } from '../../kinds/index.js'
@@ -26,7 +26,7 @@ const transportOf = (protocol = 'TCP'): Transport | undefined => (protocol === '
 const addressOf = ({ status }: Pod): string => status?.podIP ?? ''
 
 export function planNetworkPolicies(world: PolicyWorld): Firewall {
-  // Who shares the network of its node cannot be told from it.
+  // Host-network pods are excluded, because their traffic cannot be distinguished from their node's.
   const pods = [...world.pods].filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
   const labels = new Map([...world.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
   const slices = [...world.slices]
@@ -63,7 +63,10 @@ const dnsPorts = [
   { name: 'dns', containerPort: dnsPort, protocol: 'UDP' },
   { name: 'dns-tcp', containerPort: dnsPort, protocol: 'TCP' }
 ] as const
-/** Policies name the cluster's DNS as the pod that it is in other clusters. The built-in server counts as that pod. */
+/**
+ * Policies usually allow DNS by selecting the CoreDNS pods of a regular cluster. The built-in DNS server is matched as
+ * if it were such a pod.
+ */
 const coreDns = { metadata: { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } } as unknown as Pod
 
 const isOfClusterDns = ({ metadata }: EndpointSlice): boolean =>
@@ -114,7 +117,10 @@ function peersOf(
   return { isAll: false, pods: pods.filter(isPeer), blocks }
 }
 
-/** `targets`: the pods whose ports are meant. Where a port has a name, each of them may have it at another number. */
+/**
+ * Builds the firewall rules for one policy rule. `targets` are the destination pods. A named port can resolve to a
+ * different number in each of them.
+ */
 function firewallRulesOf(
   ports: readonly PolicyPort[] | undefined,
   { isAll, pods, blocks }: PeerGroup,
@@ -153,14 +159,17 @@ const addressesOf = ({ spec, status }: Service): readonly string[] => [
   ...(status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) => (ip === undefined || ipMode === 'Proxy' ? [] : [ip]))
 ]
 
-/** Where each port of each address of a service leads: what is kept out of all of it cannot begin. */
+/**
+ * Maps each Service address and port to its backends. The firewall rejects a connection to a Service if all of its
+ * backends are blocked for the client.
+ */
 function servicesOf({ services, slices, pods }: PolicyWorld): Record<string, readonly SocketAddress[]> {
   const byService = new Map<string, EndpointSlice[]>()
   for (const slice of slices) {
     const key = `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel]}`
     byService.set(key, [...(byService.get(key) ?? []), slice])
   }
-  // The firewall knows pods by their first address.
+  // The firewall identifies pods by their primary IP address.
   const firstOf = new Map([...pods].flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const)))
   const found: Record<string, readonly SocketAddress[]> = {}
   for (const service of services) {

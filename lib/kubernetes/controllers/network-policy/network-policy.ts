@@ -1,6 +1,7 @@
-// Network policy controller: tells the fabric who may talk to whom. Upstream leaves that to an add-on of the cluster's network.
+// The NetworkPolicy controller sends firewall rules to the network fabric. Upstream leaves this job to the cluster's
+// network plugin.
 //
-// What it told holds on while it does not run.
+// The fabric keeps enforcing the last rules while the controller is not running.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -17,7 +18,7 @@ export const networkPolicyController: ControllerDefinition = {
 }
 
 const tellMs = 5_000
-const everything = 'policies' // There is one thing to do, whatever changed.
+const everything = 'policies' // The queue has a single key, because any change recomputes all rules.
 
 class NetworkPolicyController {
   readonly #scope: ControllerScope
@@ -31,7 +32,8 @@ class NetworkPolicyController {
     this.#scope = scope
     const queue = scope.loop({ workers: 1, reconcile: () => this.#tell() })
     const changed = (): void => queue.add(everything)
-    // Where it runs all the time, most clusters have no policy: then one look at the start is enough.
+    // In a multi-process cluster this controller always runs, even though most clusters have no policies. Without
+    // policies, one sync at startup is enough.
     const isAlwaysOn = scope.options.isShared === true
     if (isAlwaysOn) changed()
     const otherChanged = (): void => (isAlwaysOn && this.#policies.store.size === 0 ? undefined : changed())

@@ -1,4 +1,4 @@
-// Eviction plan: when a pod has to leave a node because of its NoExecute taints. Pure.
+// Pure functions that compute when a pod must be evicted because of its node's NoExecute taints.
 
 import type { Pod, Taint } from '../../kinds/index.js'
 import { tolerates } from '../../scheduler/index.js'
@@ -24,8 +24,8 @@ export interface Scheduled {
 }
 
 /**
- * When the pod is deleted; undefined: it may stay. A pod that waits already keeps the time it began to wait: a taint that changes
- * does not give it more.
+ * Returns when to evict the pod, or undefined if it may stay. An eviction that is already scheduled keeps its start
+ * time, so a change of taints does not restart the countdown.
  */
 export function planEviction(pod: Pod, taints: readonly Taint[], known: Scheduled | undefined, nowMs: number): Scheduled | undefined {
   const stay = stayMs(pod, taints)

@@ -1,7 +1,8 @@
-// Node health: when a node counts as lost, and which taints its state asks for. Pure; upstream's node lifecycle.
+// Pure functions that decide when a node is unreachable and which taints it should have. They follow upstream's node
+// lifecycle controller.
 //
-// A node is alive while its Lease is renewed or its status reported, timed by when THIS controller saw it, on the cluster's clock:
-// what the node's own clock says does not matter.
+// A node is alive while it renews its Lease or reports its status. A heartbeat is timed on the cluster's clock when
+// this controller observes it, so the node's own clock does not matter.
 
 import type { Node, Taint } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
@@ -10,15 +11,16 @@ export const notReadyTaint = 'node.kubernetes.io/not-ready'
 export const unreachableTaint = 'node.kubernetes.io/unreachable'
 export const unschedulableTaint = 'node.kubernetes.io/unschedulable'
 
-/** What was last seen of a node's signs of life. */
+/** The last heartbeat that was observed from a node. */
 export interface Heartbeat {
-  readonly sign: string // The lease's renewTime and the heartbeat of its Ready condition; any change is a sign of life.
-  readonly seenMs: number // Cluster clock.
+  /** Combines the Lease's `renewTime` with the heartbeat time of the Ready condition. Any change counts as a new heartbeat. */
+  readonly sign: string
+  readonly seenMs: number // The time of the observation, on the cluster's clock.
 }
 
 export function heartbeat(old: Heartbeat | undefined, node: Node, renewTime: string | undefined, nowMs: number): Heartbeat {
   const ready = findCondition(node.status?.conditions, 'Ready')
-  // Not what this controller wrote itself: a node that was given up is not alive for that.
+  // The status Unknown is written by this controller, not by the node, so it must not count as a heartbeat.
   const reported = ready?.status === 'Unknown' ? '' : `${ready?.lastHeartbeatTime ?? ''}/${ready?.status ?? ''}`
   const sign = `${renewTime ?? ''} ${reported}`
   if (old === undefined) return { sign, seenMs: nowMs }
@@ -26,10 +28,13 @@ export function heartbeat(old: Heartbeat | undefined, node: Node, renewTime: str
   return { sign, seenMs: nowMs }
 }
 
-/** Conditions that a kubelet reports; a lost node's are not known. */
+/** The conditions that a kubelet reports. They become Unknown when the node is unreachable. */
 const kubeletConditions = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'] as const
 
-/** The conditions of a node of which nothing was heard for the grace period; the same list if that is said already. */
+/**
+ * Returns the conditions for a node that sent no heartbeat within the grace period. If they are already Unknown, it
+ * returns the original array.
+ */
 export function lostConditions(node: Node, nowMs: number): readonly Condition[] {
   const old = node.status?.conditions ?? []
   const now = formatTime(nowMs)
@@ -63,7 +68,10 @@ const pressureTaints: readonly { type: string; status: string; key: string }[] =
 ]
 const noScheduleKeys: ReadonlySet<string> = new Set([...pressureTaints.map(({ key }) => key), unschedulableTaint])
 
-/** The node's taints as its conditions, its cordon and `evicts` ask for them; the same list if nothing changes. */
+/**
+ * Returns the taints that the node should have, given its conditions and whether it is cordoned. NoExecute taints are
+ * included only if `evicts` is true. If nothing changes, it returns the original array.
+ */
 export function plannedTaints(node: Node, evicts: boolean, nowMs: number): readonly Taint[] {
   const old = node.spec?.taints ?? []
   const now = formatTime(nowMs)
@@ -86,7 +94,10 @@ export const isSameTaint = (a: Taint, b: Taint): boolean => a.key === b.key && a
 
 export type ZoneState = 'Normal' | 'PartialDisruption' | 'FullDisruption'
 
-/** Upstream's ComputeZoneState: full if none is ready, partial if more than two are not and they are a large share. */
+/**
+ * Follows upstream's ComputeZoneState. A zone is fully disrupted if no node is ready. It is partially disrupted if more
+ * than two nodes, and at least `unhealthyFraction` of all nodes, are not ready.
+ */
 export function zoneState(ready: number, notReady: number, unhealthyFraction: number): ZoneState {
   if (ready === 0 && notReady > 0) return 'FullDisruption'
   if (notReady > 2 && notReady / (notReady + ready) >= unhealthyFraction) return 'PartialDisruption'
@@ -98,7 +109,10 @@ export const zoneOf = (node: Node): string => {
   return region === '' && zone === '' ? '' : `${region}:\u0000:${zone}`
 }
 
-/** Nodes a second whose pods may be evicted in that zone. `allFull`: every zone is down; the fault is more likely ours. */
+/**
+ * Returns how many nodes per second may have their pods evicted in a zone. The rate is zero if all zones are fully
+ * disrupted, because the problem is then more likely in the control plane.
+ */
 export function evictionsPerSecond(
   state: ZoneState,
   allFull: boolean,

@@ -1,7 +1,9 @@
-// Node lifecycle controller: notices nodes that went silent, says so in their conditions and taints, and in their pods' readiness.
+// The node lifecycle controller detects nodes that have stopped sending heartbeats. It updates their conditions and
+// taints, and marks their pods as not ready.
 //
-// NoExecute taints, which evict, are put on a limited number of nodes a second in each zone, and on none while every zone is down:
-// then the fault is more likely between the nodes and the control plane (upstream's disruption modes).
+// NoExecute taints evict pods, so they are applied to a limited number of nodes per second in each zone. None are
+// applied while every zone is down, because the problem is then more likely the connection to the control plane
+// (upstream's disruption modes).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, resources } from '../../client/index.js'
@@ -49,9 +51,9 @@ class NodeLifecycleController {
   readonly #queue
   readonly #heartbeats = new Map<string, Heartbeat>()
   readonly #zones = new Map<string, Zone>()
-  readonly #registered = new Map<string, string>() // Uids by name.
+  readonly #registered = new Map<string, string>() // Maps node names to UIDs.
   readonly #wasReady = new Map<string, boolean>()
-  readonly #toMark = new Set<string>() // Lost nodes whose pods still may say that they are ready.
+  readonly #toMark = new Set<string>() // The unready nodes whose pods still have to be marked as not ready.
   #allDown = false
   #judging = false
 
@@ -67,8 +69,9 @@ class NodeLifecycleController {
       update: (_, { metadata }) => this.#queue.add(metadata.name ?? ''),
       delete: ({ metadata }) => this.#removed(metadata.name ?? '')
     })
-    // A pod may come to a node that is lost already. Not whenever it changes, as upstream: a kubelet that lives after all would say
-    // the opposite, and so on without end.
+    // A pod may be bound to a node that is already unready. Unlike upstream, other pod updates are ignored. If the
+    // kubelet is in fact alive, it and this controller would otherwise overwrite the Ready condition in an endless
+    // loop.
     this.#pods.addHandler({
       add: pod => this.#podCame(pod),
       update: (old, pod) => (old.spec.nodeName === pod.spec.nodeName ? undefined : this.#podCame(pod))
@@ -79,16 +82,17 @@ class NodeLifecycleController {
     scope.ctx.run(this.#monitor())
   }
 
-  // Leases are renewed all the time and only looked at here: a renewal costs no work of its own. All nodes are judged before any
-  // is evicted from, so that a whole zone that falls silent at once is seen as one (upstream's monitorNodeHealth).
+  // Checks the health of all nodes periodically, like upstream's monitorNodeHealth. Leases are read only here, so their
+  // frequent renewals cause no extra work. All nodes are checked before any eviction starts, so that the outage of a
+  // whole zone is recognized as such.
   *#monitor(): Flow<void> {
     const { ctx, options } = this.#scope
     let lastMs = ctx.clusterMs
     for (;;) {
       yield { step: 'sleep', clock: 'cluster', delayMs: options.nodeMonitorPeriodMs }
-      // Time that leapt (the clock was advanced, the machine slept) was nobody's silence.
+      // A forward jump in time, because the clock was advanced or the machine slept, must not count as missed heartbeats.
       const leaptMs = ctx.clusterMs - lastMs - 2 * options.nodeMonitorPeriodMs
-      // After this machine's clock was set back, no heartbeat may lie in the future: its node would never count as silent.
+      // If the clock was set back, reset the heartbeat times. A heartbeat in the future would keep its node from timing out.
       if (ctx.clusterMs < lastMs)
         for (const [name, { sign }] of this.#heartbeats) this.#heartbeats.set(name, { sign, seenMs: ctx.clusterMs })
       lastMs = ctx.clusterMs
@@ -103,12 +107,15 @@ class NodeLifecycleController {
       const nodes = heard.concat(yield* this.#scope.all(silent.map(node => this.#giveUp(node))))
       this.#judgeZones(nodes)
       this.#judging = false
-      // The state of its zone means nothing to a node that is ready. One may have ceased to be while the others were judged.
+      // Zone states only affect unready nodes. The cache is read again because a node may have become unready during this check.
       for (const node of this.#nodes.store.values()) if (readyStatus(node) !== 'True') this.#queue.add(node.metadata.name ?? '')
     }
   }
 
-  /** Who describes a node sees since when it is looked after. */
+  /**
+   * Records events for added and removed nodes, so that `kubectl describe node` shows when the controller started
+   * monitoring a node.
+   */
   #tellOfNodes(): void {
     const tell = (name: string, uid: string, reason: string, message: string): void =>
       this.#recorder.event({ kind: 'Node', name, uid }, 'Normal', reason, `Node ${name} event: ${message}`)
@@ -155,7 +162,7 @@ class NodeLifecycleController {
     return 'retry'
   }
 
-  /** Notes the node's signs of life. True: there was none for the grace period. */
+  /** Records the node's latest heartbeat. Returns true if there has been none within the grace period. */
   #isSilent(node: Node): boolean {
     const { ctx, options } = this.#scope
     const name = node.metadata.name ?? ''
@@ -165,23 +172,24 @@ class NodeLifecycleController {
     this.#heartbeats.set(name, beat)
     const reports = findCondition(node.status?.conditions, 'Ready') !== undefined
     const graceMs = reports ? options.nodeMonitorGracePeriodMs : options.nodeStartupGracePeriodMs
-    // A node that never reported is given the time since it was created.
+    // For a node that has never reported its status, the grace period starts at its creation.
     const sinceMs = reports ? beat.seenMs : Math.min(beat.seenMs, parseTime(node.metadata.creationTimestamp ?? '') ?? beat.seenMs)
-    // Real timers fire slightly late, so the check that is due at the end of the grace period finds it over. Virtual timers are exact.
+    // The comparison is inclusive so that the check at the end of the grace period gives the same result with exact
+    // virtual timers as with real timers, which fire slightly late.
     return nowMs >= sinceMs + graceMs
   }
 
-  /** Answers the node as it is now. */
+  /** Sets the node's conditions to Unknown. Returns the updated node, or the original if nothing was written. */
   *#giveUp(node: Node): Flow<Node> {
     const { ctx, client } = this.#scope
     const conditions = lostConditions(node, ctx.clusterMs)
     if (conditions === node.status?.conditions) return node
     if (this.#scope.gates.has('NodeControllerLeaseCircuitBreaker') && !(yield* this.#isLeaseCurrent(node))) return node
     const result = yield* client.updateStatus(resources.nodes, { ...node, status: { ...node.status, conditions: [...conditions] } })
-    return result.ok ? result.value : node // The next pass tries again.
+    return result.ok ? result.value : node // A failed write is retried in the next health check.
   }
 
-  /** Whether the informer has the node's newest Lease. A watch that lags must not make a node look silent. */
+  /** Returns whether the informer has the node's latest Lease. A lagging watch must not make a node appear unresponsive. */
   *#isLeaseCurrent({ metadata: { name } }: Node): Flow<boolean> {
     const cached = this.#leases.store.get(`${leaseNamespace}/${name}`)
     const live = yield* this.#scope.client.get(resources.leases, { namespace: leaseNamespace, name })
@@ -198,18 +206,21 @@ class NodeLifecycleController {
     const patch = { metadata: { uid, resourceVersion }, spec: { taints } }
     const result = yield* client.patch(resources.nodes, { name }, patch)
     const zone = this.#zones.get(zoneOf(node))
-    // What a failed write took, the next try may take again.
+    // Give the zone its token back after a failed write, so that the retry can use it.
     if (!result.ok && zone !== undefined && taints.some(({ effect }) => effect === 'NoExecute')) zone.tokens = 1
     return result.ok || result.error.reason === 'NotFound'
   }
 
-  /** A node that is tainted stays so while it is not ready, unless every zone is down; a further one takes a token of its zone. */
+  /**
+   * Returns whether the node should have a NoExecute taint. An unready node keeps an existing taint unless every zone
+   * is down. Adding a taint consumes a token from the zone's rate limiter.
+   */
   #mayEvict(node: Node): boolean {
     if (readyStatus(node) === 'True' || this.#allDown) return false
     const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect === 'NoExecute')
     if (taints.some(({ key }) => key === notReadyTaint || key === unreachableTaint)) return true
     const zone = this.#zones.get(zoneOf(node))
-    if (zone === undefined || this.#judging) return false // It is looked at again when all are judged.
+    if (zone === undefined || this.#judging) return false // The node is queued again when the health check completes.
     const nowMs = this.#scope.ctx.clusterMs
     zone.tokens = Math.min(1, zone.tokens + ((nowMs - zone.lastMs) / 1000) * zone.perSecond)
     zone.lastMs = nowMs
@@ -248,7 +259,7 @@ class NodeLifecycleController {
 
   // Pods --------------------------------------------------------------------------------------------
 
-  /** A lost node cannot say that its pods are not ready: this controller does, so that services leave them out. */
+  /** Marks the node's pods as not ready, so that Services stop routing to them. An unreachable kubelet cannot do this itself. */
   *#markPods(name: string): Flow<boolean> {
     const { client, ctx } = this.#scope
     let settled = true

@@ -1,5 +1,5 @@
-// Node ranges: gives nodes that come without one a range of addresses for their pods, as upstream's node-ipam-controller does. Kubelets of this
-// cluster come with theirs: this is for nodes that somebody else makes.
+// Allocates pod CIDRs to nodes that have none, like upstream's node-ipam-controller. Only external nodes need this,
+// because kabuki's own kubelets register with a pod CIDR.
 
 import type { IpFamily } from '../../../runtime/std/index.js'
 import { type Informer, resources } from '../../client/index.js'
@@ -8,14 +8,15 @@ import { realNodeRange } from '../../network/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { type ControllerScope, doneIf } from '../controller.js'
 
-// As kubeadm's users have them: of 10.244.0.0/16 a /24 for each node, and of a /56 beside that of our own nodes a /64.
+// As is common with kubeadm, each node gets a /24 from 10.244.0.0/16. For IPv6, each gets a /64 from a /56 that is
+// separate from the range of kabuki's own nodes.
 const rangeAt: Readonly<Record<IpFamily, (index: number) => string>> = {
   IPv4: realNodeRange,
   IPv6: index => (index === 0 ? 'fd00:10:245::/64' : `fd00:10:245:${index.toString(16)}::/64`)
 }
-const triesMax = 3 // As upstream.
+const triesMax = 3 // Upstream also tries the patch three times.
 
-/** The lowest that no node has. Undefined: all are taken. */
+/** Returns the lowest pod CIDR that no node uses, or undefined if all are taken. */
 export function freeRange(nodes: Iterable<Node>, family: IpFamily, rangesMax = 256): string | undefined {
   const taken = new Set([...nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR))
   for (let index = 0; index < rangesMax; index++) if (!taken.has(rangeAt[family](index))) return rangeAt[family](index)
@@ -25,7 +26,7 @@ export function freeRange(nodes: Iterable<Node>, family: IpFamily, rangesMax = 2
 export function keepRanges(scope: ControllerScope, nodes: Informer<Node>): void {
   const recorder = scope.recorder('cidrAllocator')
   const queue = scope.loop({
-    workers: 1, // No two get the same.
+    workers: 1, // A single worker ensures that no two nodes get the same CIDR.
     *reconcile(name) {
       const node = nodes.store.get(name)
       if (node === undefined || hasRange(node) || isBeingDeleted(node)) return 'done'
@@ -35,7 +36,7 @@ export function keepRanges(scope: ControllerScope, nodes: Informer<Node>): void 
         return 'retry'
       }
       const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR: podCIDRs[0], podCIDRs } }
-      // A patch that may have happened is sent again before another node can get the range.
+      // If the outcome of the patch is indeterminate, retry it here, before the same CIDR can be given to another node.
       for (let tries = 1; ; tries++) {
         const result = yield* scope.client.patch(resources.nodes, node.metadata, patch, { type: 'strategic' })
         if (result.ok || result.error.definite || tries === triesMax) return doneIf(result, 'Invalid', 'Conflict')

@@ -1,5 +1,6 @@
-// Node TTL: for how long kubelets may keep Secrets and ConfigMaps that they read, by the number of nodes: an annotation, as upstream's
-// ttl-controller writes it. Kubelets of this cluster follow what they read, and need not be told.
+// Annotates each node with how long its kubelet may cache Secrets and ConfigMaps, like upstream's ttl-controller. The
+// TTL grows with the number of nodes. The kubelets that kabuki runs watch these objects, so they do not need the
+// annotation.
 
 import { type Informer, resources } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
@@ -8,7 +9,7 @@ import { type ControllerScope, doneIf } from '../controller.js'
 export const ttlAnnotation = 'node.alpha.kubernetes.io/ttl'
 
 interface Step {
-  /** Below that many nodes the step before counts again: who stands at a bound does not go back and forth. */
+  /** The previous tier applies again below this node count. The tiers overlap so that the TTL does not flap at a boundary. */
   readonly least: number
   readonly most: number
   readonly seconds: number
@@ -22,7 +23,7 @@ const steps: readonly Step[] = [
   { least: 1800, most: Number.POSITIVE_INFINITY, seconds: 300 }
 ]
 
-/** From the seconds that count now to those that do for so many nodes. */
+/** Returns the TTL in seconds for the given node count, starting from the current TTL. */
 export function nextTtl(seconds: number, nodes: number): number {
   let at = steps.findIndex(step => step.seconds === seconds)
   while (nodes > (steps[at]?.most ?? 0)) at++

@@ -1,4 +1,4 @@
-// Taint eviction: deletes pods from nodes whose NoExecute taints they do not tolerate, or not for so long. Times by the cluster's clock.
+// Deletes pods that do not tolerate their node's NoExecute taints, or whose `tolerationSeconds` have elapsed on the cluster's clock.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Informer, type Recorder, resources, type WorkQueue } from '../../client/index.js'
@@ -10,7 +10,7 @@ import { planEviction, type Scheduled } from './eviction-plan.js'
 
 interface Waiting extends Scheduled {
   readonly uid: string
-  readonly isTold: boolean // That its time has come.
+  readonly isTold: boolean // Whether the "Marking for deletion" event has been recorded.
 }
 
 export class TaintEviction {
@@ -29,7 +29,7 @@ export class TaintEviction {
     this.#recorder = scope.recorder('taint-eviction-controller')
     this.#queue = scope.loop({ workers: 8, reconcile: key => this.#reconcile(key) })
     const enqueue = (pod: Pod): void => this.#queue.add(objectKey(pod.metadata))
-    // Nearly all pods are on nodes without taints, and a node that gets one has its pods looked at.
+    // Skip pods on untainted nodes, which is nearly all of them. When a node is tainted, the node handler queues its pods.
     const changed = (pod: Pod): void => {
       const isTainted = (nodes.store.get(pod.spec.nodeName ?? '')?.spec?.taints?.length ?? 0) > 0
       if (isTainted || (this.#waiting.size > 0 && this.#waiting.has(objectKey(pod.metadata)))) enqueue(pod)
@@ -72,7 +72,7 @@ export class TaintEviction {
     const marked = yield* disrupt(this.#scope, pod, 'DeletionByTaintManager', 'Taint manager: deleting due to NoExecute taint')
     if (!marked) return 'retry'
     const result = yield* client.delete(resources.pods, pod.metadata, { preconditions: { uid: pod.metadata.uid ?? '' } })
-    // It is remembered until the informer shows that it goes.
+    // The pending eviction is kept until the informer shows that the pod is being deleted.
     return result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Conflict' ? 'done' : 'retry'
   }
 }

@@ -1,4 +1,4 @@
-// PodGC plan: which pods nobody will ever clean up. Pure.
+// Pure functions that select the pods that no other component will clean up.
 
 import type { Node, Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
@@ -12,16 +12,18 @@ export interface Doomed {
 
 const outOfServiceTaint = 'node.kubernetes.io/out-of-service'
 
-/** Somebody says that this node will not come back by itself, and it is not ready. */
+/** Returns whether the node is not ready and has the out-of-service taint, which declares that it will not recover by itself. */
 const isOutOfService = (node: Node | undefined): boolean =>
   node?.spec?.taints?.some(({ key }) => key === outOfServiceTaint) === true && readyStatus(node) !== 'True'
 
 const isEvicted = ({ status }: Pod): boolean => status?.phase === 'Failed' && status.reason === 'Evicted'
 
 /**
- * - over `terminatedMax`, terminated pods, those that were evicted first, then the oldest;
- * - pods whose node is gone: `isNodeGone` says for how long that was so, and that it was verified;
- * - pods that are being deleted and were never scheduled, or whose node is out of service: no kubelet will end them.
+ * Returns the pods to delete:
+ * - Terminated pods in excess of `terminatedMax`. Evicted pods come first, then the oldest.
+ * - Pods whose node is gone. `isNodeGone` must return true only after the quarantine period and a live read.
+ * - Terminating pods that were never scheduled or whose node is out of service, since no kubelet will finish deleting
+ *   them.
  */
 export function planPodGc(
   pods: readonly Pod[],

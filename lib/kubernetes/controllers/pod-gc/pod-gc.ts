@@ -1,5 +1,6 @@
-// PodGC: deletes pods that nobody else will: too many terminated ones, those of nodes that are gone or out of service, those deleted
-// unscheduled. A pod that is not over is said to have failed before it goes.
+// The pod garbage collector deletes pods that no other component will: excess terminated pods, pods on nodes that are
+// gone or out of service, and terminating pods that were never scheduled. A pod that is not yet terminal is marked as
+// Failed first.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -37,7 +38,8 @@ class PodGcController {
     this.#nodes.addHandler({ delete: () => this.#queue.add(sweep) })
   }
 
-  // The one case that does not wait for the next sweep: such a pod hangs in full view of whoever deleted it.
+  // A terminating pod that was never scheduled triggers a sweep immediately. Otherwise the user who deleted it would
+  // see it hang until the next periodic sweep.
   #seen(pod: Pod): void {
     if (isBeingDeleted(pod) && (pod.spec.nodeName ?? '') === '') this.#queue.add(sweep)
   }
@@ -53,7 +55,10 @@ class PodGcController {
     return results.every(ended => ended) ? 'done' : 'retry'
   }
 
-  /** A node that no list shows is gone once it has been missing for the quarantine and a live read says so. */
+  /**
+   * Marks a node as gone once it has been missing from the cache for the quarantine period and a live read confirms
+   * that it does not exist.
+   */
   *#verifyNodes(): Flow<void> {
     const { ctx, client, options } = this.#scope
     const named = new Set([...this.#pods.store.values()].map(({ spec }) => spec.nodeName ?? ''))

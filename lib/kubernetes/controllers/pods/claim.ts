@@ -1,5 +1,6 @@
-// Claim: which objects belong to a controller: those it controls and selects stay, those it controls and no longer selects are
-// released, those nobody controls and it selects are adopted (upstream's ControllerRefManager). Planning is pure; applying is a flow.
+// Decides which objects belong to a workload, like upstream's ControllerRefManager. The workload keeps the objects that
+// it controls and selects, releases those that it no longer selects, and adopts orphans that it selects. `planClaim` is
+// pure, and `claim` makes the API calls.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Resource } from '../../client/index.js'
@@ -12,7 +13,7 @@ export interface ClaimPlan<T> {
   readonly release: readonly T[]
 }
 
-/** `objects` are of the owner's namespace. `isMember`: what an object must be beside being selected. */
+/** All `objects` must be in the owner's namespace. `isMember` is an additional test that an object must pass besides the selector. */
 export function planClaim<T extends ApiObject>(
   owner: ApiObject & { readonly spec: { readonly selector: LabelSelector } },
   objects: Iterable<T>,
@@ -33,8 +34,8 @@ export function planClaim<T extends ApiObject>(
 }
 
 /**
- * Carries a plan out. Answers what the owner controls now; undefined: not all could be done, try again. `finalizers` are the owner's: what it
- * adopts gets them, what it releases loses them.
+ * Adopts and releases objects according to the plan. Returns the objects that the owner controls afterwards, or
+ * undefined if the caller should retry. `finalizers` are added to adopted objects and removed from released ones.
  */
 export function* claim<T extends ApiObject>(
   scope: ControllerScope,
@@ -46,7 +47,8 @@ export function* claim<T extends ApiObject>(
 ): Flow<T[] | undefined> {
   const owned = [...plan.keep]
   if (plan.adopt.length > 0) {
-    // Nothing is adopted on the word of a cache: the owner may be gone, and another of its name there.
+    // Confirm the owner with a live read before adopting. The cached owner may have been deleted, or replaced by one
+    // with the same name.
     const live = yield* scope.client.get(ownerResource, owner.metadata)
     if (!live.ok) return undefined
     if (live.value.metadata.uid !== owner.metadata.uid || isBeingDeleted(live.value)) return undefined
@@ -66,7 +68,7 @@ export function* claim<T extends ApiObject>(
     const removed = finalizers.length === 0 ? {} : { '$deleteFromPrimitiveList/finalizers': finalizers }
     const patch = { metadata: { uid: object.metadata.uid, ownerReferences, ...removed } }
     const result = yield* scope.client.patch(resource, object.metadata, patch, { type: 'strategic' })
-    // Gone, or another object by now (422: the uid differs): nothing to release.
+    // There is nothing to release if the object is gone (NotFound) or was recreated with a different UID (422 Invalid).
     if (!result.ok && result.error.reason !== 'NotFound' && result.error.reason !== 'Invalid') return undefined
   }
   return owned

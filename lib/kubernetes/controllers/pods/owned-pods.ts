@@ -1,7 +1,7 @@
-// OwnedPods: the pods that workloads of one kind look after, and which of the workloads a change of a pod concerns.
+// `OwnedPods` indexes the pods of one workload kind, and queues the workloads that a pod change affects.
 //
-// Guarantee: whose pod came, changed or went is queued, before and after a change of owner; of a pod that nobody controls, everybody who
-// selects it.
+// A pod's owner is queued whenever the pod is added, updated or deleted. If the owner changes, both the old and the new
+// owner are queued. For an orphan, every workload that selects it is queued.
 
 import { type Informer, indexers, resources, type WorkQueue } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
@@ -9,8 +9,8 @@ import { type ApiObject, controllerOf, objectKey } from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
 
 export interface OwnedPodsOptions<T extends ApiObject> {
-  readonly kind: string // `ReplicaSet`
-  readonly owners: Informer<T> // Indexed by namespace.
+  readonly kind: string // The kind of the owners, such as `ReplicaSet`.
+  readonly owners: Informer<T> // This informer must be indexed by namespace.
   readonly selects: (owner: T, pod: Pod) => boolean
   readonly queue: WorkQueue
 }
@@ -37,7 +37,10 @@ export class OwnedPods<T extends ApiObject> {
     })
   }
 
-  /** What it may keep, release or adopt: the pods of its namespace that it or nobody controls. */
+  /**
+   * Returns the pods that the owner may keep, release or adopt. These are the pods in its namespace that it controls or
+   * that have no controller.
+   */
   claimable(owner: ApiObject): Pod[] {
     const { namespace } = owner.metadata
     return this.of(owner)

@@ -1,6 +1,8 @@
-// PodControl: creates and deletes the pods of a workload, many at once, and tells of it by events on their owner.
+// `PodControl` creates and deletes a workload's pods in concurrent batches, and records an event on the owner for each
+// pod.
 //
-// Creations start slowly: the next batch is twice as large, and comes only after a success (upstream's slowStartBatch).
+// Creation uses a slow start, like upstream's slowStartBatch. Each batch is twice as large as the previous one, and is
+// sent only if that one succeeded.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiError, isNamespaceTerminating, type Recorder, resources } from '../../client/index.js'
@@ -13,7 +15,7 @@ export interface Failure {
   readonly message: string
 }
 
-/** What came of it: how many pods were created or deleted, and the first thing that went wrong. */
+/** The number of pods that were created or deleted, and the first failure, if any. */
 export interface Controlled {
   readonly count: number
   readonly failure?: Failure
@@ -25,8 +27,9 @@ export interface NewPod {
 }
 
 /**
- * Requests that are on their way at once. Upstream's client lets the others wait by its limit of requests a second, before their time
- * begins to count. Sent all together to a slow server, they would be refused or time out, and be sent again.
+ * The maximum number of requests in flight. Upstream relies on its client's rate limiter, which delays requests before
+ * their timeout starts. Without a limit, requests to a slow server would be rejected or time out, and then be sent
+ * again.
  */
 const batchMax = 64
 
@@ -39,7 +42,10 @@ export class PodControl {
     this.#recorder = recorder
   }
 
-  /** `compose(index)` makes the pod. The server names it, after mutating admission has seen it without a name. */
+  /**
+   * Creates `count` pods, calling `compose` to build each one. The API server generates the names, so mutating
+   * admission sees the pods without a name.
+   */
   *create(owner: ApiObject, count: number, compose: (index: number) => NewPod): Flow<Controlled> {
     let started = 0
     for (const size of slowStart(count)) {
@@ -54,7 +60,7 @@ export class PodControl {
     return { count }
   }
 
-  /** Deletes exactly these pods, not others of their names. */
+  /** Deletes the pods with a UID precondition, so that a newer pod with the same name is never deleted. */
   *remove(owner: ApiObject, pods: readonly Pod[]): Flow<Controlled> {
     const errors: ApiError[] = []
     for (let first = 0; first < pods.length; first += batchMax) {
@@ -74,7 +80,7 @@ export class PodControl {
       return undefined
     }
     const { error } = result
-    // Such a pod may still show, and be one too many for a moment, as upstream's.
+    // The pod may have been created despite the error. As in upstream, there can then briefly be one pod too many.
     if (!error.definite) ctx.log('creation in doubt', { owner: objectKey(owner.metadata) })
     if (!isNamespaceTerminating(error)) this.#recorder.event(owner, 'Warning', 'FailedCreate', `Error creating: ${error.message}`)
     return error
@@ -89,14 +95,17 @@ export class PodControl {
   }
 }
 
-/** Sizes of the batches in which `count` creations are tried: the next one doubles only after a success, up to `batchMax`. */
+/** Splits `count` into batch sizes that start at 1 and double, up to `batchMax`. */
 export function slowStart(count: number): number[] {
   const batches: number[] = []
   for (let left = count, size = 1; left > 0; left -= size, size = Math.min(2 * size, batchMax)) batches.push(Math.min(size, left))
   return batches
 }
 
-/** A new pod as the template asks for, its owner's from the start. `owner` is stored: it says its kind and has a uid. */
+/**
+ * Builds a pod from the template, with a controller reference to `owner`. The owner must come from the API server, so
+ * that it has a kind and a UID.
+ */
 export function podOf(owner: ApiObject, template: PodTemplateSpec): NewPod {
   const { labels, annotations, finalizers } = template.metadata ?? {}
   return {

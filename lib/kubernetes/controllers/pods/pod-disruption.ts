@@ -1,4 +1,4 @@
-// Pod disruption: says on a pod why the control plane ends it, before it does: the DisruptionTarget condition, and its phase.
+// Sets a pod's DisruptionTarget condition and phase, which record why the control plane is about to delete the pod.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -6,7 +6,10 @@ import type { Pod, PodStatus } from '../../kinds/index.js'
 import { findCondition, formatTime } from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
 
-/** False: it could not be said; try again. A pod that is gone needs nothing said. */
+/**
+ * Sets the DisruptionTarget condition. Returns false if the write failed and should be retried. A pod that no longer
+ * exists counts as a success.
+ */
 export function* disrupt(
   scope: ControllerScope,
   pod: Pod,
@@ -23,7 +26,7 @@ export function* disrupt(
   return yield* patchStatus(scope, pod, { ...status, conditions: [condition] })
 }
 
-/** Nobody else would say that a pod is over which no kubelet looks after. */
+/** Sets the phase to Failed, for a pod that has no kubelet to report a terminal phase. */
 export const fail = (scope: ControllerScope, pod: Pod): Flow<boolean> => patchStatus(scope, pod, { phase: 'Failed' })
 
 function* patchStatus(scope: ControllerScope, pod: Pod, status: Partial<PodStatus>): Flow<boolean> {

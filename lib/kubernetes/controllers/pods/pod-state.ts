@@ -1,4 +1,4 @@
-// Pod state: what a pod's status means to its controllers, and which of several pods is missed least.
+// Predicates on pod status that the controllers share, and the order in which they delete excess pods.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { ContainerStatus, Pod } from '../../kinds/index.js'
@@ -8,10 +8,13 @@ export const isPodReady = (pod: Pod): boolean => findCondition(pod.status?.condi
 
 export const isPodTerminal = (pod: Pod): boolean => pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
 
-/** Neither over nor on its way out. */
+/** Returns whether the pod is neither in a terminal phase nor being deleted. */
 export const isPodActive = (pod: Pod): boolean => !isPodTerminal(pod) && !isBeingDeleted(pod)
 
-/** When it has been ready for `minReadySeconds`, in Unix milliseconds; undefined while it is not ready. */
+/**
+ * Returns the time at which the pod will have been ready for `minReadySeconds`, in Unix milliseconds. Returns undefined
+ * if it is not ready.
+ */
 export function availableAtMs(pod: Pod, minReadySeconds: number): number | undefined {
   const ready = findCondition(pod.status?.conditions, 'Ready')
   if (ready?.status !== 'True') return undefined
@@ -25,7 +28,7 @@ export function isPodAvailable(pod: Pod, minReadySeconds: number, nowMs: number)
   return atMs !== undefined && atMs <= nowMs
 }
 
-/** When the next ready pod becomes available; undefined if none will. */
+/** Returns the time at which the next ready pod becomes available, or undefined if no pod is waiting for that. */
 export function nextAvailableMs(pods: readonly Pod[], minReadySeconds: number, nowMs: number): number | undefined {
   const due = pods.map(pod => availableAtMs(pod, minReadySeconds) ?? 0).filter(atMs => atMs > nowMs)
   return due.length === 0 ? undefined : Math.min(...due)
@@ -33,7 +36,7 @@ export function nextAvailableMs(pods: readonly Pod[], minReadySeconds: number, n
 
 export const createdMs = (object: ApiObject): number => parseTime(object.metadata.creationTimestamp ?? '') ?? 0
 
-/** Oldest first; names decide between those of one second. */
+/** Sorts objects oldest first. Objects created in the same second are sorted by name. */
 export const byCreation = (a: ApiObject, b: ApiObject): number =>
   createdMs(a) - createdMs(b) || compareText(a.metadata.name, b.metadata.name)
 
@@ -47,9 +50,12 @@ const deletionCost = 'controller.kubernetes.io/pod-deletion-cost'
 const phaseRank: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 }
 
 /**
- * The order in which surplus pods are deleted (upstream's ActivePodsWithRanks): unassigned, then by phase, not ready, of lower
- * cost, doubled up on a node, ready for a shorter time, restarted more often, newer. Times are compared by the binary order of
- * magnitude of their distance from now, so that ages do not decide alone (LogarithmicScaleDown); uids decide between equals.
+ * Returns the comparator for deleting excess pods (upstream's ActivePodsWithRanks). In order of precedence, it puts
+ * first the pods that are unscheduled, are in an earlier phase, are not ready, have a lower deletion cost, share a node
+ * with more related pods, became ready more recently, restarted more often, or are newer.
+ *
+ * Ages are compared on a base-2 logarithmic scale, so that pods of similar age tie (LogarithmicScaleDown). Ties are
+ * broken by UID.
  */
 export function deletionOrder(rankOf: (pod: Pod) => number, nowMs: number): (a: Pod, b: Pod) => number {
   return (a, b) => {
@@ -63,7 +69,10 @@ export function deletionOrder(rankOf: (pod: Pod) => number, nowMs: number): (a: 
   }
 }
 
-/** The order in which Jobs delete pods (upstream's ActivePods): the same without costs and ranks, and with exact times. */
+/**
+ * The order in which Jobs delete pods (upstream's ActivePods). Unlike `deletionOrder`, it ignores deletion costs and
+ * ranks, and compares exact times.
+ */
 export const plainDeletionOrder = (a: Pod, b: Pod): number =>
   byProgress(a, b) ||
   (isPodReady(a) ? readySinceMs(b) - readySinceMs(a) : 0) ||
@@ -96,12 +105,15 @@ const readySinceMs = (pod: Pod): number => parseTime(findCondition(pod.status?.c
 
 const mostRestarts = (statuses: readonly ContainerStatus[] = []): number => Math.max(0, ...statuses.map(({ restartCount }) => restartCount))
 
-/** Undefined: the times are equal and the next criterion decides. 0: of the same order of magnitude. */
+/**
+ * Compares two times by the order of magnitude of their age, and returns 0 if that is the same. Returns undefined for
+ * identical times, so that the next criterion decides.
+ */
 function newerFirst(aMs: number, bMs: number, nowMs: number): number | undefined {
   if (aMs === bMs) return undefined
   if (aMs === 0 || bMs === 0) return aMs === 0 ? -1 : 1
   return magnitude(nowMs - aMs) - magnitude(nowMs - bMs)
 }
 
-// Upstream takes the logarithm of nanoseconds.
+// The age is converted to nanoseconds to get the same logarithm as upstream.
 const magnitude = (ageMs: number): number => (ageMs > 0 ? Math.floor(Math.log2(ageMs * 1e6)) : -1)

@@ -1,7 +1,9 @@
-// Revisions: the pod templates that a StatefulSet or DaemonSet has had, as ControllerRevisions. `kubectl rollout history` reads them, `undo` applies
-// one. Each holds a strategic merge patch that puts its template back.
+// Stores the pod template history of a StatefulSet or DaemonSet as ControllerRevisions. Each revision holds a strategic
+// merge patch that restores its template. `kubectl rollout history` lists the revisions, and `kubectl rollout undo`
+// applies one.
 //
-// Guarantee: a template has one revision, and the newest template has the highest number (upstream's pkg/controller/history).
+// Each template has exactly one revision, and the latest template has the highest revision number (upstream's
+// pkg/controller/history).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Informer, indexers, type Resource, resources, type WorkQueue } from '../../client/index.js'
@@ -36,7 +38,7 @@ export interface Revision {
 }
 
 const collisionsMax = 10
-const nameMax = 223 // Length limit for the owner's part of a revision name, as upstream.
+const nameMax = 223 // Limits the length of the owner's name within a revision name. Upstream has the same limit.
 
 export class RevisionHistory<T extends Revised> {
   readonly informer: Informer<ControllerRevision>
@@ -44,7 +46,7 @@ export class RevisionHistory<T extends Revised> {
   readonly #resource: Resource<T>
   readonly #hashLabel: string
 
-  /** `hashLabel`: the label by which revisions carry their hash. */
+  /** `hashLabel` is the key of the label that holds a revision's hash. */
   constructor(scope: ControllerScope, resource: Resource<T>, hashLabel: string) {
     this.#scope = scope
     this.#resource = resource
@@ -52,11 +54,15 @@ export class RevisionHistory<T extends Revised> {
     this.informer = scope.informer({ resource: resources.controllerRevisions, indexers: { namespace: indexers.namespace } })
   }
 
-  /** An owner is queued when one of its revisions changes or goes, or an orphan that it selects comes. `owners` is indexed by namespace. */
+  /**
+   * Queues an owner when one of its revisions is updated or deleted, or when an orphan revision that it selects is
+   * added. `owners` must be indexed by namespace.
+   */
   wake(owners: Informer<T>, queue: WorkQueue): void {
     const changed = (revision: ControllerRevision): void => {
       const { namespace = '', labels } = revision.metadata
-      // Also who only selects it: a set may use the revision of its namesake until the garbage collector deletes that.
+      // Also queue owners that only select the revision. A recreated workload may use its predecessor's revision until
+      // the garbage collector deletes it.
       for (const { metadata, spec } of owners.store.byIndex('namespace', namespace)) {
         if (controllerOf(revision)?.uid === metadata.uid || matchesLabels(selectorOf(spec.selector), labels)) queue.add(objectKey(metadata))
       }
@@ -68,18 +74,25 @@ export class RevisionHistory<T extends Revised> {
     })
   }
 
-  /** The owner's, the oldest first. Undefined: try again. */
+  /**
+   * Adopts and releases revisions as needed, and returns the owner's revisions, oldest first. Returns undefined if the
+   * caller should retry.
+   */
   *of(owner: T): Flow<readonly ControllerRevision[] | undefined> {
     const inNamespace = this.informer.store.byIndex('namespace', owner.metadata.namespace ?? '')
     const owned = yield* claim(this.#scope, owner, this.#resource, resources.controllerRevisions, planClaim(owner, inNamespace))
     return owned?.sort((a, b) => a.revision - b.revision || byCreation(a, b))
   }
 
-  /** The revision of the owner's template, made or numbered anew if need be. Undefined: try again. */
+  /**
+   * Returns the revision for the owner's current template, creating or renumbering it if necessary. Returns undefined
+   * if the caller should retry.
+   */
   *current(owner: T, revisions: readonly ControllerRevision[]): Flow<Revision | undefined> {
     const collisionCount = owner.status?.collisionCount
     const { same, number } = planRevision(owner.spec.template, revisions)
-    // Its revisions may be orphans by now, for the next of its name to adopt with its pods. Nothing is written.
+    // Write nothing for a terminating owner. Its revisions may already be orphaned, so that a new workload of the same
+    // name can adopt them along with the pods.
     if (isBeingDeleted(owner)) return { revision: same ?? this.#compose(owner, number, collisionCount), collisionCount }
     if (same?.revision === number) return { revision: same, collisionCount }
     const latest = revisions.at(-1)
@@ -107,7 +120,8 @@ export class RevisionHistory<T extends Revised> {
       if (made.error.reason !== 'AlreadyExists') return undefined
       const found = yield* client.get(resources.controllerRevisions, wanted.metadata)
       if (!found.ok) return undefined
-      // Whoever controls it: under another name, the pods that carry this one would be replaced.
+      // Use a matching revision regardless of its owner. Creating one under a different name would replace all pods
+      // that are labelled with this one.
       if (isRevisionOf(found.value, owner.spec.template)) return { revision: found.value, collisionCount }
       collisionCount = (collisionCount ?? 0) + 1
     }
@@ -116,7 +130,7 @@ export class RevisionHistory<T extends Revised> {
 
   #compose(owner: T, revision: number, collisionCount: number | undefined): ControllerRevision {
     const { metadata, spec } = owner
-    // A status that says 0 names the same revision as one that is not there yet.
+    // A collision count of 0 must give the same hash as a missing count.
     const hash = templateHash(spec.template, collisionCount === 0 ? undefined : collisionCount)
     return {
       apiVersion: apiVersionOf(resources.controllerRevisions),
@@ -128,14 +142,17 @@ export class RevisionHistory<T extends Revised> {
         ...(metadata.annotations === undefined ? {} : { annotations: metadata.annotations }),
         ownerReferences: [controllerReference(owner)]
       },
-      // Clients compare it byte by byte with what Go makes of the template.
+      // The keys are sorted because clients compare this data byte by byte with Go's JSON encoding of the template.
       data: withSortedNames({ spec: { template: { ...spec.template, $patch: 'replace' } } }) as NonNullable<ControllerRevision['data']>,
       revision
     }
   }
 }
 
-/** The revision that the template has already, and the number that it should have. `revisions`: the oldest first. */
+/**
+ * Returns the template's existing revision, if any, and the revision number that it should have. `revisions` must be
+ * sorted oldest first.
+ */
 export function planRevision(
   template: PodTemplateSpec,
   revisions: readonly ControllerRevision[]
@@ -145,7 +162,10 @@ export function planRevision(
   return { same, number: same !== undefined && same === latest ? same.revision : (latest?.revision ?? 0) + 1 }
 }
 
-/** Those beyond the history limit that no pod is of, the oldest first. `old`: all that count towards the limit, the oldest first. */
+/**
+ * Returns the revisions that exceed the history limit and that no pod uses, oldest first. `old` holds all revisions
+ * that count towards the limit, in the same order.
+ */
 export function surplusRevisions(
   { spec: { revisionHistoryLimit: limit = -1 } }: Revised,
   old: readonly ControllerRevision[],
@@ -158,7 +178,7 @@ export const isRevisionOf = (revision: ControllerRevision, template: PodTemplate
   templatesEqual(templateOf(revision), template, 'serialized') || standsFor(revision, templateOf(revision), template)
 
 export function templateOf({ data }: ControllerRevision): PodTemplateSpec {
-  // Anybody may make a revision that a set selects, with any data.
+  // The data can have any shape, because any client can create a revision that a workload selects.
   const { $patch: _, ...template } = (data as { spec?: { template?: { $patch?: string } } } | undefined)?.spec?.template ?? {}
   return template as PodTemplateSpec
 }

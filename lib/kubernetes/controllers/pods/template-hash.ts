@@ -1,7 +1,9 @@
-// Template hash: names the replica set of a pod template, so that the same template always finds the same replica set.
+// Computes the pod template hash that is part of a ReplicaSet's name, so that the same template always maps to the same
+// ReplicaSet.
 //
-// FNV-1a over the template's JSON with sorted names, made safe as upstream does. Upstream hashes a dump of Go structures, so the
-// hashes differ from those of a real cluster; nothing but names and the label depends on them.
+// The hash is FNV-1a over the template's JSON with sorted keys, encoded with upstream's safe alphabet. Upstream hashes
+// a dump of Go structs, so the values differ from those of a real cluster. Only names and the hash label depend on
+// them.
 
 import type { PodTemplateSpec } from '../../kinds/index.js'
 import { safeEncode, templatesEqual, withSortedNames } from '../../object/index.js'
@@ -10,7 +12,7 @@ export const hashLabel = 'pod-template-hash'
 
 const encoder = new TextEncoder()
 
-/** `collisionCount` makes another hash once two templates have met in one. */
+/** Hashes the template. After two templates collide, a higher `collisionCount` produces a different hash. */
 export function templateHash(template: PodTemplateSpec, collisionCount: number | undefined): string {
   let hash = 0x811c9dc5
   const text = JSON.stringify(withSortedNames(template)) + (collisionCount === undefined ? '' : `\u0000${collisionCount}`)
@@ -18,7 +20,7 @@ export function templateHash(template: PodTemplateSpec, collisionCount: number |
   return safeEncode(String(hash >>> 0))
 }
 
-/** Whether both ask for the same pods; the label that the hash adds does not count. */
+/** Returns whether two templates are semantically equal, ignoring the `pod-template-hash` label. */
 export function sameTemplate(a: PodTemplateSpec, b: PodTemplateSpec): boolean {
   return templatesEqual(withoutHash(a), withoutHash(b), 'semantic')
 }

@@ -1,7 +1,8 @@
-// ClusterRole aggregation: writes into each ClusterRole with an aggregation rule the rules of all others that its selectors find
-// (upstream's clusterrole-aggregation-controller).
+// Fills each ClusterRole that has an aggregation rule with the rules of the ClusterRoles that it selects (upstream's
+// clusterrole-aggregation-controller).
 //
-// The default roles are written whole: it is needed when there are others, or when one of them changes.
+// The default roles are created with their rules already aggregated. The controller therefore starts only when another
+// role exists or a default role changes.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -27,7 +28,7 @@ class ClusterRoleAggregation {
     this.#scope = scope
     const queue = scope.loop({ reconcile: name => this.#reconcile(name) })
     this.#roles = scope.informer({ resource: resources.clusterRoles })
-    // Any role may be selected by any other: as upstream, all that gather are looked at.
+    // Any role may be selected by any other, so every change queues all aggregated roles. Upstream does the same.
     const changed = (): void => {
       for (const { metadata, aggregationRule } of this.#roles.store.values())
         if (aggregationRule !== undefined) queue.add(metadata.name ?? '')
@@ -45,7 +46,10 @@ class ClusterRoleAggregation {
   }
 }
 
-/** The rules that a role is to have: those of the others its selectors find, by name, each once. */
+/**
+ * Returns the rules of all other roles that the selectors match, without duplicates. The roles of each selector are
+ * taken in name order.
+ */
 export function aggregatedRules({ metadata, aggregationRule }: ClusterRole, all: Iterable<ClusterRole>): PolicyRule[] {
   const others = [...all].filter(other => other.metadata.name !== metadata.name)
   others.sort((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1))
@@ -63,6 +67,6 @@ export function aggregatedRules({ metadata, aggregationRule }: ClusterRole, all:
   return [...rules.values()]
 }
 
-/** The same for rules that say the same. */
+/** Returns a key that is equal for identical rules. */
 const textOf = ({ apiGroups = [], nonResourceURLs = [], resourceNames = [], resources: names = [], verbs = [] }: PolicyRule): string =>
   JSON.stringify([apiGroups, nonResourceURLs, resourceNames, names, verbs])

@@ -1,6 +1,8 @@
-// PodTally: counts the active pods of one replica set as they come, change and go, so that a sync need not look at each.
+// `PodTally` counts the active pods of one ReplicaSet incrementally, so that a sync does not have to iterate over all
+// pods.
 //
-// It counts by the spec that it was made with: another generation of the replica set needs another tally.
+// The counts depend on the spec that was passed to the constructor. Each generation of the ReplicaSet needs a new
+// instance.
 
 import type { Pod, ReplicaSet } from '../../kinds/index.js'
 import { isBeingDeleted, matchesLabels, type Selector, selectorOf, selectorOfMap } from '../../object/index.js'
@@ -11,7 +13,7 @@ export interface PodCounts {
   readonly fullyLabeledReplicas: number
   readonly readyReplicas: number
   readonly availableReplicas: number
-  /** When the next ready pod becomes available; undefined if none will. */
+  /** The time at which the next ready pod becomes available, or undefined if no pod is waiting for that. */
   readonly nextAvailableMs: number | undefined
 }
 
@@ -20,9 +22,10 @@ export class PodTally {
   readonly #selector: Selector
   readonly #templateLabels: Selector
   readonly #minReadySeconds: number
-  readonly #pods = new Map<string | undefined, Pod>() // By name, as they were counted.
-  readonly #availableAt = new Map<number, number>() // How many pods are available from each time on. Times are whole seconds.
-  readonly #terminating = new Set<string | undefined>() // By name.
+  readonly #pods = new Map<string | undefined, Pod>() // The version of each pod that was counted, keyed by name.
+  /** Maps a time to the number of pods that become available then. The times have a resolution of one second. */
+  readonly #availableAt = new Map<number, number>()
+  readonly #terminating = new Set<string | undefined>() // The names of the terminating pods.
   #unselected = 0
   #fullyLabeled = 0
   #ready = 0
@@ -39,12 +42,12 @@ export class PodTally {
     return this.#pods.size
   }
 
-  /** How many pods are being deleted and have not ended yet. They are not active. */
+  /** The number of pods that are being deleted and are not yet in a terminal phase. They do not count as active. */
   get terminating(): number {
     return this.#terminating.size
   }
 
-  /** Whether the replica set has a pod to release, or one of these to adopt. */
+  /** Returns whether the ReplicaSet must release one of its pods or adopt one of the orphans. */
   hasClaims(orphans: readonly Pod[]): boolean {
     return this.#unselected > 0 || orphans.some(pod => isPodActive(pod) && matchesLabels(this.#selector, pod.metadata.labels))
   }

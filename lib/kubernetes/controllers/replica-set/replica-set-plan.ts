@@ -1,4 +1,4 @@
-// ReplicaSet plan: how many pods to create, which to delete, and what the status says. Pure.
+// Pure functions that decide how many pods a ReplicaSet creates, which pods it deletes, and what its status is.
 
 import type { Pod, ReplicaSet, ReplicaSetStatus } from '../../kinds/index.js'
 import { type Condition, matchesLabels, removeCondition, selectorOf } from '../../object/index.js'
@@ -6,13 +6,16 @@ import type { Failure } from '../pods/pod-control.js'
 import { deletionOrder, isPodActive } from '../pods/pod-state.js'
 import type { PodCounts } from './pod-tally.js'
 
-const burstReplicas = 500 // As upstream: pods created or deleted in one go.
+const burstReplicas = 500 // The maximum number of pods created or deleted in one sync. Upstream has the same limit.
 
-/** How many pods to create beside so many active ones. */
+/** Returns how many pods to create, given the number of active pods. */
 export const podsToCreate = ({ spec }: ReplicaSet, active: number): number =>
   Math.max(0, Math.min((spec.replicas ?? 1) - active, burstReplicas))
 
-/** `related`: active pods of all replica sets of the same owner; pods that share a node with them are the first to go. */
+/**
+ * Selects the pods to delete. `related` holds the pods of all ReplicaSets with the same owner. Pods on nodes with more
+ * active related pods are preferred for deletion.
+ */
 export function podsToRemove(replicaSet: ReplicaSet, active: readonly Pod[], related: readonly Pod[], nowMs: number): readonly Pod[] {
   const surplus = active.length - (replicaSet.spec.replicas ?? 1)
   if (surplus <= 0) return []
@@ -27,7 +30,10 @@ export function podsToRemove(replicaSet: ReplicaSet, active: readonly Pod[], rel
   return firstBurst(active, order).slice(0, surplus)
 }
 
-/** In order. To sort tens of thousands for each burst would take seconds of the thread that renews the manager's Lease. */
+/**
+ * Returns the first `burstReplicas` pods in the given order, without sorting them all. Sorting tens of thousands of
+ * pods for each burst would take seconds, and would block the thread that renews the controller manager's Lease.
+ */
 function firstBurst(pods: readonly Pod[], order: (a: Pod, b: Pod) => number): Pod[] {
   const first: Pod[] = []
   let last: Pod | undefined
@@ -58,7 +64,7 @@ export function replicaSetStatus(
 export const selects = (replicaSet: ReplicaSet, pod: Pod): boolean =>
   matchesLabels(selectorOf(replicaSet.spec.selector), pod.metadata.labels)
 
-// ReplicaFailure is there only while it is true.
+// The ReplicaFailure condition is removed, not set to False, when the failure ends.
 function failureConditions(old: readonly Condition[], failure: Failure | undefined, now: string): readonly Condition[] {
   if (failure === undefined) return removeCondition(old, 'ReplicaFailure')
   if (old.some(({ type }) => type === 'ReplicaFailure')) return old

@@ -1,5 +1,6 @@
-// ReplicaSet controller: keeps the number of pods that a replica set asks for. The same loop keeps ReplicationControllers, which say the same in
-// other words: each is looked at as the replica set that it would be (upstream's adapter of pkg/controller/replication).
+// The ReplicaSet controller maintains the desired number of pods for each ReplicaSet. The same code handles
+// ReplicationControllers by converting each to the equivalent ReplicaSet, like the adapter in upstream's
+// pkg/controller/replication.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Resource, resources } from '../../client/index.js'
@@ -45,7 +46,7 @@ class ReplicasController<T extends ApiObject> {
   readonly #owners
   readonly #pods
   readonly #queue
-  readonly #tallies = new Map<string, PodTally>() // One for each owner that has been synced.
+  readonly #tallies = new Map<string, PodTally>() // Holds one counter for each owner that has been synced.
 
   constructor(scope: ControllerScope, keeping: Keeping<T>) {
     this.#scope = scope
@@ -81,18 +82,18 @@ class ReplicasController<T extends ApiObject> {
     const tally = this.#tally(replicaSet)
     if (tally.size > (replicaSet.spec.replicas ?? 1) || tally.hasClaims(this.#pods.orphansBeside(replicaSet)))
       return yield* this.#syncEach(replicaSet)
-    // As upstream, what is created now is counted by the next sync.
+    // As in upstream, pods created by this sync are counted by the next one.
     const counts = tally.counts(this.#scope.ctx.clusterMs)
     return yield* this.#report(replicaSet, counts, yield* this.#create(replicaSet, counts.replicas))
   }
 
-  /** The sync that looks at each pod: some are to be adopted, released or deleted. */
+  /** Iterates over all pods. This slow path is needed only when pods must be adopted, released or deleted. */
   *#syncEach(replicaSet: ReplicaSet): Flow<Reconciled> {
     const plan = planClaim(replicaSet, this.#pods.claimable(replicaSet).filter(isPodActive))
     const owned = yield* claim(this.#scope, replicaSet, this.#keeping.resource, resources.pods, plan)
     if (owned === undefined) return 'retry'
     const failure = (yield* this.#create(replicaSet, owned.length)) ?? (yield* this.#remove(replicaSet, owned))
-    // What was deleted just now is counted when the informer shows it.
+    // Count the latest cached version of each pod. A pod that was just deleted stops counting once the informer shows the deletion.
     const pods = owned.map(pod => this.#pods.informer.store.get(objectKey(pod.metadata)) ?? pod)
     return yield* this.#report(replicaSet, new PodTally(replicaSet, pods).counts(this.#scope.ctx.clusterMs), failure)
   }
@@ -125,7 +126,10 @@ class ReplicasController<T extends ApiObject> {
     return (yield* this.#updateStatus(replicaSet, counts, failure)) && failure === undefined ? 'done' : 'retry'
   }
 
-  /** The status is of the generation that was acted on, and goes onto the newest state of the owner. */
+  /**
+   * Writes the status onto the latest cached version of the owner. Its `observedGeneration` is the generation that this
+   * sync acted on.
+   */
   *#updateStatus(replicaSet: ReplicaSet, counts: PodCounts, failure: Failure | undefined): Flow<boolean> {
     const { ctx, client } = this.#scope
     const key = objectKey(replicaSet.metadata)
@@ -149,10 +153,13 @@ class ReplicasController<T extends ApiObject> {
   }
 }
 
-/** With the namespace: a pod of another one may name the owner's uid. */
+/** The key includes the namespace, because a pod in another namespace could reference the owner's UID. */
 const tallyKey = (namespace = '', uid = ''): string => `${namespace}/${uid}`
 
-/** Its apiVersion and kind stay its own: pods name it as their owner. */
+/**
+ * Converts a ReplicationController to a ReplicaSet. It keeps the original `apiVersion` and `kind`, which the pods'
+ * owner references need.
+ */
 const asReplicaSet = (controller: ReplicationController): ReplicaSet => {
   const { selector, template = { spec: { containers: [] } }, ...spec } = controller.spec
   return { ...controller, spec: { ...spec, selector: { matchLabels: selector ?? {} }, template } }

@@ -1,5 +1,5 @@
-// ExtendedClaims: ResourceClaims count in a quota on an extended resource that their DeviceClass provides. Claims and classes are
-// followed from the first such quota on.
+// Counts ResourceClaims against quotas on the extended resources that their DeviceClasses provide. Claims and classes
+// are watched only once such a quota exists.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { forEachPage, type Lister, type Resource, resources } from '../../client/index.js'
@@ -25,7 +25,7 @@ export class ExtendedClaims {
     return this.#scope.gates.has('DRAExtendedResource') && Object.keys(spec.hard ?? {}).some(isExtendedLimit)
   }
 
-  /** What each claim takes, or why that is not known. `pods`: those of the namespace, by name. */
+  /** Returns the usage of each claim, or an error message. `pods` holds the pods of the quota's namespace, keyed by name. */
   *usages(quota: ResourceQuota, pods: ReadonlyMap<string | undefined, ApiObject>): Flow<Usage[] | string> {
     if (!this.#isFollowing) {
       this.#isFollowing = true
@@ -41,7 +41,7 @@ export class ExtendedClaims {
     return claims.filter(claim => countsFor(quota, resources.resourceClaims, claim)).map(claim => extendedUsageOf(claim, around))
   }
 
-  /** An informer may not show yet what admission has counted. */
+  /** Lists from the API server, because an informer may not have all the objects that admission has already counted. */
   *#list(resource: Resource, namespace?: string): Flow<ApiObject[] | string> {
     const all: ApiObject[] = []
     const listed = yield* forEachPage(

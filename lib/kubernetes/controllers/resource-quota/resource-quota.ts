@@ -1,7 +1,8 @@
-// ResourceQuota controller: takes over new limits and counts what the namespace has of them. From then on whoever writes an object keeps
-// the count (the ResourceQuota admission plugin); the controller only makes sure of it now and then.
+// The ResourceQuota controller copies new limits into a quota's status and computes the namespace's usage. After that,
+// the ResourceQuota admission plugin updates the usage on each write, and the controller only recounts periodically.
 //
-// A kind that cannot be read keeps the count that it had, or has none. All others are counted, and their limits hold.
+// If a kind cannot be listed, it keeps its previous usage, if any. All other kinds are still counted, and their limits
+// are enforced.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../../runtime/std/index.js'
@@ -20,18 +21,21 @@ export const resourceQuotaController: ControllerDefinition = {
   start: scope => new ResourceQuotaController(scope)
 }
 
-/** As kube-controller-manager's --resource-quota-sync-period. */
+/** The default of kube-controller-manager's `--resource-quota-sync-period`. */
 const recountEveryMs = 300_000
-/** As often as upstream looks for new kinds. */
+/** Upstream discovers new kinds at the same interval. */
 const rediscoverEveryMs = 30_000
-/** Outside the core group a webhook or another server may hang, and the limits of all kinds wait for the count. */
+/**
+ * Listing a kind outside the core group can hang on a webhook or an aggregated API server. The timeout keeps that from
+ * delaying the limits of all other kinds.
+ */
 const foreignListTimeoutMs = 2_000
 
 type Amounts = Readonly<Record<string, string>>
 
 interface Count {
   readonly used: Amounts
-  /** Why some kinds were not counted. */
+  /** The errors for the kinds that could not be counted. */
   readonly faults: readonly string[]
 }
 
@@ -54,7 +58,10 @@ class ResourceQuotaController {
     })
   }
 
-  /** What it writes holds only if the quota is as it was before it counted: nothing that was made meanwhile is forgotten. */
+  /**
+   * Recounts the usage and writes it to the status. The write fails if the quota changed during the count, so usage
+   * that admission added in the meantime is never lost.
+   */
   *#recount(key: string): Flow<Reconciled> {
     const { client } = this.#scope
     const [namespace = '', name = ''] = key.split('/')
@@ -63,18 +70,18 @@ class ResourceQuotaController {
     const quota = found.value
     const { used, faults } = yield* this.#count(quota)
     const { hard = {} } = quota.spec
-    // The definition of a kind may come after its limit.
+    // A limit may name a kind whose CRD does not exist yet, so check again later.
     if (Object.keys(hard).some(limited => getOwn(used, limited) === undefined)) this.#queue.addAfter(key, rediscoverEveryMs, 'real')
     if (!sameAmounts(hard, quota.status?.hard) || !sameAmounts(used, quota.status?.used)) {
       const written = yield* client.updateStatus(resources.resourceQuotas, { ...quota, status: { hard, used } })
       if (!written.ok) return doneIf(written)
-      // What came after the count and before the limits was counted by nobody: once more.
+      // Count again. Objects created after the count but before the limits took effect were not counted by admission either.
       this.#queue.add(key)
     }
     return faults.length === 0 ? 'done' : { heldUp: `cannot count quota ${key}: ${faults[0]}` }
   }
 
-  /** A kind that nobody serves has no count. */
+  /** Computes the usage for each limit. A limit on a kind that is not served gets no entry. */
   *#count(quota: ResourceQuota): Flow<Count> {
     const limited = Object.keys(quota.spec.hard ?? {})
     const discovery = yield* discover(this.#scope.client, group => limited.some(name => countedKind(name).group === group))

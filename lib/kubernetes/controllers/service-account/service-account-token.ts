@@ -1,7 +1,7 @@
-// ServiceAccountToken controller: a Secret of type `kubernetes.io/service-account-token` gets a token of the account that it names, and goes
-// when that account does. Upstream's tokens controller.
+// Fills each Secret of type `kubernetes.io/service-account-token` with a token for the ServiceAccount that it names,
+// and deletes the Secret when that account is deleted. This is upstream's tokens controller.
 //
-// The token is bound to the Secret, and lasts as long as any may.
+// The token is bound to the Secret and has the maximum allowed lifetime.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resourcePath, resources } from '../../client/index.js'
@@ -65,7 +65,10 @@ class ServiceAccountTokenController {
     return doneIf(yield* client.update(resources.secrets, { ...secret, metadata, data: { ...data, ...wanted, token } }), 'Conflict')
   }
 
-  /** The informer may be behind whoever made both: what it does not know is asked for. */
+  /**
+   * Looks up a ServiceAccount. A cache miss is confirmed with a live read, because the account may have been created
+   * just before the Secret.
+   */
   *#account(namespace: string, name: string): Flow<ApiObject | undefined | 'unknown'> {
     const known = this.#accounts.store.get(`${namespace}/${name}`)
     if (known !== undefined) return known
@@ -74,7 +77,7 @@ class ServiceAccountTokenController {
     return found.error.reason === 'NotFound' ? undefined : 'unknown'
   }
 
-  /** In base64, as Secrets hold it. */
+  /** Requests a token that is bound to the Secret, and returns it base64-encoded for the Secret's data. */
   *#token({ metadata: { namespace, name = '', uid = '', annotations = {} } }: Secret): Flow<string | undefined> {
     const boundObjectRef = { apiVersion: 'v1', kind: 'Secret', name, uid }
     const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: secondsMax, boundObjectRef } }

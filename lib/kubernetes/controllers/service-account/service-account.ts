@@ -1,5 +1,6 @@
-// ServiceAccount controller: what every namespace that stays has for its pods: a service account named `default`, and the ConfigMap
-// `kube-root-ca.crt`, by which they know the API. One controller here, two upstream (serviceaccount, root-ca-certificate-publisher).
+// Ensures that every active namespace has a ServiceAccount named `default` and the ConfigMap `kube-root-ca.crt`, which
+// pods use to verify the API server. This combines upstream's serviceaccount and root-ca-certificate-publisher
+// controllers.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { isNamespaceTerminating, type Result, resources } from '../../client/index.js'
@@ -41,7 +42,8 @@ class ServiceAccountController {
 
   *#reconcile(name: string): Flow<Reconciled> {
     if (!stays(this.#namespaces.store.get(name))) return 'done'
-    // The certificate first: a new namespace's pods wait for the account to be admitted, and then find what they mount.
+    // Publish the certificate first. Pods are admitted only once the ServiceAccount exists, so the ConfigMap that they
+    // mount is then already there.
     const isPublished = yield* this.#publish(name)
     return (yield* this.#makeAccount(name)) && isPublished ? 'done' : 'retry'
   }

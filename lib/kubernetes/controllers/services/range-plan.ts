@@ -1,5 +1,5 @@
-// Range plan: whether a ServiceCIDR that was deleted may go: no address may be left without a range that has it. Pure. Upstream's
-// pkg/controller/servicecidrs.
+// Decides whether a terminating ServiceCIDR can be removed, which requires every allocated address in it to be covered
+// by another ServiceCIDR. The code is pure and follows upstream's pkg/controller/servicecidrs.
 
 import { type Ip, type IpRange, isFour, isInRange, parseIp, parseIpRange } from '../../../runtime/std/index.js'
 import type { IPAddress, ServiceCIDR } from '../../kinds/index.js'

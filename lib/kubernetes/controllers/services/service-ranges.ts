@@ -1,6 +1,8 @@
-// ServiceCIDR controller: says of each range that services may take addresses from it, and keeps one that is deleted until no service needs it.
+// The ServiceCIDR controller marks each ServiceCIDR as Ready, so that Services can get addresses from it. It uses a
+// finalizer to keep a deleted ServiceCIDR until no Service needs it.
 //
-// The first range is ready from its start (lib/kubernetes/apiserver/bootstrap/bootstrap): this is needed once there is another, or it is deleted.
+// The default ServiceCIDR is created Ready (see `lib/kubernetes/apiserver/bootstrap/bootstrap.ts`). The controller
+// therefore starts only when another one exists or the default one is deleted.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -17,13 +19,13 @@ export const serviceRangeController: ControllerDefinition = {
   start: scope => new ServiceRangeController(scope)
 }
 
-/** The first one, as it is made. */
+/** Returns whether this is the default ServiceCIDR, still with its finalizer and not being deleted. */
 const isSettled = ({ metadata }: ApiObject): boolean =>
   metadata.name === firstServiceRange &&
   metadata.deletionTimestamp === undefined &&
   metadata.finalizers?.includes(serviceRangeFinalizer) === true
 
-/** Until every API server knows that it is going. */
+/** Gives every API server time to see that the ServiceCIDR is terminating before its finalizer is removed. */
 const graceMs = 10_000
 
 class ServiceRangeController {

@@ -1,4 +1,5 @@
-// Stateful events: what a StatefulSet's events say of its pods and their claims. Pure. Upstream's stateful_pod_control.go.
+// Pure functions that format a StatefulSet's events about its pods and their PersistentVolumeClaims. The messages
+// follow upstream's stateful_pod_control.go.
 
 import type { Gates } from '../../gates/index.js'
 import type { StatefulSet } from '../../kinds/index.js'
@@ -7,7 +8,7 @@ export interface Deed {
   readonly verb: 'create' | 'delete' | 'update'
   readonly pod: string
   readonly claim?: string // Set if the action was on this claim of the pod, not on the pod itself.
-  readonly fault?: string | undefined // Why it failed.
+  readonly fault?: string | undefined // The error message, if the action failed.
 }
 
 export interface Told {
@@ -28,11 +29,11 @@ export function tell({ metadata }: StatefulSet, { verb: plain, pod, claim, fault
   return { type: 'Normal', reason: `Successful${title}`, message }
 }
 
-/** With upstream's slip of the pen. */
+/** The typo "manging" is deliberate, to match upstream's message. */
 export const conflictOf = (claim: string): string =>
   `PersistentVolumeClaim ${claim} has a conflicting OwnerReference that acts as a manging controller, the retention policy is ignored for this claim`
 
-/** Several faults as one, as Go's aggregates say them. */
+/** Joins several errors into one message, in the format of Go's `Aggregate`. */
 export const aggregate = (faults: readonly string[]): string | undefined => {
   const [first, ...others] = new Set(faults)
   return others.length === 0 ? first : `[${[first, ...others].join(', ')}]`

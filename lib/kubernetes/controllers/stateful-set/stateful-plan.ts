@@ -1,7 +1,9 @@
-// Stateful plan: the next steps of a StatefulSet, and what its status says. Pure. Upstream's stateful_set_control.go.
+// Pure functions that compute the next steps and the status of a StatefulSet. They follow upstream's
+// stateful_set_control.go.
 //
-// OrderedReady: one step at a time. Pods come in the order of their ordinals, each when all before it are available, and go in the opposite one.
-// Parallel: pods come and go at once. Updates go from the highest ordinal down, one pod at a time, in both.
+// With the OrderedReady policy, pods are created one at a time in ordinal order, each after all its predecessors are
+// available. They are deleted in reverse order. With the Parallel policy, pods are created and deleted concurrently.
+// With both policies, updates proceed from the highest ordinal down, by default one pod at a time.
 
 import type { Gates } from '../../gates/index.js'
 import type { ControllerRevision, Pod, StatefulSet, StatefulSetStatus } from '../../kinds/index.js'
@@ -14,37 +16,41 @@ import { conformed, isInRange, ordinalOf, revisionOf, startOf, statefulPod } fro
 export interface StatefulView {
   readonly set: StatefulSet
   readonly pods: readonly Pod[]
-  readonly current: ControllerRevision // What it had before the update that goes on.
-  readonly update: ControllerRevision // What it should have.
+  readonly current: ControllerRevision // The revision that was in use before the ongoing update.
+  readonly update: ControllerRevision // The revision that the pods should be updated to.
   readonly nowMs: number
   readonly gates?: Gates
 }
 
 export type Step =
-  | { readonly do: 'create'; readonly pod: NewPod } // Its claims first.
+  | { readonly do: 'create'; readonly pod: NewPod } // Creates the pod's claims, and then the pod.
   | { readonly do: 'delete'; readonly pod: Pod }
-  | { readonly do: 'claim'; readonly pod: Pod } // It waits to run: perhaps a claim is missing.
-  | { readonly do: 'own'; readonly pod: Pod } // Its claims get the owners that the retention policy asks for.
-  | { readonly do: 'update'; readonly pod: Pod } // The same, and the pod gets its labels and volumes.
+  | { readonly do: 'claim'; readonly pod: Pod } // Creates any missing claims of a Pending pod.
+  | { readonly do: 'own'; readonly pod: Pod } // Sets the owners of the pod's claims according to the retention policy.
+  | { readonly do: 'update'; readonly pod: Pod } // Sets the owners of the pod's claims, and corrects the pod's labels and volumes.
 
-/** What the plan needs to know of the claims of pods. */
+/** The checks on PersistentVolumeClaims that the planner needs. */
 export interface ClaimFacts {
-  /** Whether the pod of that name has to wait: a claim of the one before still goes. */
+  /** Returns whether a claim of an earlier pod with this name is still awaiting deletion. The new pod must wait until it is gone. */
   isHeld(name: string): boolean
   hasWrongOwners(pod: Pod): boolean
 }
 
-/** As a ReplicaSet's burst. A plan is as large as the pods that there are, however many are wished for: those it makes bring the next. */
+/**
+ * Limits the pods that one plan creates, like a ReplicaSet's burst limit. This keeps the plan small even if `replicas`
+ * is huge. The new pods trigger the next sync.
+ */
 const missingMax = 500
 
-/** The pods by their place, from 0 and in order, with the first places that have none. */
+/** Maps each zero-based replica index to its pod, in index order. The first `missingMax` indexes without a pod map to undefined. */
 type Places = ReadonlyMap<number, Pod | undefined>
 
 const noClaims: ClaimFacts = { isHeld: () => false, hasWrongOwners: () => false }
 
 /**
- * The steps in their phases: pods that should be there, claims of pods that go, pods that go, the update. A phase begins only if no step before
- * it failed: a set that cannot make or mend a pod takes no other away.
+ * Returns the steps, grouped into phases: create or repair the desired pods, set the claim owners of excess pods,
+ * delete excess pods, and delete outdated pods. A phase runs only if all earlier steps succeeded, so a StatefulSet that
+ * cannot create or repair a pod deletes no others.
  */
 export function planSteps(view: StatefulView, claims: ClaimFacts = noClaims): readonly (readonly Step[])[] {
   const { set } = view
@@ -65,13 +71,13 @@ export function planSteps(view: StatefulView, claims: ClaimFacts = noClaims): re
     const waits = isBeingDeleted(highest) || (isGone(highest) && highest !== condemned.findLast(isGone))
     return [...first, owning, waits ? [] : deletions([highest])]
   }
-  const updated = planUpdate(view, places).filter(pod => !isPodTerminal(pod)) // Those are deleted in the first phase.
+  const updated = planUpdate(view, places).filter(pod => !isPodTerminal(pod)) // Terminal pods are already deleted in the first phase.
   return [...first, owning, deletions(condemned.filter(pod => !isBeingDeleted(pod))), deletions(updated)]
 }
 
 const deletions = (pods: readonly Pod[]): Step[] => pods.map(pod => ({ do: 'delete', pod }))
 
-/** True: those after it have to wait. */
+/** Appends the steps for one replica. Returns true if higher ordinals must wait for it under the OrderedReady policy. */
 function planReplica(view: StatefulView, steps: Step[], pod: Pod | undefined, ordinal: number, claims: ClaimFacts): boolean {
   if (pod === undefined) {
     const made = statefulPod(view.set, ordinal, revisionFor(view, ordinal))
@@ -79,7 +85,7 @@ function planReplica(view: StatefulView, steps: Step[], pod: Pod | undefined, or
     return true
   }
   if (isPodTerminal(pod)) {
-    // Whatever its exit code: a pod of a StatefulSet is there to stay. The next one comes when it is gone.
+    // StatefulSet pods must keep running, so a terminal pod is deleted whatever its exit code. It is recreated once it is gone.
     if (!isBeingDeleted(pod)) steps.push({ do: 'delete', pod })
     return true
   }
@@ -91,7 +97,7 @@ function planReplica(view: StatefulView, steps: Step[], pod: Pod | undefined, or
   return blocks
 }
 
-/** The pods that go now, to come back with the new template. */
+/** Returns the pods to delete now, so that they are recreated with the new template. */
 function planUpdate(view: StatefulView, places: Places): readonly Pod[] {
   const { set, update, gates } = view
   if (set.spec.updateStrategy?.type === 'OnDelete') return []
@@ -107,7 +113,7 @@ function planUpdate(view: StatefulView, places: Places): readonly Pod[] {
   return []
 }
 
-/** Several at a time, from the highest ordinal down, as long as no more are unavailable than may be. */
+/** Selects as many outdated pods as `maxUnavailable` allows, from the highest ordinal down. */
 function planWideUpdate(view: StatefulView, places: Places, from: number, maxUnavailable: IntOrString): readonly Pod[] {
   const { replicas = 1 } = view.set.spec
   const gone = replicas - [...places.values()].filter(pod => pod !== undefined && !isUnavailable(view, pod)).length
@@ -116,11 +122,14 @@ function planWideUpdate(view: StatefulView, places: Places, from: number, maxUna
     pod !== undefined && revisionOf(pod) !== view.update.metadata.name && !isBeingDeleted(pod)
   const old = [...places].flatMap(([index, pod]) => (index >= from && isOld(pod) ? [pod] : [])).reverse()
   if (!view.gates?.has('StatefulSetReplacesUnavailable')) return old.slice(0, room)
-  // Replacing an unavailable pod takes nothing away. Only a Parallel set gets here with such pods.
+  // Replacing an unavailable pod does not reduce availability. Only a Parallel StatefulSet reaches this point with such pods.
   return [...old.filter(pod => isUnavailable(view, pod)), ...old.filter(pod => !isUnavailable(view, pod)).slice(0, room)]
 }
 
-/** Below the partition, and where an update has not come yet, a lost pod comes back as it was. */
+/**
+ * Returns the revision for a new pod. An ordinal that is below the partition, or that the update has not reached yet,
+ * keeps the current revision.
+ */
 function revisionFor({ set, pods, current, update }: StatefulView, ordinal: number): ControllerRevision {
   const { type, rollingUpdate } = set.spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return update
@@ -128,7 +137,7 @@ function revisionFor({ set, pods, current, update }: StatefulView, ordinal: numb
   return ordinal < startOf(set) + kept ? current : update
 }
 
-/** `condemned`: the pods without a place, the highest ordinal first. */
+/** Assigns the pods to replica indexes. `condemned` holds the pods outside the desired ordinal range, highest ordinal first. */
 function placesOf({ set, pods }: StatefulView): { readonly places: Places; readonly condemned: readonly Pod[] } {
   const found = new Map<number, Pod | undefined>()
   const condemned: Pod[] = []

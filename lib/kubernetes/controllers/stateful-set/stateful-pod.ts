@@ -1,4 +1,5 @@
-// Stateful pod: the name, the labels and the volumes that a pod of a StatefulSet has by its ordinal. Pure. Upstream's stateful_set_utils.go.
+// Pure functions that derive the name, labels and volumes of a StatefulSet's pod from its ordinal. They follow
+// upstream's stateful_set_utils.go.
 
 import type { ControllerRevision, PersistentVolumeClaim, Pod, StatefulSet, Volume } from '../../kinds/index.js'
 import { type ApiObject, controllerReference, type OwnerReference, semanticEqual } from '../../object/index.js'
@@ -12,7 +13,7 @@ const indexLabel = 'apps.kubernetes.io/pod-index'
 export const startOf = ({ spec }: StatefulSet): number => spec.ordinals?.start ?? 0
 export const revisionOf = ({ metadata }: Pod): string => metadata.labels?.[revisionLabel] ?? ''
 
-/** Undefined: no pod of the set has such a name. */
+/** Parses the ordinal from the pod's name. Returns undefined if the name does not have the form `<set name>-<ordinal>`. */
 export function ordinalOf({ metadata }: Pod, set: StatefulSet): number | undefined {
   const { parent, ordinal } = /^(?<parent>.*)-(?<ordinal>\d{1,10})$/.exec(metadata.name ?? '')?.groups ?? {}
   return parent === set.metadata.name ? Number(ordinal) : undefined
@@ -23,7 +24,7 @@ export function isInRange(pod: Pod, set: StatefulSet): boolean {
   return ordinal >= startOf(set) && ordinal < startOf(set) + (set.spec.replicas ?? 1)
 }
 
-/** A new pod of that ordinal, with the template of that revision. */
+/** Builds the pod for an ordinal from the revision's template. */
 export function statefulPod(set: StatefulSet, ordinal: number, revision: ControllerRevision): NewPod {
   const { metadata, spec } = podOf(set, templateOf(revision))
   const name = `${set.metadata.name}-${ordinal}`
@@ -46,7 +47,10 @@ export function statefulPod(set: StatefulSet, ordinal: number, revision: Control
 
 const identity = (name: string, ordinal: number): Record<string, string> => ({ [nameLabel]: name, [indexLabel]: String(ordinal) })
 
-/** The pod as it should be; the same one if it is. Others may have made it, or the set has other claims now. */
+/**
+ * Returns the pod with the correct identity labels and volumes, or the same object if it already has them. They can be
+ * wrong if the pod was adopted or the claim templates have changed.
+ */
 export function conformed(pod: Pod, set: StatefulSet): Pod {
   const ordinal = ordinalOf(pod, set)
   if (ordinal === undefined) return pod
@@ -67,7 +71,7 @@ export function conformed(pod: Pod, set: StatefulSet): Pod {
 // Claims ------------------------------------------------------------------------------------------
 
 export interface PodClaim {
-  readonly template: string // The name of its volume.
+  readonly template: string // The name of the claim template, which is also the name of the pod's volume.
   readonly claim: PersistentVolumeClaim
 }
 
@@ -93,8 +97,9 @@ function volumesOf(set: StatefulSet, ordinal: number, volumes: readonly Volume[]
 }
 
 /**
- * Whose the claim is by the set's retention policy: the set's, the pod's once it is scaled away, or nobody's. Undefined: its owners are right. What
- * another controller manages, or an earlier set or pod of the name, is left alone.
+ * Returns the owner references that the retention policy requires for a claim, or undefined if they need no change. The
+ * owner is the StatefulSet, the pod once it is scaled down, or neither. The policy does not apply to a claim that has
+ * another controller, or that belongs to an earlier StatefulSet or pod of the same name.
  */
 export function claimOwners(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): readonly OwnerReference[] | undefined {
   const owners = claim.metadata.ownerReferences ?? []
@@ -113,7 +118,7 @@ export function claimOwners(claim: PersistentVolumeClaim, set: StatefulSet, pod:
   return isRight ? undefined : next
 }
 
-/** Whether another controller manages a claim that the set's policy is about. */
+/** Returns whether the retention policy would delete the claim, but another controller owns it. */
 export function isOthers({ metadata }: PersistentVolumeClaim, set: StatefulSet, pod: string): boolean {
   const { whenDeleted = 'Retain', whenScaled = 'Retain' } = set.spec.persistentVolumeClaimRetentionPolicy ?? {}
   const isOurs = ({ kind, name }: OwnerReference): boolean => `${kind} ${name}` === `StatefulSet ${set.metadata.name}` || `${kind} ${name}` === `Pod ${pod}` // biome-ignore format: one thought
@@ -121,7 +126,10 @@ export function isOthers({ metadata }: PersistentVolumeClaim, set: StatefulSet, 
   return (whenDeleted === 'Delete' || whenScaled === 'Delete') && others.some(({ controller }) => controller === true)
 }
 
-/** A claim that goes with an earlier pod of the name: a new pod waits until it is gone. */
+/**
+ * Returns whether the claim is owned by an earlier pod of the same name and will be deleted with it. A new pod must
+ * wait until the claim is gone.
+ */
 export const isStaleClaim = (claim: PersistentVolumeClaim, set: StatefulSet, name: string): boolean =>
   set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete' &&
   (claim.metadata.ownerReferences ?? []).some(owner => owner.kind === 'Pod' && owner.name === name)

@@ -1,4 +1,5 @@
-// StatefulSet controller: keeps pods that have a name, an order and volumes of their own. The flows around stateful-plan and stateful-pod.
+// The StatefulSet controller manages pods that have stable names, an order and their own volumes. This file makes the
+// API calls. The decisions are in `stateful-plan.ts` and `stateful-pod.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, isConflict, isNamespaceTerminating, type Recorder, type Result, resources } from '../../client/index.js'
@@ -47,9 +48,9 @@ class StatefulSetController {
     const enqueue = (set: StatefulSet): void => this.#queue.add(objectKey(set.metadata))
     this.#sets.addHandler({ add: enqueue, update: (_, set) => enqueue(set), delete: enqueue })
     this.#claims.addHandler({
-      // Its owners are given once the pod is there.
+      // A new claim gets its owner references in a later sync, once its pod exists.
       add: claim => this.#claimChanged(claim),
-      // A new pod may have waited for it to go.
+      // A new pod may be waiting for this claim to be deleted.
       delete: claim => this.#claimChanged(claim)
     })
   }
@@ -90,7 +91,7 @@ class StatefulSetController {
     const dueMs = nextAvailableMs(pods, set.spec.minReadySeconds ?? 0, nowMs)
     if (dueMs !== undefined) this.#queue.addAwaited(objectKey(set.metadata), dueMs - nowMs)
     const status = statefulStatus(view, collisionCount)
-    // Conditions are written by others. Before 1.37, they are dropped when something else changes.
+    // Only other clients write conditions. Before 1.37, the controller drops them whenever it updates the status.
     const { conditions, ...known } = set.status ?? {}
     if (semanticEqual(status, known)) return true
     if (conditions !== undefined && this.#scope.gates.has('StatefulSetKeepsConditions')) status.conditions = conditions
@@ -100,7 +101,7 @@ class StatefulSetController {
 
   // Steps -------------------------------------------------------------------------------------------
 
-  /** False: something failed. */
+  /** Executes the planned steps, one phase at a time. Returns false if a step failed. */
   *#manage(view: StatefulView): Flow<boolean> {
     const { set } = view
     const phases = planSteps(view, {
@@ -140,7 +141,7 @@ class StatefulSetController {
       return false
     }
     const result = yield* this.#scope.client.create(resources.pods, pod)
-    // It is there already, and the informer will say so.
+    // The pod already exists, but the informer has not seen it yet.
     if (!result.ok && result.error.reason === 'AlreadyExists') return false
     this.#tell(set, { verb: 'create', pod: name, fault: faultOf(result) })
     return result.ok || isNamespaceTerminating(result.error)
@@ -166,7 +167,7 @@ class StatefulSetController {
     return claimsOf(set, ordinal).map(({ claim: wanted }) => ({ wanted, known: this.#claims.store.get(objectKey(wanted.metadata)) }))
   }
 
-  /** The claims of that pod whose owners are wrong, as they should be. */
+  /** Returns corrected copies of the pod's claims whose owner references are wrong. */
   #misowned(set: StatefulSet, pod: Pod): PersistentVolumeClaim[] {
     return this.#claimsOf(set, pod.metadata.name ?? '').flatMap(({ known }) => {
       const owners = known === undefined ? undefined : claimOwners(known, set, pod)
@@ -180,7 +181,7 @@ class StatefulSetController {
     return (yield* this.#provide(set, pod)) === undefined
   }
 
-  /** Makes the claims that the pod lacks. Answers with what is wrong with them, if anything. */
+  /** Creates the pod's missing claims. Returns an error message if any claim could not be created or is being deleted. */
   *#provide(set: StatefulSet, pod: string): Flow<string | undefined> {
     const faults: string[] = []
     for (const { wanted, known } of this.#claimsOf(set, pod)) {
@@ -202,7 +203,7 @@ class StatefulSetController {
     for (const wanted of this.#misowned(set, pod)) {
       const result = yield* this.#scope.client.update(resources.persistentVolumeClaims, wanted)
       if (result.ok || result.error.reason === 'NotFound') continue
-      // The binder writes new claims, too.
+      // Conflicts are expected, because the volume binder also updates new claims. Retry without recording an event.
       if (result.error.reason === 'Conflict') return false
       const fault = `could not update claim ${wanted.metadata.name} for delete policy ownerRefs: ${result.error.message}`
       this.#tell(set, { verb: 'update', pod: pod.metadata.name ?? '', fault })
@@ -211,7 +212,10 @@ class StatefulSetController {
     return true
   }
 
-  /** The server refuses other volumes. The pod then stays as it is until somebody deletes it, and its new claims wait for the next. */
+  /**
+   * Corrects the pod's labels, volumes and claim owners. The API server rejects changes to a pod's volumes. In that
+   * case the pod stays unchanged until it is deleted, and its replacement uses the new claims.
+   */
   *#update(set: StatefulSet, pod: Pod): Flow<boolean> {
     const name = pod.metadata.name ?? ''
     const wanted = conformed(pod, set)

@@ -1,6 +1,7 @@
-// Definition status: what a CustomResourceDefinition says of the migration of its objects.
+// Records the state of a storage version migration in the status of the affected CustomResourceDefinition.
 //
-// Guarantee: old versions leave `status.storedVersions` only after a migration that succeeded while the definition's spec stayed the same.
+// Old versions are removed from `status.storedVersions` only if the migration succeeded and the CRD's spec did not
+// change while it ran.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resourcePath } from '../../client/index.js'
@@ -11,7 +12,7 @@ import { type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 
 const type = 'StorageMigrating'
 
-/** Does nothing if no definition has that name. */
+/** Sets the CRD's StorageMigrating condition. Does nothing if no CRD has that name. */
 export function* markDefinition(
   { client, ctx }: ControllerScope,
   name: string,
@@ -24,7 +25,7 @@ export function* markDefinition(
   const { apiVersion, kind, metadata, spec, status } = read.value
   const { generation, resourceVersion } = metadata
   const mark = findCondition(status?.conditions, type)
-  // The end is written once: it replaces the generation at which the migration began.
+  // The final state must be written only once, because it overwrites the `observedGeneration` from the start of the migration.
   if (state !== 'Running' && mark?.status === 'False') return 'done'
   const isMigrated = state === 'Succeeded' && mark?.observedGeneration === generation
   const outcome = isMigrated
@@ -43,7 +44,7 @@ export function* markDefinition(
     lastTransitionTime: formatTime(ctx.clusterMs),
     observedGeneration: generation
   }
-  // An apply that left them out would remove the versions that an earlier migration wrote.
+  // Always include `storedVersions`. A server-side apply without it would remove the value that an earlier migration applied.
   const storedVersions = isMigrated ? spec.versions?.filter(({ storage }) => storage).map(version => version.name) : status?.storedVersions
   const applied = { apiVersion, kind, metadata: { name, resourceVersion }, status: { conditions: [condition], storedVersions } }
   const query = 'fieldManager=migration-runner-controller&force=true'

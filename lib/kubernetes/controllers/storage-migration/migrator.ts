@@ -1,8 +1,10 @@
-// Storage version migrator: carries out StorageVersionMigrations, those of one resource in turn. One controller here, three upstream.
+// The storage version migrator runs StorageVersionMigrations, one at a time for each resource. It combines three
+// upstream controllers.
 //
-// It sends each object a patch that changes nothing. The API server stores the object anew if its version or its key is outdated.
-// Guarantee: a migration succeeds only when every object that is not newer than its `status.resourceVersion` has had that patch, or
-// another write, or is gone. Each look takes one step and records it in the status, so a successor goes on from there.
+// It sends a no-op patch to each object, which makes the API server rewrite the object if its storage version or
+// encryption key is outdated. A migration succeeds only when every object that is not newer than its
+// `status.resourceVersion` has been patched, otherwise written, or deleted. Each sync takes one step and records it in
+// the status, so a new leader can resume from there.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import {
@@ -24,10 +26,11 @@ import { markDefinition } from './definition-status.js'
 
 const name = 'storage-version-migrator-controller'
 const neededVerbs = ['update', 'patch', 'list']
-const discoveryWaitMs = 60_000 // For a resource whose CRD comes with the migration.
+/** How long to wait for the resource to appear in discovery, since its CRD may be created together with the migration. */
+const discoveryWaitMs = 60_000
 const discoveryRetryMs = 5_000
 const patchesAtOnce = 16
-const messageCharactersMax = 8_192 // So that it fits a condition.
+const messageCharactersMax = 8_192 // Messages are truncated to fit in a condition.
 
 export const storageVersionMigrator: ControllerDefinition = {
   name,
@@ -62,7 +65,8 @@ class Migrator {
     this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
     this.#migrations = scope.informer({ resource: resources.storageVersionMigrations })
     const again = (migration: Migration): void => this.#queue.add(keyOf(migration))
-    // A new message alone is no reason to look: an error that is worded anew each time would be retried without back-off.
+    // A changed message alone does not trigger a sync. Otherwise an error whose text differs each time would be retried
+    // without backoff.
     const stepOf = (one: Migration): string => [one.metadata.uid, is(one, 'Running'), isOver(one), one.status?.resourceVersion].join()
     const update = (old: Migration, now: Migration): void => {
       if (stepOf(old) !== stepOf(now)) for (const one of [old, now]) again(one)
@@ -107,7 +111,7 @@ class Migrator {
 
   *#rewrite(migration: Migration, resource: Resource): Flow<Reconciled> {
     const { client } = this.#scope
-    // All are listed first: the token for the next page would not outlast a long migration.
+    // List all objects before patching any, because the continue token would expire during a long migration.
     const all: Target[] = []
     const listed = yield* forEachPage(
       paging => client.list(resource, { ...paging, heads: true }),
@@ -142,7 +146,7 @@ class Migrator {
     return { heldUp: message }
   }
 
-  /** Returns it as it is now; undefined if it has been deleted. */
+  /** Returns the latest cached version of the migration, or undefined if it has been deleted. */
   #present({ metadata }: Migration): Migration | undefined {
     const now = this.#migrations.store.get(metadata.name ?? '')
     return now?.metadata.uid === metadata.uid ? now : undefined
@@ -164,5 +168,8 @@ interface Target {
   readonly resourceVersion: ObjectMeta['resourceVersion']
 }
 
-/** A NotFound that names no object is of a version that is no longer served: the object is still there. */
+/**
+ * Returns whether the object was deleted. A NotFound error without an object name only means that the API version is no
+ * longer served.
+ */
 const isGone = (result: Result<unknown>): boolean => !result.ok && isNotFound(result) && result.error.status.details?.name !== undefined

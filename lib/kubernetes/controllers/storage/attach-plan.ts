@@ -1,4 +1,5 @@
-// AttachPlan: at which nodes a volume is to be attached, and from which it can be taken. Pure; as upstream's reconciler of attachdetach.
+// Decides to which nodes a volume must be attached and from which it can be detached. This is a pure version of
+// upstream's attach/detach reconciler.
 
 import type { Node, PersistentVolume, Pod, VolumeAttachment } from '../../kinds/index.js'
 import { findCondition, parseTime } from '../../object/index.js'
@@ -6,9 +7,9 @@ import { attachmentName, uniqueVolumeName } from '../../volumes/index.js'
 
 export interface AttachWorld {
   readonly volume: PersistentVolume
-  /** Those that use it and are not over. */
+  /** The pods that use the volume and have not terminated. */
   readonly pods: readonly Pod[]
-  /** All of that volume. */
+  /** All VolumeAttachments of the volume. */
   readonly attachments: readonly VolumeAttachment[]
   readonly node: (name: string) => Node | undefined
   readonly nowMs: number
@@ -17,13 +18,13 @@ export interface AttachWorld {
 export interface AttachPlan {
   readonly attach: readonly { readonly name: string; readonly node: string }[]
   readonly detach: readonly VolumeAttachment[]
-  /** Pods that cannot have it, since it is elsewhere, and why. */
+  /** The pods that cannot use the volume because it is attached to another node, each with an error message. */
   readonly refused: readonly { readonly pod: Pod; readonly message: string }[]
-  /** When to look again, for a node that is silent. */
+  /** When to plan again, if a detach is waiting for an unresponsive node to time out. */
   readonly againAtMs: number | undefined
 }
 
-const silenceMs = 360_000 // As upstream's: then a volume is taken from a node that does not answer.
+const silenceMs = 360_000 // As in upstream, a volume is forcibly detached from a node that has been unresponsive for this long.
 const outOfService = 'node.kubernetes.io/out-of-service'
 
 export function planAttachments({ volume, pods, attachments, node, nowMs }: AttachWorld): AttachPlan {
@@ -47,11 +48,11 @@ export function planAttachments({ volume, pods, attachments, node, nowMs }: Atta
 
 const named = (volume: PersistentVolume, node: string) => ({ name: attachmentName(volume, node), node })
 
-/** Several nodes may have it at once. */
+/** Returns whether the volume may be attached to several nodes at once. */
 const isShared = ({ spec: { accessModes = [] } }: PersistentVolume): boolean =>
   accessModes.length === 0 || accessModes.some(mode => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany')
 
-/** Since when, or from when on, the volume can be taken from a node that no pod needs it at. */
+/** Returns the earliest time at which the volume can be detached from a node where no pod needs it. */
 function freeAt({ spec: { csi } }: PersistentVolume, { spec, status }: Node): number {
   if (spec?.taints?.some(({ key }) => key === outOfService) === true) return 0
   if (status?.volumesInUse?.includes(uniqueVolumeName(csi?.driver ?? '', csi?.volumeHandle ?? '')) !== true) return 0
@@ -66,7 +67,7 @@ function refusals({ metadata }: PersistentVolume, pods: readonly Pod[], node: st
     .map(pod => ({ pod, message: `Multi-Attach error for volume "${metadata.name}" ${usersText(pod, others)}` }))
 }
 
-/** In each namespace only its own pods are named. */
+/** Lists by name only the pods that are in the same namespace as the blocked pod. */
 function usersText({ metadata: { namespace } }: Pod, others: readonly Pod[]): string {
   const own = others.filter(({ metadata }) => metadata.namespace === namespace).map(({ metadata }) => metadata.name)
   const foreign = `${others.length - own.length} pod(s) in different namespaces`

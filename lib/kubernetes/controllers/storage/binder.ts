@@ -1,6 +1,8 @@
-// Binder: brings claims and volumes together, and lets volumes go whose claims are gone (upstream's persistentvolume-binder-controller).
+// Binds claims to volumes, and releases volumes whose claims have been deleted (upstream's
+// persistentvolume-binder-controller).
 //
-// Guarantee: a volume has one claim. Who binds writes the volume first, as it last saw it: of two claims that want it one is refused.
+// A volume is never bound to two claims. Binding first updates the volume at its last observed version, so if two
+// claims compete for it, one of the updates fails with a conflict.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Recorder, resources } from '../../client/index.js'
@@ -55,7 +57,6 @@ class VolumeBinder {
     this.#classes.addHandler({ add: () => this.#wakeClaims(), update: () => this.#wakeClaims() })
   }
 
-  /** Those without a volume look again. */
   #wakeClaims(): void {
     for (const claim of this.#claims.store.values()) if (claim.status?.phase !== 'Bound') this.#claimQueue.add(keyOf(claim))
   }
@@ -104,7 +105,10 @@ class VolumeBinder {
       .map(pod => pod.metadata.name ?? '')
   }
 
-  /** The volume, its phase, the claim, its status: what is so already is not written again. */
+  /**
+   * Updates the volume, the volume's phase, the claim and the claim's status, in that order. Steps that are already
+   * complete are skipped.
+   */
   *#bind(found: PersistentVolume, claim: PersistentVolumeClaim): Flow<Reconciled> {
     const { client } = this.#scope
     const { apiVersion, kind, metadata } = claim
@@ -133,7 +137,7 @@ class VolumeBinder {
   *#claimStatus(claim: PersistentVolumeClaim, phase: string, volume: PersistentVolume | undefined): Flow<Reconciled> {
     const { status = {} } = claim
     const { accessModes: _modes, capacity, ...rest } = status
-    // A claim that grew has a capacity of its own from then on.
+    // The capacity is copied from the volume only on the first binding, because a resize later sets the claim's own capacity.
     const isFirst = status.phase !== 'Bound' || capacity === undefined
     const of =
       volume === undefined
@@ -153,7 +157,8 @@ class VolumeBinder {
     const { claimRef } = volume.spec
     const key = `${claimRef?.namespace}/${claimRef?.name}`
     let claim = this.#claims.store.get(key)
-    // Who made the volume may know of a claim that was not heard of here yet: nothing is let go before the API says so.
+    // The creator of the volume may have seen a claim that is not in our cache yet, so check with the API server before
+    // releasing the volume.
     if ((claimRef?.uid ?? '') !== '' && claim?.metadata.uid !== claimRef?.uid) {
       const { namespace, name: of = '' } = claimRef ?? {}
       const read = yield* this.#scope.client.get(resources.persistentVolumeClaims, { namespace, name: of })
@@ -195,7 +200,7 @@ const annotated = <T extends PersistentVolume | PersistentVolumeClaim>(object: T
   metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...more } }
 })
 
-/** What the binder bound is free again; what a user keeps for a claim stays so. */
+/** Removes the `claimRef` if the controller set it. A volume that a user pre-bound stays reserved for a claim of that name. */
 function unbound(volume: PersistentVolume): PersistentVolume {
   const { metadata, spec } = volume
   const { claimRef, ...free } = spec

@@ -1,4 +1,5 @@
-// ClaimPlan: what is to be done about one claim. Pure; as upstream's syncClaim (pkg/controller/volume/persistentvolume).
+// Decides the next step for one PersistentVolumeClaim. This is a pure version of upstream's `syncClaim`
+// (pkg/controller/volume/persistentvolume).
 
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
 import { annotations, classNameOf, isDelayed, isFor, markedDefault, matchingVolume, unfitness } from '../../volumes/index.js'
@@ -6,7 +7,7 @@ import { annotations, classNameOf, isDelayed, isFor, markedDefault, matchingVolu
 export interface Storage {
   readonly volumes: ReadonlyMap<string, PersistentVolume>
   readonly classes: ReadonlyMap<string, StorageClass>
-  /** Names of pods without a node that use the claim. */
+  /** The names of the unscheduled pods that use the claim. */
   readonly waitingPods: readonly string[]
 }
 
@@ -19,7 +20,7 @@ export interface Note {
 export type ClaimPlan =
   | { readonly step: 'bind'; readonly volume: PersistentVolume }
   | { readonly step: 'provision'; readonly by: string; readonly note: Note | undefined }
-  | { readonly step: 'class'; readonly name: string } // It was made before there was a default class.
+  | { readonly step: 'class'; readonly name: string } // Assigns the default class to a claim that was created before there was one.
   | { readonly step: 'wait' | 'lose'; readonly note?: Note }
 
 const hasNote = (type: Note['type'], reason: string, message: string): { readonly note: Note } => ({ note: { type, reason, message } })
@@ -40,7 +41,7 @@ function planBound(claim: PersistentVolumeClaim, { volumes }: Storage): ClaimPla
   return lost('ClaimMisbound', 'Two claims are bound to the same volume, this one is bound incorrectly')
 }
 
-/** It asks for one volume by its name. */
+/** Plans for a claim that requests a specific volume by name. */
 function planAsked(claim: PersistentVolumeClaim, { volumes }: Storage): ClaimPlan {
   const volume = volumes.get(claim.spec.volumeName ?? '')
   if (volume === undefined) return { step: 'wait' }

@@ -1,5 +1,5 @@
-// CSI attacher: asks the drivers of volumes, by VolumeAttachments, to attach them where pods need them, and to detach them after that (upstream's
-// attachdetach-controller). An external-attacher of the driver answers.
+// Creates VolumeAttachments for the nodes where pods need a CSI volume, and deletes them when they are no longer needed
+// (upstream's attachdetach-controller). The driver's external-attacher carries them out.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Recorder, resources } from '../../client/index.js'
@@ -28,7 +28,7 @@ class VolumeAttacher {
   readonly #nodes
   readonly #queue
   readonly #nodeQueue
-  readonly #told = new Map<string, string>() // What a pod was last told of a volume.
+  readonly #told = new Map<string, string>() // The last warning that was recorded for each pod and volume.
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -110,7 +110,7 @@ class VolumeAttacher {
     return 'done'
   }
 
-  /** What is attached to it stands in its status. */
+  /** Updates the list of attached volumes in the node's status. */
   *#node(name: string): Flow<Reconciled> {
     const node = this.#nodes.store.get(name)
     if (node === undefined) return 'done'
@@ -139,7 +139,7 @@ class VolumeAttacher {
     }
   }
 
-  /** Once for each thing that goes wrong. */
+  /** Records a warning event, unless it repeats the previous one for this pod and volume. */
   #warn(pod: Pod, volume: string, message: string): void {
     const key = `${pod.metadata.uid} ${volume}`
     if (this.#told.get(key) === message) return
@@ -151,5 +151,5 @@ class VolumeAttacher {
 
 const toldMax = 4096
 
-/** As the controller names them: what somebody else attaches is left alone. */
+/** Matches the names that this controller generates. Attachments that others created are left alone. */
 const isOurs = (name: string): boolean => /^csi-[0-9a-f]{64}$/.test(name)

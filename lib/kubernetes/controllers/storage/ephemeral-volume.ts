@@ -1,4 +1,4 @@
-// EphemeralVolume controller: makes the claims of pods that bring theirs with them (volumes of kind `ephemeral`). They go with their pod.
+// Creates the PersistentVolumeClaims for the `ephemeral` volumes of pods. Each claim is owned by its pod and is deleted with it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Recorder, resources } from '../../client/index.js'
@@ -9,7 +9,7 @@ import type { ControllerDefinition, ControllerScope, Reconciled } from '../contr
 
 export const ephemeralVolumeController: ControllerDefinition = {
   name: 'ephemeral-volume-controller',
-  interests: [{ resource: resources.pods }], // What its volumes are, metadata does not say.
+  interests: [{ resource: resources.pods }], // Any pod starts this controller, because a pod's metadata does not show its volumes.
   needs: [],
   startDelayMs: 2_000,
   start: scope => new EphemeralVolumeController(scope)

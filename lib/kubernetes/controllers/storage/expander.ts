@@ -1,5 +1,6 @@
-// Expander: gives claims that ask for more what they ask for, if the local provisioner made their volumes: a directory has no size of its
-// own. Whether a claim may grow was decided when it was changed, by its class.
+// Expands claims that request more storage, if the local provisioner created their volumes. Only the recorded capacity
+// changes, because a directory has no fixed size. Whether the storage class allows expansion was already checked when
+// the claim was updated.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Recorder, resources } from '../../client/index.js'
@@ -14,7 +15,7 @@ export const volumeExpander: ControllerDefinition = {
   interests: [{ resource: resources.persistentVolumeClaims, wants: (_claim, deleted, updated) => updated && !deleted }],
   needs: [],
   startsOnFailover: true,
-  startDelayMs: 1_000, // Claims change when they are bound; that one grows is rare.
+  startDelayMs: 1_000, // Most claim updates come from binding, and expansion is rare, so the start can wait.
   start: scope => new VolumeExpander(scope)
 }
 

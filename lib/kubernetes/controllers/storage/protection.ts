@@ -1,5 +1,6 @@
-// Storage protection controller: lets claims, volumes and their attributes classes go that were deleted and are not used any more. One
-// controller here, three upstream (persistentvolumeclaim-, persistentvolume- and volumeattributesclass-protection-controller).
+// Removes the protection finalizer from claims, volumes and VolumeAttributesClasses that are being deleted and are no
+// longer in use. Upstream has three controllers for this (persistentvolumeclaim-, persistentvolume- and
+// volumeattributesclass-protection-controller).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Resource, resources } from '../../client/index.js'
@@ -64,7 +65,7 @@ class StorageProtectionController {
     const { namespace, name = '' } = claim.metadata
     const pods = yield* this.#scope.client.list(resources.pods, { namespace })
     if (!pods.ok) return 'retry'
-    // No node starts a pod with a claim that is going.
+    // Unscheduled pods do not count, because no node starts a pod whose claim is being deleted.
     if (pods.value.items.some(pod => (pod.spec.nodeName ?? '') !== '' && claimNamesOf(pod).includes(name))) return 'done'
     return yield* this.#release(resources.persistentVolumeClaims, claim, 'kubernetes.io/pvc-protection')
   }

@@ -1,7 +1,11 @@
-// Provisioner: makes volumes out of directories of nodes, as local-path-provisioner does in kind, and deletes them with their claims.
+// Provisions volumes as directories on nodes, like local-path-provisioner in kind, and deletes them together with their
+// claims.
 //
-// A volume is on one node: that of the first pod, if its class waits for one, else any that takes pods. It can be used there alone.
-// A real node gets none: nobody would make its directory for a pod that is not root, or delete it. A provisioner on that node may.
+// A volume is usable on one node only. This is the node of the first pod if the storage class waits for a consumer, and
+// otherwise any schedulable node.
+//
+// No volumes are provisioned on external nodes, because nothing there would create the directory for a non-root pod or
+// delete it. A provisioner that runs on such a node can do that instead.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Recorder, resources } from '../../client/index.js'
@@ -10,7 +14,10 @@ import { isOwnNodeName } from '../../names/index.js'
 import { annotations, classNameOf, isDelayed, keyOf, localVolumesPath } from '../../volumes/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 
-/** What such a provisioner is called in kind, minikube and Docker Desktop: manifests for these name it in their classes. */
+/**
+ * The names of the local provisioner in kind, minikube and Docker Desktop. Manifests written for those tools use these
+ * names in their storage classes.
+ */
 export const localProvisioners: ReadonlySet<string> = new Set(['rancher.io/local-path', 'k8s.io/minikube-hostpath', 'docker.io/hostpath'])
 
 export const volumeProvisioner: ControllerDefinition = {
@@ -55,7 +62,7 @@ class VolumeProvisioner {
     if (this.#volumes.store.get(name) !== undefined) return 'done'
     const itsClass = this.#classes.store.get(classNameOf(claim))
     const chosen = claim.metadata.annotations?.[annotations.selectedNode]
-    if (itsClass === undefined) return 'retry' // The binder may have seen it first.
+    if (itsClass === undefined) return 'retry' // The binder may have observed the class before our informer did.
     if (isDelayed(itsClass) && chosen === undefined) return 'done'
     const fault = faultOf(claim) ?? (chosen !== undefined && this.#isReal(chosen) ? realNodeFault(chosen) : undefined)
     const node = fault === undefined ? (chosen ?? (yield* this.#anyNode())) : undefined
@@ -103,7 +110,7 @@ class VolumeProvisioner {
 
 const isOurs = (name: string | undefined): name is string => name !== undefined && localProvisioners.has(name)
 
-/** Undefined: it has a volume, or wants none of ours. */
+/** Returns undefined if the claim already has a volume, is being deleted, or requests another provisioner. */
 function provisionerOf({ metadata, spec }: PersistentVolumeClaim): string | undefined {
   const name = metadata.annotations?.[annotations.provisioner]
   return isOurs(name) && (spec.volumeName ?? '') === '' && metadata.deletionTimestamp === undefined ? name : undefined

@@ -1,5 +1,5 @@
-// Unused claim controller: keeps the `Unused` condition of bound PersistentVolumeClaims. Upstream does that in its
-// persistentvolumeclaim-protection-controller, which starts here only when something is deleted.
+// Maintains the `Unused` condition of bound PersistentVolumeClaims. Upstream does this in its
+// persistentvolumeclaim-protection-controller, but our protection controller starts only when an object is deleted.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'

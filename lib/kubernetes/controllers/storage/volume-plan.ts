@@ -1,4 +1,5 @@
-// VolumePlan: what is to be done about one volume. Pure; as upstream's syncVolume and reclaimVolume (pkg/controller/volume/persistentvolume).
+// Decides the next step for one PersistentVolume. This is a pure version of upstream's `syncVolume` and `reclaimVolume`
+// (pkg/controller/volume/persistentvolume).
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../../kinds/index.js'
 import { annotations } from '../../volumes/index.js'
@@ -8,13 +9,13 @@ export type VolumePlan =
   | { readonly step: 'fail'; readonly reason: string; readonly message: string }
   | { readonly step: 'delete' }
   | { readonly step: 'unbind' }
-  | { readonly step: 'claim' } // The claim it is bound to is to be looked at.
+  | { readonly step: 'claim' } // Requeues the claim that the volume is bound to.
   | { readonly step: 'none' }
 
 const none: VolumePlan = { step: 'none' }
-const own = /^\/tmp\/.+/ // Directories of a host that may be deleted (pkg/volume/hostpath).
+const own = /^\/tmp\/.+/ // Only host directories that match this pattern may be deleted (pkg/volume/hostpath).
 
-/** `claim`: the one of the name that the volume's `claimRef` has. */
+/** `claim` is the claim that the volume's `claimRef` names, if it exists. */
 export function planVolume(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): VolumePlan {
   const { metadata, spec } = volume
   const { claimRef } = spec
@@ -30,7 +31,7 @@ function phase({ status }: PersistentVolume, wanted: 'Available' | 'Bound'): Vol
   return status?.phase === wanted ? none : { step: 'phase', phase: wanted }
 }
 
-/** Its claim is gone. What somebody else made, he deletes. */
+/** Plans for a volume whose claim has been deleted. A dynamically provisioned volume is left for its provisioner to delete. */
 function planReleased({ metadata, spec, status }: PersistentVolume): VolumePlan {
   if (status?.phase !== 'Released' && status?.phase !== 'Failed') return { step: 'phase', phase: 'Released' }
   const policy = spec.persistentVolumeReclaimPolicy

@@ -1,4 +1,5 @@
-// MatchRules: which requests a webhook or a policy is for (pkg/apis/admissionregistration/validation).
+// Defaults and validates the rules that select the requests to which a webhook or policy applies
+// (pkg/apis/admissionregistration/validation).
 
 import { Environment } from '../../cel/index.js'
 import { type LabelSelector, type NameCheck, pathSegmentFaults, qualifiedNameFaults } from '../../object/index.js'
@@ -38,7 +39,7 @@ export function defaultRules(rules: readonly Rule[] | undefined): void {
   for (const rule of rules ?? []) rule.scope ??= '*'
 }
 
-/** Also of a policy's binding. */
+/** Applies to the match criteria of both policies and policy bindings. */
 export function defaultMatch(match: MatchResources | undefined): void {
   if (match === undefined) return
   match.matchPolicy ??= 'Equivalent'
@@ -63,7 +64,7 @@ export function checkRule(faults: Faults, rule: Rule): void {
   faults.oneOfGiven('scope', scope, scopes)
 }
 
-/** There is at least one, and `*` stands by itself. */
+/** The list must not be empty, and if it contains `*`, it must contain nothing else. */
 function checkAlone(faults: Faults, name: string, values: readonly string[], what: string): void {
   if (values.length === 0) faults.required(name)
   if (values.length > 1 && values.includes('*')) faults.invalid(name, values, `if '*' is present, must not specify other ${what}`)
@@ -71,14 +72,14 @@ function checkAlone(faults: Faults, name: string, values: readonly string[], wha
 
 function checkResources(faults: Faults, resources: readonly string[]): void {
   if (resources.length === 0) faults.required('resources')
-  const wholes = new Set<string>() // `pods/*`
-  const everywhere = new Set<string>() // `*/scale`
+  const wholes = new Set<string>() // Holds `pods` for an entry `pods/*`.
+  const everywhere = new Set<string>() // Holds `scale` for an entry `*/scale`.
   let isPlain = false
   faults.each('resources', resources, (_faults, text) => {
     if (text === '') return faults.required('')
     const slash = text.indexOf('/')
     if (slash < 0) {
-      isPlain = text !== '*' // As upstream: the last one counts.
+      isPlain = text !== '*' // As in upstream, only the last entry without a subresource determines this flag.
       return
     }
     const [resource, part] = [text.slice(0, slash), text.slice(slash + 1)]
@@ -139,7 +140,7 @@ export function checkMatchConditions(
   })
 }
 
-/** Whether it can be asked, and gives what it should. */
+/** Checks that the CEL expression compiles and has one of the allowed result types. */
 export function checkExpression(
   faults: Faults,
   name: string,

@@ -1,4 +1,4 @@
-// MutatingAdmissionPolicyBinding: where a policy changes objects, and with which parameters.
+// Defines the MutatingAdmissionPolicyBinding kind, which selects the objects that a policy mutates and provides its parameters.
 
 import { names } from '../../names/index.js'
 import type { ApiObject, FieldError } from '../../object/index.js'

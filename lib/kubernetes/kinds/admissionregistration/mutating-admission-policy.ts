@@ -1,4 +1,5 @@
-// MutatingAdmissionPolicy: changes that requests get, as expressions. Before 1.36 it is served as v1beta1, where it is asked for.
+// Defines the MutatingAdmissionPolicy kind, which mutates objects with CEL expressions. Before 1.36 it is served as
+// v1beta1, and only if that is enabled.
 
 import type { Environment } from '../../cel/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -29,7 +30,7 @@ export const mutatingAdmissionPolicyKind: Kind<MutatingAdmissionPolicy> = define
   validate: validatePolicy
 })
 
-/** Nothing else has an object that could be changed. */
+/** Only these operations have an object that can be mutated. */
 export const changingOperations = ['CREATE', 'UPDATE']
 const reinvocations = ['IfNeeded', 'Never']
 const patchTypes = ['ApplyConfiguration', 'JSONPatch']

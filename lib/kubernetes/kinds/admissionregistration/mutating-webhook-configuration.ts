@@ -1,4 +1,4 @@
-// MutatingWebhookConfiguration: who may change an object before it is stored.
+// Defines the MutatingWebhookConfiguration kind, which registers webhooks that may change an object before it is stored.
 
 import { names } from '../../names/index.js'
 import { defineKind } from '../definition.js'

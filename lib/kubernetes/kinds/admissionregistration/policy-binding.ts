@@ -1,4 +1,5 @@
-// PolicyBinding: what the bindings of both kinds of admission policies have in common: which policy, where, with which parameters.
+// The types, defaults and validation that the bindings of validating and mutating admission policies share. A binding
+// names a policy, the resources that it applies to, and its parameters.
 
 import {
   type ApiObject,

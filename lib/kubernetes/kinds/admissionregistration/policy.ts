@@ -1,4 +1,5 @@
-// Policy: what ValidatingAdmissionPolicies and MutatingAdmissionPolicies have in common: for whom they are, and the names they define.
+// The types, defaults and validation that ValidatingAdmissionPolicy and MutatingAdmissionPolicy share, including their
+// match constraints and variables.
 
 import { Environment } from '../../cel/index.js'
 import {
@@ -27,7 +28,7 @@ export interface PolicySpec {
 type Policy = ApiObject & { spec: PolicySpec }
 type Shared = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNames
 
-/** `counted` is the column that shows how much the policy does. */
+/** `counted` is the table column that shows the number of validations or mutations. */
 export function policyDefinition<T extends Policy>(
   counted: TableColumn,
   countOf: (policy: T) => number
@@ -52,10 +53,13 @@ export function policyDefinition<T extends Policy>(
 
 export interface PolicyEnvironments {
   readonly environment: Environment
-  readonly ofMessages: Environment // Messages may not ask what somebody may do.
+  readonly ofMessages: Environment // Message expressions have no access to `authorizer`.
 }
 
-/** Answers what its expressions can name. `operations`: the only ones its rules may name. */
+/**
+ * Validates the shared fields, and returns the CEL environments for the policy's other expressions. If `operations` is
+ * set, the rules may list only those.
+ */
 export function checkPolicy(faults: Faults, spec: PolicySpec, operations?: readonly string[]): PolicyEnvironments {
   faults.oneOfGiven('failurePolicy', spec.failurePolicy, failurePolicies)
   faults.within('paramKind', spec.paramKind, checkParamKind)

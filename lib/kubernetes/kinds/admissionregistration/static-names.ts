@@ -1,4 +1,5 @@
-// Static names: upstream keeps a suffix for webhooks and policies that it loads from files. kabuki loads none, but reserves the same names.
+// Upstream reserves a name suffix for webhooks and policies that it loads from static manifests. kabuki loads no such
+// manifests, but reserves the same names.
 
 import type { Gates } from '../../gates/index.js'
 import { type ApiObject, type FieldError, field } from '../../object/index.js'

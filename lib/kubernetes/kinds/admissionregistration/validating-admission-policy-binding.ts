@@ -1,4 +1,4 @@
-// ValidatingAdmissionPolicyBinding: where a policy holds, with which parameters, and what becomes of who breaks it.
+// Defines the ValidatingAdmissionPolicyBinding kind, which sets where a policy applies, its parameters, and how violations are handled.
 
 import { names } from '../../names/index.js'
 import type { ApiObject, FieldError } from '../../object/index.js'

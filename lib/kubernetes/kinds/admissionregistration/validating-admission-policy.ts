@@ -1,4 +1,4 @@
-// ValidatingAdmissionPolicy: rules that requests keep, as expressions.
+// Defines the ValidatingAdmissionPolicy kind, which validates requests with CEL expressions.
 
 import type { Environment } from '../../cel/index.js'
 import type { Gates } from '../../gates/index.js'

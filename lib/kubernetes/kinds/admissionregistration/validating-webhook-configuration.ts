@@ -1,4 +1,4 @@
-// ValidatingWebhookConfiguration: who is asked whether a request may be.
+// Defines the ValidatingWebhookConfiguration kind, which registers webhooks that accept or reject requests.
 
 import { names } from '../../names/index.js'
 import { defineKind } from '../definition.js'

@@ -1,4 +1,5 @@
-// Webhooks: what validating and mutating ones have in common: whom to ask, of what, and how long.
+// The types, defaults and validation that validating and mutating webhooks share, such as the endpoint, the match rules
+// and the timeout.
 
 import type { Gates } from '../../gates/index.js'
 import {
@@ -90,7 +91,7 @@ export function webhookConfiguration<T extends Webhook>(
   } satisfies Partial<KindDefinition<WebhookConfiguration<T>>>
 }
 
-/** By group. No webhook is called for them. */
+/** The review resources for which webhooks are never called. */
 const reviews = new Map([
   ['authentication.k8s.io', ['selfsubjectreviews', 'tokenreviews']],
   ['authorization.k8s.io', ['localsubjectaccessreviews', 'selfsubjectaccessreviews', 'selfsubjectrulesreviews', 'subjectaccessreviews']]
@@ -155,7 +156,7 @@ function checkFullName(faults: Faults, name = ''): void {
 
 const reviewVersions = ['v1', 'v1beta1']
 
-/** Also of conversions. */
+/** This is used for both admission webhooks and conversion webhooks. */
 export function checkReviewVersions(faults: Faults, place: string, versions: readonly string[] = [], missing: string): void {
   if (versions.length === 0) return faults.required(place, missing)
   faults.each(place, versions, (_faults, version, _context, index) => {
@@ -167,7 +168,7 @@ export function checkReviewVersions(faults: Faults, place: string, versions: rea
   }
 }
 
-// Whom to ask --------------------------------------------------------------------------------------
+// Client configuration -----------------------------------------------------------------------------
 
 export function checkClient(faults: Faults, place: string, { url, service }: NonNullable<Webhook['clientConfig']> = {}): void {
   if ((url === undefined) === (service === undefined)) faults.required(place, 'exactly one of url or service is required')
@@ -177,7 +178,7 @@ export function checkClient(faults: Faults, place: string, { url, service }: Non
 
 const urlForm = /^(?:([a-z][a-z0-9+.-]*):)?(?:\/\/(?:([^@/?#]*)@)?([^/?#]*))?[^?#]*(?:\?([^#]*))?(?:#(.*))?$/is
 
-/** k8s.io/apiserver, pkg/util/webhook/validation.go */
+/** Validates a webhook URL as upstream does (k8s.io/apiserver, pkg/util/webhook/validation.go). */
 export function checkUrl(faults: Faults, name: string, url: string): void {
   const form = '; desired format: https://host[/path]'
   const [, scheme = '', user, host = '', query = '', fragment = ''] = urlForm.exec(url) ?? []
@@ -189,7 +190,7 @@ export function checkUrl(faults: Faults, name: string, url: string): void {
 }
 
 export function checkService(faults: Faults, { name, namespace, path = '', port = 0 }: ServiceReference): void {
-  // Upstream takes one for the other here.
+  // Upstream swaps the name and the namespace in these two errors.
   faults.needs('name', namespace)
   faults.needs('namespace', name)
   const wrong = portFaults(port)

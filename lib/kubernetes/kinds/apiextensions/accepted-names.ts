@@ -1,5 +1,6 @@
-// Accepted names: which names of a definition are its own, and what its status says of that. Of several that want a name, whoever had it keeps
-// it (apiextensions-apiserver, pkg/controller/status/naming_controller.go). Pure.
+// Decides which of a CRD's requested names are accepted, and computes the resulting status. If several CRDs request a
+// name, the one that already has it keeps it (apiextensions-apiserver, pkg/controller/status/naming_controller.go). The
+// functions are pure.
 
 import { type Condition, deepEqual, field, findCondition } from '../../object/index.js'
 import {
@@ -10,7 +11,10 @@ import {
   withCondition
 } from './definition.js'
 
-/** The status once its names are judged; the same if nothing changes. `others`: the names that other definitions of its group have. */
+/**
+ * Returns the updated status, or the same object if nothing changes. `others` holds the accepted names of the other
+ * CRDs in the group.
+ */
 export function judgeNames(definition: CustomResourceDefinition, others: readonly DefinitionNames[], now: string): DefinitionStatus {
   const status = definition.status ?? {}
   const { names: wanted = {} } = definition.spec
@@ -37,7 +41,7 @@ interface Judgement {
   readonly conflict: { readonly reason: string; readonly message: string } | undefined
 }
 
-/** In upstream's order: of several conflicts the last is told. */
+/** Checks the names in upstream's order. If there are several conflicts, the last one is reported. */
 function accept(wanted: DefinitionNames, had: DefinitionNames, others: readonly DefinitionNames[]): Judgement {
   const resources = new Set(others.flatMap(({ plural, singular, shortNames = [] }) => [plural, singular, ...shortNames]))
   const kinds = new Set(others.flatMap(({ kind, listKind }) => [kind, listKind]))

@@ -1,5 +1,6 @@
-// Approval: groups of Kubernetes' own are protected. A definition in one says who approved it, or that nobody did
-// (apiextensions-apiserver, pkg/apihelpers and pkg/controller/apiapproval). Pure.
+// Kubernetes' own API groups are protected. A CRD in such a group needs an annotation that links to its approval or
+// declares it unapproved (apiextensions-apiserver, pkg/apihelpers and pkg/controller/apiapproval). The functions here
+// are pure.
 
 import { type Condition, type FieldError, field, findCondition } from '../../object/index.js'
 import { type CustomResourceDefinition, type DefinitionStatus, withCondition } from './definition.js'
@@ -8,7 +9,7 @@ const annotation = 'api-approved.kubernetes.io'
 const page = 'see https://github.com/kubernetes/enhancements/pull/1111'
 const must = `protected groups must have approval annotation ${field.quote(annotation)}`
 
-/** Undefined: its group is nobody's but its own. */
+/** Returns undefined if the CRD's group is not protected. */
 function approvalOf({ spec: { group = '' }, metadata }: CustomResourceDefinition): Condition | undefined {
   if (!/(?:^|\.)(?:k8s|kubernetes)\.io$/.test(group)) return undefined
   const given = metadata.annotations?.[annotation] ?? ''
@@ -24,7 +25,7 @@ function approvalOf({ spec: { group = '' }, metadata }: CustomResourceDefinition
   return { type, status: 'False', reason: 'InvalidAnnotation', message }
 }
 
-/** `status` with what is to be said of it; the same if that is said already. */
+/** Returns `status` with the approval condition set, or the same object if it is already up to date. */
 export function judgeApproval(definition: CustomResourceDefinition, status: DefinitionStatus, now: string): DefinitionStatus {
   const judged = approvalOf(definition)
   const before = findCondition(status.conditions, judged?.type ?? '')

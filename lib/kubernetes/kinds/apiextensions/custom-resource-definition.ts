@@ -1,4 +1,4 @@
-// CustomResourceDefinition: makes kinds of objects that this server did not know.
+// Defines the CustomResourceDefinition kind, with which users add new kinds to the API.
 
 import { names } from '../../names/index.js'
 import { column, createdColumn, formatTime, nameColumn, subdomainName, wideColumn } from '../../object/index.js'
@@ -45,7 +45,7 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
   subresources: [statusSubresource('CustomResourceDefinition')],
   allowUnconditionalUpdate: false,
   answersDeleted: true,
-  // Its objects are deleted first.
+  // A CRD is removed only after its custom resources have been deleted.
   ending: {
     begin: (definition, nowMs) => {
       const { metadata } = definition
@@ -91,7 +91,7 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
   cells: ({ metadata }) => [metadata.name ?? '', metadata.creationTimestamp ?? '']
 })
 
-/** Objects may be stored in every version that ever was the one to store. */
+/** Adds the storage version to `storedVersions`, because objects may exist in any version that has ever been the storage version. */
 function withStorageVersion(status: DefinitionStatus, { versions = [] }: DefinitionSpec): DefinitionStatus {
   const { storedVersions = [] } = status
   const name = versions.find(({ storage }) => storage === true)?.name

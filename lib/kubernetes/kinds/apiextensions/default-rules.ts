@@ -1,4 +1,5 @@
-// Default rules: what is filled in is what the schema there demands (apiextensions-apiserver, pkg/apiserver/schema/defaulting/validation.go).
+// Checks that each default value in a CRD schema satisfies the schema of its field (apiextensions-apiserver,
+// pkg/apiserver/schema/defaulting/validation.go).
 
 import type { Gates } from '../../gates/index.js'
 import { cloneJson, type FieldError, field } from '../../object/index.js'
@@ -15,7 +16,7 @@ export function defaultFaults(schema: JsonSchema, path: string, gates: Gates): r
   return faults
 }
 
-/** The object of which a default becomes a part of the type or the metadata. */
+/** Wraps a default for `apiVersion`, `kind` or a metadata field in a minimal API object, so that it can be validated as part of one. */
 type Around = (value: unknown) => object
 
 const identities = new Set(['apiVersion', 'kind', 'metadata'])
@@ -48,7 +49,7 @@ function faultsOf(schema: JsonSchema, place: string, gates: Gates): readonly Fie
   const value = schema.default
   const surplus: FieldError[] = []
   if (typeof value === 'object') {
-    // Within a field, since what has no place is an object of the API.
+    // Nest the value in a field, because the decoder treats the root as an API object.
     const holder = { value: cloneJson(value) }
     const { unknown } = decodeBy({ properties: { value: compiled } }, metadata => ({ object: metadata, unknown: [] }), holder)
     if (unknown.length > 0) surplus.push(field.invalid(path, value, 'must not have unknown fields'))

@@ -1,6 +1,8 @@
-// Definition rules: what a CustomResourceDefinition may say, in upstream's words (apiextensions-apiserver, pkg/apis/apiextensions/validation).
+// Validates a CustomResourceDefinition, with upstream's error messages (apiextensions-apiserver,
+// pkg/apis/apiextensions/validation).
 //
-// What all versions have in common upstream keeps once, above them, and so are its paths: `spec.validation`, `spec.subresources`.
+// Upstream's internal type moves a setting that is identical in all versions to the top of the spec. Errors in such a
+// setting therefore have paths like `spec.validation` and `spec.subresources`.
 
 import { definitionFaults as ruleFaults } from '../../cel/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -53,7 +55,7 @@ export function definitionUpdateFaults({ spec }: CustomResourceDefinition, old: 
   if (isEstablished(old)) {
     checkImmutable(faults, 'scope', spec.scope, old.spec.scope)
     checkImmutable(faults, 'names.kind', spec.names?.kind, old.spec.names?.kind)
-    // A bundle that was never usable may stay, since tools inject the real one later.
+    // A CA bundle that was already invalid may stay invalid, because tools inject the real one later.
     if (hasInvalidBundle(spec) && !hasInvalidBundle(old.spec)) {
       faults.invalid(
         'conversion.webhookClientConfig.caBundle',
@@ -80,7 +82,7 @@ function checkGroup(faults: Faults, { group = '' }: DefinitionSpec): void {
   else if (!group.includes('.')) faults.invalid('group', group, 'should be a domain with at least one dot')
 }
 
-/** What a part of every version is, if it is the same in all. */
+/** Returns the selected setting if it is identical in all versions, and otherwise undefined. */
 function common<T>(versions: readonly DefinitionVersion[], part: (version: DefinitionVersion) => T | undefined): T | undefined {
   const [first, ...others] = versions.map(part)
   return others.every(one => deepEqual(one, first)) ? first : undefined
@@ -117,7 +119,7 @@ function checkVersions(faults: Faults, spec: DefinitionSpec): void {
   if (fields !== undefined) checkSelectable(faults, versions[0] as DefinitionVersion)
 }
 
-/** As Go shows its own form of a version: without what all have in common. */
+/** Returns upstream's internal form of a version, which appears in error messages. It omits the settings that all versions share. */
 const shownVersion = (version: DefinitionVersion, shared: Record<'schema' | 'subresources' | 'columns' | 'fields', unknown>): object => ({
   Name: version.name,
   Served: version.served ?? false,
@@ -142,7 +144,10 @@ function checkVersion(faults: Faults, { name, deprecated, deprecationWarning: wa
   if (strange >= 0) refuse(`must only contain printable UTF-8 characters; non-printable character found at index ${strange}`)
 }
 
-/** What may stand beside the fields of an object whose status has a way of its own (allowedFieldsAtRootSchema). */
+/**
+ * The keywords that are allowed at the root of the schema if the status subresource is enabled (upstream's
+ * `allowedFieldsAtRootSchema`).
+ */
 const besideStatus =
   'description type format title maximum exclusiveMaximum minimum exclusiveMinimum maxLength minLength pattern maxItems minItems uniqueItems multipleOf required items properties externalDocs example x-kubernetes-preserve-unknown-fields x-kubernetes-validations'.split(
     ' '
@@ -177,7 +182,7 @@ function wordsOf(schema: JsonSchema, path: string, gates: Gates): readonly Field
   const ofStructure = structuralFaults(schema, path)
   if (ofStructure.length > 0 || ofWords.length > 0) return [...ofStructure, ...ofWords]
   const ofDefaults = defaultFaults(schema, path, gates)
-  // Rules are looked at where there are any, in a schema that is right otherwise.
+  // CEL rules are checked only if the schema has any and is otherwise valid.
   return ofDefaults.length > 0 || !someSchema(schema, hasRules, isPlain) ? ofDefaults : ruleFaults(schema, path, gates)
 }
 
@@ -262,7 +267,10 @@ function checkSelectable(faults: Faults, { selectableFields = [], schema }: Defi
   if (count > selectableFieldsMax) faults.tooMany('selectableFields', count, selectableFieldsMax)
 }
 
-/** Or why there is none (apiextensions-apiserver, pkg/apiserver/schema/cel/validation.go, ValidFieldPath). */
+/**
+ * Returns the schema at `path`, or an error message (`ValidFieldPath` in apiextensions-apiserver,
+ * pkg/apiserver/schema/cel/validation.go).
+ */
 function schemaAt(schema: JsonSchema | undefined, path: string): JsonSchema | string {
   if (!/^[.[]/.test(path)) return `expected [ or . but got: ${/^[^.[]+/.exec(path)?.[0]}`
   if (path.includes('[')) return 'array notation is not allowed'

@@ -1,4 +1,4 @@
-// Definition warnings: what a definition says that nobody acts on.
+// Warns about settings in a CRD's schema that are accepted but ignored or unsupported.
 
 import type { Gates } from '../../gates/index.js'
 import { field } from '../../object/index.js'
@@ -7,7 +7,7 @@ import { itemsOf, type JsonSchema, someSchema } from './json-schema.js'
 import { isKnownFormat } from './objects/formats.js'
 import { isPlain } from './schema-shape.js'
 
-/** What was said before is not told again. */
+/** Returns only the warnings that did not already apply to `old`. */
 export function definitionWarnings(
   definition: CustomResourceDefinition,
   old: CustomResourceDefinition | undefined,

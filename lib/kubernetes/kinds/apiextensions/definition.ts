@@ -1,4 +1,4 @@
-// Definition: a CustomResourceDefinition as plain data, and what is often asked of one.
+// The TypeScript types of a CustomResourceDefinition, and common queries on it.
 
 import { type ApiObject, type Condition, findCondition, isConditionTrue } from '../../object/index.js'
 import { pemBlocks } from '../certificates/request.js'
@@ -66,16 +66,19 @@ export interface DefinitionStatus {
   storedVersions?: string[]
 }
 
-/** Held by whoever deletes its objects. */
+/** This finalizer stays on a CRD until all its custom resources have been deleted. */
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io'
 
 export const isEstablished = ({ status }: CustomResourceDefinition): boolean => isConditionTrue(status?.conditions, 'Established')
 
-/** Its objects are served (crdHandler.ServeHTTP). */
+/** Returns whether the CRD's custom resources are served (upstream's `crdHandler.ServeHTTP`). */
 export const isServed = ({ status }: CustomResourceDefinition): boolean =>
   isConditionTrue(status?.conditions, 'NamesAccepted') || isConditionTrue(status?.conditions, 'Established')
 
-/** The versions in which its objects can be asked for: where there are none, that in which they are stored, once they have to be deleted. */
+/**
+ * Returns the served versions. If there are none and the CRD is being deleted, it returns the storage version, so that
+ * the custom resources can be deleted.
+ */
 export function servedVersions({ spec: { versions = [] }, metadata }: CustomResourceDefinition): readonly DefinitionVersion[] {
   const served = versions.filter(version => version.served === true)
   return served.length > 0 || metadata.deletionTimestamp === undefined ? served : versions.filter(version => version.storage === true)

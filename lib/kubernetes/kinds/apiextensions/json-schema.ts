@@ -1,4 +1,4 @@
-// JSON schema: what a definition says of its objects, as it stands there (upstream's JSONSchemaProps).
+// The type of the schema in a CRD (upstream's JSONSchemaProps), and functions to traverse it.
 
 export interface JsonSchema {
   $ref?: string
@@ -53,14 +53,14 @@ export interface ValidationRule {
   optionalOldSelf?: boolean
 }
 
-/** The schema of every item of a list; several, one for each place, are refused. */
+/** Returns the schema of a list's items. The tuple form, with one schema per position, is rejected by validation. */
 export const itemsOf = ({ items }: JsonSchema): JsonSchema | undefined => (Array.isArray(items) ? undefined : items)
 
-/** The schema of every value of a map, if there is more to say than that there may be some. */
+/** Returns the schema of a map's values, or undefined if `additionalProperties` is absent or a boolean. */
 export const valuesOf = ({ additionalProperties: values }: JsonSchema): JsonSchema | undefined =>
   typeof values === 'object' ? values : undefined
 
-/** The schemas right within one, each with its place: `properties[size]`, `allOf[0]`. */
+/** Yields each direct subschema with its path segment, such as `properties[size]` or `allOf[0]`. */
 export function* partsOf(schema: JsonSchema): Generator<readonly [string, JsonSchema]> {
   const values = valuesOf(schema)
   if (values !== undefined) yield ['additionalProperties', values]
@@ -75,7 +75,7 @@ export function* partsOf(schema: JsonSchema): Generator<readonly [string, JsonSc
   else if (items !== undefined) yield ['items', items]
 }
 
-/** Whether it holds of a schema or of any within it, but for those that are passed over. */
+/** Returns whether `holds` is true for the schema or any nested schema. Subtrees for which `passes` is true are skipped. */
 export function someSchema(schema: JsonSchema, holds: (one: JsonSchema) => boolean, passes: (one: JsonSchema) => boolean): boolean {
   if (passes(schema)) return false
   if (holds(schema)) return true

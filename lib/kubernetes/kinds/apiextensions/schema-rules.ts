@@ -1,5 +1,5 @@
-// Schema rules: what the schema of a custom object may say, word by word; what its rules say is another matter (apiextensions-apiserver, pkg/apis/apiextensions/validation,
-// ValidateCustomResourceDefinitionOpenAPISchema).
+// Validates the keywords in a CRD's schema. CEL rules are validated separately. This follows
+// `ValidateCustomResourceDefinitionOpenAPISchema` (apiextensions-apiserver, pkg/apis/apiextensions/validation).
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { FieldError } from '../../object/index.js'
@@ -7,18 +7,18 @@ import { Faults } from '../faults.js'
 import { itemsOf, type JsonSchema, partsOf } from './json-schema.js'
 import { isPlain } from './schema-shape.js'
 
-/** Where a schema stands, for what is only forbidden there. */
+/** The position of a schema in the tree, because some keywords are forbidden only in certain positions. */
 interface Around {
   readonly isRoot: boolean
   readonly isInMetadata: boolean
-  /** Why there may be no default. */
+  /** If defaults are forbidden here, this is the reason for the error message. */
   readonly noDefault?: string
 }
 
 const types = ['array', 'boolean', 'integer', 'number', 'object', 'string']
 const header = ['metadata', 'kind', 'apiVersion']
 const unsupported = ['id', 'additionalItems', 'patternProperties', 'definitions', 'dependencies', '$ref'] as const
-/** Deeper than any schema that somebody means. */
+/** No realistic schema is nested this deeply. */
 export const schemaDepthMax = 100
 
 export function schemaFaults(schema: JsonSchema, path: string): readonly FieldError[] {

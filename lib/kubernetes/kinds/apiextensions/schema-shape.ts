@@ -1,8 +1,8 @@
-// Schema shape: which words a schema has, and what stands behind each. The generated schemas say it only down to the first `items` or
-// `additionalProperties`, behind which upstream has decoders of its own.
+// Normalizes a CRD's schema and checks the type of each keyword's value. The generated schemas cover this only down to
+// the first `items` or `additionalProperties`, below which upstream uses custom decoders.
 //
-// A schema may be a megabyte, most of it fields with a type and a description. What is that and no more is remembered as plain: no rule can find
-// anything in it, and nobody else needs to look.
+// A schema can be a megabyte in size, and mostly consists of fields with just a type and a description. Such subschemas
+// are marked as trivial. They cannot fail validation, so later passes skip them.
 
 import { type FieldError, field, isMap } from '../../object/index.js'
 import { Faults } from '../faults.js'
@@ -65,17 +65,20 @@ const words: Readonly<Record<keyof JsonSchema, Form>> = {
   'x-kubernetes-preserve-unknown-fields': 'boolean',
   'x-kubernetes-validations': 'rules'
 }
-// Known to Go's type, and of no use here.
+// Upstream's Go type has these keywords, but we do not use them.
 const others: ReadonlySet<string> = new Set(['$schema', 'example', 'externalDocs'])
 
 const plain = new WeakSet<object>()
 const plainWords: ReadonlySet<string> = new Set(['type', 'description', 'properties', 'items', 'required', 'enum', 'maximum', 'minimum'])
 const scalars: ReadonlySet<unknown> = new Set(['boolean', 'integer', 'number', 'string'])
 
-/** Known once it was settled. */
+/** The result is meaningful only after `settleSchema` has processed the schema. */
 export const isPlain = (schema: JsonSchema): boolean => plain.has(schema)
 
-/** Leaves what Go's decoder would have taken in: no nulls, no unknown words, no numbers longer than a float64's. What is of a wrong form is left, and told of. */
+/**
+ * Reduces the schema in place to what Go's decoder would produce. It removes nulls and unknown keywords, and rounds
+ * numbers to float64. Values of the wrong type are kept and reported.
+ */
 export function settleSchema(schema: unknown, path: string): readonly FieldError[] {
   const settling = new Settling(path)
   settling.schema(schema)
@@ -89,7 +92,7 @@ class Settling {
     this.faults = new Faults(path)
   }
 
-  /** Whether it is plain. */
+  /** Normalizes a schema and returns whether it is trivial. */
   schema(schema: unknown): boolean {
     if (!isMap(schema)) return this.#refuse(schema, 'schema')
     let isPlain = true
@@ -101,7 +104,7 @@ class Settling {
         continue
       }
       if (form === 'number' && typeof value === 'bigint') {
-        schema[word] = Number(value) // A float64 in Go: definitions have the largest int64 as their `maximum`.
+        schema[word] = Number(value) // The field is a float64 in Go, but some CRDs use the largest int64 as their `maximum`.
         continue
       }
       if (form !== undefined) isPlain = this.#within(word, value, form) && isPlain

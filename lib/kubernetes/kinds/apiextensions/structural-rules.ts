@@ -1,4 +1,5 @@
-// Structural rules: the type of every value is said once, outside of alternatives, so that a server can prune and fill in without trying them
+// Checks that a CRD's schema is structural. The type of every value must be declared outside of `anyOf`, `allOf`,
+// `oneOf` and `not`, so that the server can prune and apply defaults without trying alternatives
 // (apiextensions-apiserver, pkg/apiserver/schema/validation.go and complete.go).
 
 import { getOwn } from '../../../runtime/std/index.js'
@@ -19,7 +20,7 @@ const missingType: Readonly<Record<Level, string>> = {
 const integerOrString = [{ type: 'integer' }, { type: 'string' }]
 const isEitherPattern = (alternatives: readonly JsonSchema[] | undefined): boolean => deepEqual(alternatives, integerOrString)
 
-/** `path`: where the schema stands. */
+/** `path` is the schema's location in the CRD. */
 export function structuralFaults(schema: JsonSchema, path: string): readonly FieldError[] {
   const faults = new Faults(path)
   checkStructure(faults, schema, 'root')
@@ -96,7 +97,7 @@ function checkHeader(faults: Faults, schema: JsonSchema, level: Level): void {
   faults.forbidden('properties[metadata]', detail)
 }
 
-/** Every schema that is combined with this one, at its place. */
+/** Calls `check` for each subschema under `anyOf`, `allOf`, `oneOf` and `not`, tracking its path. */
 function checkJunctors(faults: Faults, schema: JsonSchema, check: (faults: Faults, part: JsonSchema, name: string) => void): void {
   for (const name of ['anyOf', 'allOf', 'oneOf'] as const) {
     for (const [index, part] of (schema[name] ?? []).entries()) {
@@ -108,7 +109,10 @@ function checkJunctors(faults: Faults, schema: JsonSchema, check: (faults: Fault
   if (not !== undefined) within(faults, 'not', () => check(faults, not, 'not'))
 }
 
-/** `skipsAny`, `skipsFirst`: these say that a value is an integer or a string, which is the one type that may be said so. */
+/**
+ * `skipsAny` and `skipsFirst` exempt the integer-or-string pattern in `anyOf` and in `allOf[0].anyOf`. It is the only
+ * way in which alternatives may declare types.
+ */
 function checkValidation(faults: Faults, schema: JsonSchema, skipsAny: boolean, skipsFirst: boolean): void {
   checkJunctors(faults, schema, (_, part, name) => {
     if (skipsAny && name.startsWith('anyOf')) return
@@ -150,7 +154,7 @@ function checkNested(faults: Faults, schema: JsonSchema, skipsAny: boolean): voi
   if (schema.properties?.metadata !== undefined) faults.forbidden('properties[metadata]', 'must not be specified in a nested context')
 }
 
-/** What is demanded of a part has to be a part. `path`: that of the schema which says what there is. */
+/** Checks that every field or item that `schema` constrains is also declared in `structure`. `path` is the location of `structure`. */
 function checkComplete(faults: Faults, schema: JsonSchema, structure: JsonSchema, path: string): void {
   checkJunctors(faults, schema, (one, part) => checkComplete(one, part, structure, path))
   const items = itemsOf(schema)

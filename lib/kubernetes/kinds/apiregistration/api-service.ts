@@ -1,4 +1,4 @@
-// APIService: who serves a version of a group: this server, or a Service that it asks.
+// Defines the APIService kind, which records whether a group version is served locally or is proxied to a Service.
 
 import { names } from '../../names/index.js'
 import {

@@ -1,4 +1,4 @@
-// ControllerRevision: a state a controller may want back, kept under a number.
+// Defines the ControllerRevision kind, which is a numbered snapshot of state that a controller can roll back to.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, controllerOf, type Json, nameColumn } from '../../object/index.js'

@@ -1,6 +1,6 @@
-// DaemonSet: keeps one pod on every node that fits.
+// Defines the DaemonSet kind, which runs one pod on every eligible node.
 //
-// The generation of its template is a field of upstream's internal type; what clients see of it is an annotation.
+// The template generation is a field of upstream's internal type, and clients see it as an annotation.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -80,7 +80,7 @@ export const daemonSetKind: Kind<DaemonSet> = defineKind<DaemonSet>({
   },
   prepareForStatusUpdate: (set, old) => {
     keepAllButStatus(set, old)
-    setTemplateGeneration(set, templateGeneration(old)) // Upstream keeps it in the spec.
+    setTemplateGeneration(set, templateGeneration(old)) // Upstream stores this number in the spec, so a status update cannot change it.
   },
   generationChanged: specChanged,
   validate: validateDaemonSet,
@@ -130,7 +130,7 @@ function defaultDaemonSet(set: DaemonSet): void {
     spec.updateStrategy.rollingUpdate.maxSurge ??= 0
   }
   spec.revisionHistoryLimit ??= revisionHistoryLimit
-  // Upstream keeps the number in a field of its own, and every manifest that comes without it says 0.
+  // Upstream converts the annotation to an integer field and back, so a manifest without it gets the value 0.
   if (set.metadata.annotations?.[generationAnnotation] === undefined) setTemplateGeneration(set, 0)
 }
 

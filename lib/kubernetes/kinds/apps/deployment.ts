@@ -1,4 +1,4 @@
-// Deployment: keeps a number of like pods, and replaces them by newer ones step by step.
+// Defines the Deployment kind, which runs a number of identical pods and replaces them gradually when the template changes.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -68,7 +68,7 @@ export const deploymentKind: Kind<Deployment> = defineKind<Deployment>({
     keepAllButStatus(deployment, old)
     keepMetadata(deployment, old, ['labels'])
   },
-  // Upstream counts changes of annotations too: the revision is kept in one.
+  // Upstream also increments the generation when annotations change. The revision is stored in an annotation.
   generationChanged: (deployment, old) =>
     !semanticEqual(deployment.spec, old.spec) || !semanticEqual(deployment.metadata.annotations, old.metadata.annotations),
   validate: validateDeployment,
@@ -118,7 +118,7 @@ function defaultDeployment(deployment: Deployment): void {
   spec.progressDeadlineSeconds ??= progressDeadlineSeconds
 }
 
-/** Upstream keeps a field of older versions in this annotation, and validates it as that field. */
+/** The annotation `deprecated.deployment.rollback.to` holds a field of older API versions, and upstream validates it as that field. */
 function checkRollback(faults: Faults, revision: string | undefined): void {
   if (!revision) return
   if (/^[-+]?\d+$/.test(revision)) faults.nonNegative('rollback.version', Number(revision))

@@ -1,4 +1,4 @@
-// ReplicaSet: keeps a number of like pods.
+// Defines the ReplicaSet kind, which keeps a number of identical pods running.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'

@@ -1,4 +1,4 @@
-// StatefulSet: keeps pods that have a name, an order and volumes of their own.
+// Defines the StatefulSet kind, which runs ordered pods that each have a stable name and their own volumes.
 
 import { defaultGates, type Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -96,7 +96,7 @@ const revisionHistoryLimit = 10
 
 function defaultStatefulSet(set: StatefulSet, gates: Gates = defaultGates): void {
   set.spec ??= {} as StatefulSetSpec
-  set.spec.serviceName ??= '' // Go writes it, empty or not.
+  set.spec.serviceName ??= '' // Go serializes this field even if it is empty.
   set.status ??= noStatus()
   const { spec } = set
   spec.template ??= { spec: { containers: [] } }
@@ -173,13 +173,16 @@ function checkUpdateStrategy(faults: Faults, { type = '', rollingUpdate }: State
   faults.leave()
 }
 
-// Upstream shows its internal type, whose fields are named in Go's way.
+// Upstream's error messages print its internal type, with Go field names.
 const shownRolling = ({ partition, maxUnavailable }: NonNullable<StatefulSetUpdateStrategy['rollingUpdate']>): object => ({
   Partition: partition ?? 0,
   MaxUnavailable: maxUnavailable ?? null
 })
 
-/** The template as its pods are made of it: with a volume for each claim, and names that the controller gives. */
+/**
+ * Returns the template to validate. It has a volume for each claim, and omits the hostname and subdomain, which the
+ * controller sets.
+ */
 function templateOfPods({ template, volumeClaimTemplates: claims = [] }: StatefulSetSpec): PodTemplateSpec {
   const { spec } = template
   if (claims.length === 0 && !spec.subdomain && !spec.hostname) return template
@@ -195,7 +198,7 @@ function templateOfPods({ template, volumeClaimTemplates: claims = [] }: Statefu
   return { ...template, spec: made }
 }
 
-/** Neither can change later; what was stored before there were these rules may stay. */
+/** These two fields are checked only on create. They are immutable, and objects that predate the checks must remain updatable. */
 function validateNewStatefulSet({ spec }: StatefulSet): readonly FieldError[] {
   const faults = new Faults('spec')
   faults.matchGiven('serviceName', spec.serviceName, dns1123LabelFaults)

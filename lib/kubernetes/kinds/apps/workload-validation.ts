@@ -1,4 +1,4 @@
-// What workloads of apps/v1 have in common: a selector, a template of the pods it selects, and how many.
+// The validation and table columns that the apps/v1 workloads share for their selector, pod template and replica counts.
 
 import {
   type ApiObject,
@@ -18,10 +18,10 @@ import { checkPodTemplate } from '../core/pod-validation.js'
 import { Faults, inOrder } from '../faults.js'
 import type { ScaleMapping } from '../kind.js'
 
-/** Deployments go by the rules and words of ReplicaSets. */
+/** Deployments use the rules and error messages of ReplicaSets. */
 type Workload = 'DaemonSet' | 'ReplicaSet' | 'StatefulSet'
 
-/** The selector must be there, select something, and select the template's pods. */
+/** The selector must be present, must not be empty, and must match the template's labels. */
 export function checkSelectorAndTemplate(
   faults: Faults,
   selector: LabelSelector | undefined,
@@ -33,7 +33,7 @@ export function checkSelectorAndTemplate(
   const isReadable = faults.errors.length === before
   if (selector !== undefined) {
     const size = Object.keys(selector.matchLabels ?? {}).length + (selector.matchExpressions ?? []).length
-    // Upstream says deployment of ReplicaSets too.
+    // Upstream's message says "deployment" even for a ReplicaSet.
     const shown = workload === 'ReplicaSet' ? 'deployment' : workload.toLowerCase()
     if (size === 0) faults.invalid('selector', selector, `empty selector is invalid for ${shown}`)
   } else if (workload !== 'DaemonSet') faults.required('selector')
@@ -43,7 +43,7 @@ export function checkSelectorAndTemplate(
     const { matchLabels, ...others } = selector ?? {}
     const shown = { ...(matchLabels && { matchLabels: inOrder(matchLabels) }), ...others }
     faults.invalid('selector', shown, workload === 'StatefulSet' ? '' : 'invalid label selector')
-    if (workload === 'ReplicaSet') return // Nor does upstream look further.
+    if (workload === 'ReplicaSet') return // Upstream also skips the remaining checks.
   } else faults.within('template', template, checkPodTemplate)
   const { restartPolicy, activeDeadlineSeconds } = template.spec
   if (restartPolicy !== 'Always') faults.notSupported('template.spec.restartPolicy', restartPolicy, ['Always'])
@@ -57,7 +57,7 @@ interface RollingStrategy {
   readonly rollingUpdate: { readonly maxSurge?: IntOrString; readonly maxUnavailable?: IntOrString } | undefined
 }
 
-/** Upstream shows its internal type, whose fields are named in Go's way. */
+/** Upstream's error messages print its internal type, with Go field names. */
 export const shownStrategy = ({ type = '', rollingUpdate }: RollingStrategy): object => ({
   Type: type,
   RollingUpdate: rollingUpdate ? { MaxUnavailable: rollingUpdate.maxUnavailable ?? 0, MaxSurge: rollingUpdate.maxSurge ?? 0 } : null
@@ -99,13 +99,13 @@ export function validateReplicaStatus({ status = { replicas: 0 } }: Replicated):
   return faults.errors
 }
 
-/** What `-o wide` shows of a template. */
+/** The columns that `-o wide` adds for a pod template. */
 export const containerColumns = [
   wideColumn('Containers', 'Names of each container in the template.'),
   wideColumn('Images', 'Images referenced by each container in the template.')
 ]
 
-/** ReplicaSets and ReplicationControllers have the same. */
+/** The columns of ReplicaSets and ReplicationControllers. */
 export const replicaColumns = [
   nameColumn,
   column('Desired', 'How many pods there should be.', 'integer'),

@@ -1,4 +1,4 @@
-// AutoscalerRules: what an autoscaler may be told: of whom, by which metrics, how fast (pkg/apis/autoscaling/validation).
+// Validates the scale target, metrics and scaling behavior of a HorizontalPodAutoscaler (pkg/apis/autoscaling/validation).
 
 import { dns1123LabelFaults, type NameCheck, parseQuantity, pathSegmentFaults, quantity } from '../../object/index.js'
 import { checkContainerResourceName } from '../core/pod-rules/resources.js'
@@ -20,7 +20,7 @@ export function checkTarget(faults: Faults, { apiVersion = '', kind, name }: Sca
   if (apiVersion.split('/').length > 2) faults.invalid('apiVersion', apiVersion, `unexpected GroupVersion string: ${apiVersion}`)
 }
 
-/** What is scaled is of a group, but for the only one that is not. */
+/** The target must specify an API group, unless it is a ReplicationController, the only scalable kind in the core group. */
 export function checkScaled(faults: Faults, target: ScaleTarget): void {
   checkTarget(faults, target)
   if (target.kind !== 'ReplicationController' && !target.apiVersion?.includes('/'))
@@ -39,7 +39,7 @@ const sourceOfType: Readonly<Record<string, Source>> = {
   Resource: 'resource'
 }
 const types = Object.keys(sourceOfType)
-/** In upstream's order: of several sources only the first is looked into. */
+/** The order is upstream's. If a metric has several sources, only the first is validated. */
 const sources: readonly Source[] = ['object', 'external', 'pods', 'resource', 'containerResource']
 
 export function checkMetrics(faults: Faults, metrics: readonly MetricSpec[] | undefined, minReplicas: number | undefined): void {
@@ -130,7 +130,7 @@ function checkAmount(faults: Faults, target: MetricAmount = {}): void {
   }
 }
 
-// Speed --------------------------------------------------------------------------------------------
+// Scaling behavior ---------------------------------------------------------------------------------
 
 const windowSecondsMax = 3600
 const periodSecondsMax = 1800

@@ -1,6 +1,7 @@
-// HorizontalPodAutoscaler, version 1: a view of version 2 that knows the CPU alone.
+// Serves autoscaling/v1 HorizontalPodAutoscaler as a view of v2. Version 1 has fields only for CPU utilization.
 //
-// What version 1 has no field for is in annotations, as upstream has it, so that nothing is lost when such an object is written back.
+// As in upstream, the other v2 fields are carried in annotations, so that nothing is lost when a v1 object is written
+// back.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, replaceMembers, setOwn } from '../../object/index.js'
@@ -42,7 +43,7 @@ export const horizontalPodAutoscalerV1Kind: Kind<HorizontalPodAutoscalerV1> = de
     // Upstream converts every request to its internal version and back, which fills in the target and the annotations.
     inVersion2(autoscaler, () => undefined)
   },
-  // Annotations hold parts of the spec and of the status, and follow their rules.
+  // Some spec and status fields are carried in annotations, so these steps run on the v2 form.
   prepareForCreate: autoscaler => inVersion2(autoscaler, horizontalPodAutoscalerKind.prepareForCreate),
   prepareForUpdate: (autoscaler, old) => inVersion2(autoscaler, made => keepStatus(made, toVersion2(old))),
   prepareForStatusUpdate: (autoscaler, old) => inVersion2(autoscaler, made => keepAllButStatus(made, toVersion2(old))),
@@ -90,7 +91,7 @@ function toVersion2({ metadata, spec, status, ...rest }: HorizontalPodAutoscaler
     metadata: withAnnotations(metadata, annotations),
     spec: { ...kept, metrics: all.length === 0 ? usualMetrics() : all, ...(rules === undefined ? {} : { behavior: rules }) }
   }
-  // There always is one, since the other way shows one.
+  // The status is always set, because the conversion to v1 always produces one.
   made.status = statusOf(
     status ?? { currentReplicas: 0, desiredReplicas: 0 },
     shaped(current, shapes.current, value => metricsOfVersion2(value, 'current')) ?? [],

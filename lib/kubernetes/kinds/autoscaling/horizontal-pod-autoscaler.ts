@@ -1,4 +1,5 @@
-// HorizontalPodAutoscaler, version 2: how many replicas something is to have, by what its pods use. Version 1 is a view of it.
+// Defines the autoscaling/v2 HorizontalPodAutoscaler kind, which sets a workload's replica count based on metrics.
+// Version 1 is served as a view of it.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -44,7 +45,7 @@ export interface ScalingRules {
   tolerance?: string
 }
 
-/** One of the sources is there, and `type` says which. */
+/** Exactly one source is set, and `type` names it. */
 export interface MetricSpec {
   containerResource?: { container: string; name: string; target: MetricAmount }
   external?: { metric: MetricName; target: MetricAmount }

@@ -1,6 +1,7 @@
-// MetricShapes: which form the parts of a version 2 autoscaler have that come as text in annotations of version 1, where no schema looks.
+// Checks the structure of the v2 fields that a v1 autoscaler carries as JSON in its annotations, which schema
+// validation does not cover.
 
-/** A type, a list of something, or the members an object may have; `{}`: any object. */
+/** A scalar type, a list with an item shape, or the allowed properties of an object. `{}` matches any object. */
 type Shape = 'string' | 'number' | readonly [Shape] | { readonly [name: string]: Shape }
 
 const amount: Shape = { averageUtilization: 'number', averageValue: 'string', type: 'string', value: 'string' }
@@ -33,7 +34,10 @@ export const shapes = {
   ]
 } satisfies Readonly<Record<string, Shape>>
 
-/** The value of a text if it has that form. What a client wrote there may be anything: what does not fit is as if it were not there. */
+/**
+ * Parses an annotation and returns its value if it has the given shape. Clients can write anything there, so a
+ * malformed value is treated as absent.
+ */
 export function shaped<T>(text: string | undefined, shape: Shape, converted = (value: unknown) => value): T | undefined {
   if (text === undefined) return undefined
   try {

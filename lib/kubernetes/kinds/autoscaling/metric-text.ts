@@ -1,4 +1,4 @@
-// MetricText: what `kubectl get hpa` shows of metrics: `cpu: 23%/80%, <unknown>/10 (avg) + 1 more...`.
+// Formats metrics for `kubectl get hpa`, such as `cpu: 23%/80%, <unknown>/10 (avg) + 1 more...`.
 
 import { canonicalQuantity } from '../../object/index.js'
 import type { MetricAmount, MetricSpec, MetricStatus } from './horizontal-pod-autoscaler.js'

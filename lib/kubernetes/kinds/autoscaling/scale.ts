@@ -1,4 +1,4 @@
-// autoscaling/v1 Scale: how many replicas, of whatever kind can be scaled. Not stored: a view.
+// Defines autoscaling/v1 Scale, which is a view of the replica count of any scalable object. It is not stored.
 
 import { type ApiObject, age, ageColumn, column, nameColumn, type TableSource } from '../../object/index.js'
 

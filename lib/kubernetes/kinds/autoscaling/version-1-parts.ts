@@ -1,10 +1,11 @@
-// Version 1 parts: metrics and behavior of an autoscaler as the annotations of version 1 spell them. Upstream keeps the form of a version that
-// is gone there (pkg/apis/autoscaling/v1/conversion.go). What is read may be anything: whoever reads checks the shape of the result.
+// Converts an autoscaler's metrics and behavior between v2 and the format of the v1 annotations. Upstream uses the
+// format of a removed API version there (pkg/apis/autoscaling/v1/conversion.go). The input is not validated, so the
+// caller must check the shape of the result.
 
 import { isMap } from '../../object/index.js'
 
 type Struct = Record<string, unknown>
-/** A field of version 1, where version 2 has it, and what Go writes if it is not there. */
+/** The name of a v1 field, its path in v2, and the zero value that Go serializes if it is unset. */
 type Row = readonly [name: string, path: string, zero?: string]
 type Side = 'target' | 'current'
 
@@ -42,12 +43,13 @@ export const metricsOfVersion1 = (metrics: unknown, side: Side): unknown =>
 
 export const metricsOfVersion2 = (metrics: unknown, side: Side): unknown =>
   eachSource(metrics, side, (source, rows) => {
-    if (isMap(source[side]) && !('metricName' in source)) return source // Earlier releases wrote the form of version 2.
+    // Earlier kabuki releases wrote the v2 format into the annotation.
+    if (isMap(source[side]) && !('metricName' in source)) return source
     const made: Struct = {}
     for (const [name, path, zero] of rows) {
       const [part = '', field] = path.split('.')
       const value = source[name] ?? undefined
-      // A zero beside another amount is what Go writes for none.
+      // If another amount is set, a zero is just Go's serialization of an unset field.
       if (value === undefined || (value === zero && Object.keys(source).some(other => other !== name && /verage/.test(other)))) continue
       made[part] = field === undefined ? value : { ...(made[part] as Struct | undefined), [field]: value }
     }
@@ -63,7 +65,7 @@ const typed = (target: Struct): Struct => ({
 const ruleFields = ['stabilizationWindowSeconds', 'selectPolicy', 'policies', 'tolerance']
 const behaviorFields = [['scaleUp', 'scaleDown'], ruleFields, ['type', 'value', 'periodSeconds']]
 
-/** Upstream writes its internal struct: all fields, named as in Go. */
+/** Upstream serializes its internal struct, so all fields are present and have their Go names. */
 export function behaviorOfVersion1(value: unknown, depth = 0): unknown {
   if (Array.isArray(value)) return value.map(item => behaviorOfVersion1(item, depth))
   if (!isMap(value)) return value ?? null

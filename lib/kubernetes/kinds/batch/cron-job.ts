@@ -1,4 +1,4 @@
-// CronJob: makes a Job whenever its schedule says so.
+// Defines the CronJob kind, which creates Jobs on a schedule.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -88,7 +88,7 @@ export const cronJobKind: Kind<CronJob> = defineKind<CronJob>({
   ]
 })
 
-const succeededMax = 3 // That are kept.
+const succeededMax = 3
 const failedMax = 1
 
 function defaultCronJob(job: CronJob): void {
@@ -128,7 +128,7 @@ function validateCronJob({ spec }: CronJob, gates?: Gates): readonly FieldError[
   return faults.errors
 }
 
-const nameBytesMax = 52 // Its Jobs' names, of at most 63, end in the time they are for.
+const nameBytesMax = 52 // A Job's name may have 63 characters, and consists of this name plus the scheduled time.
 
 function validateNewCronJob({ metadata: { name = '' }, spec }: CronJob): readonly FieldError[] {
   const faults = new Faults()

@@ -1,4 +1,4 @@
-// Indexes: those of an indexed Job as text, `1,3-5`; faults in upstream's words (pkg/apis/batch/validation).
+// Parses the index lists of an Indexed Job, such as `1,3-5`, with upstream's error messages (pkg/apis/batch/validation).
 
 type Interval = readonly [first: number, last: number]
 
@@ -20,7 +20,7 @@ export function parseIndexes(text: string, completions: number): Indexes {
   return { ok: true, count }
 }
 
-/** The first index that is in both; parts that are none are passed over. */
+/** Returns the first index that is in both lists. Invalid fragments are skipped. */
 export function commonIndex(a: string, b: string, completions: number): number | undefined {
   const [left, right] = [a, b].map(text => intervalsOf(text, completions)) as [Interval[], Interval[]]
   let [at, other] = [0, 0]
@@ -36,7 +36,7 @@ export function commonIndex(a: string, b: string, completions: number): number |
 const intervalsOf = (text: string, completions: number): Interval[] =>
   text === '' ? [] : text.split(',').flatMap(part => [parseInterval(part, completions)].filter(found => typeof found !== 'string'))
 
-/** The interval, or what is wrong with it. */
+/** Returns the interval, or an error message. */
 function parseInterval(part: string, completions: number): Interval | string {
   const limits = part.split('-')
   if (limits.length > 2) {

@@ -1,4 +1,4 @@
-// Job rules: what the spec of a Job must be, of one that stands alone or in the template of a CronJob (pkg/apis/batch/validation).
+// Validates a Job spec, whether it belongs to a Job or to the template of a CronJob (pkg/apis/batch/validation).
 
 import { byteLength, qualifiedNameFaults } from '../../object/index.js'
 import { checkPodTemplate } from '../core/pod-validation.js'
@@ -10,9 +10,10 @@ import type { JobSpec, PodConditionPattern, PodFailurePolicyRule, SuccessPolicyR
 export const indexed = 'Indexed'
 const completionModes = ['NonIndexed', indexed]
 
-// So that the indexes that are done or failed fit into the status.
+// These limits ensure that the completed and failed indexes fit into the status.
 const indexedMax = 100_000
-const indexedMaxWithRetries = 10_000 // Beyond `indexedMax` completions, each with a limit of its own.
+/** This lower limit applies if `backoffLimitPerIndex` is set and there are more than `indexedMax` completions. */
+const indexedMaxWithRetries = 10_000
 
 const managerBytesMax = 63
 const policyRulesMax = 20
@@ -25,7 +26,7 @@ const counts = [
   ...(['backoffLimitPerIndex', 'maxFailedIndexes'] as const)
 ]
 
-/** At the place the walk is at. */
+/** The validator must already be positioned at the spec. */
 export function checkJobSpec(faults: Faults, spec: JobSpec): void {
   for (const name of counts) faults.nonNegative(name, spec[name])
   if (spec.maxFailedIndexes !== undefined && spec.backoffLimitPerIndex === undefined) {
@@ -74,7 +75,7 @@ function checkNotIndexed(faults: Faults, spec: JobSpec): void {
 function checkRestartPolicy(faults: Faults, { template, podFailurePolicy }: JobSpec): void {
   const name = 'template.spec.restartPolicy'
   const { restartPolicy: policy } = template.spec
-  // Always is what pods get whose author says nothing.
+  // `Always` is the default for pods, so it is reported as a missing value.
   if (!policy || policy === 'Always') faults.required(name, 'valid values: "OnFailure", "Never"')
   else if (policy !== 'OnFailure' && policy !== 'Never') faults.notSupported(name, policy, ['OnFailure', 'Never'])
   else if (podFailurePolicy !== undefined && policy !== 'Never') {
@@ -88,7 +89,7 @@ const actions = ['Count', 'FailIndex', 'FailJob', 'Ignore']
 const operators = ['In', 'NotIn']
 const conditionStates = ['False', 'True', 'Unknown']
 
-/** Required, and one of those; upstream lists them in Go's way. */
+/** The value is required and must be one of `choices`. The message lists them as Go prints a slice. */
 function checkChoice(faults: Faults, name: string, value: string | undefined, choices: readonly string[]): void {
   if (!value) faults.required(name, `valid values: [${choices.map(choice => JSON.stringify(choice)).join(' ')}]`)
   else if (!choices.includes(value)) faults.notSupported(name, value, choices)
@@ -141,7 +142,7 @@ function checkExitCodes(faults: Faults, { containerName, operator, values = [] }
 
 function checkSuccessPolicy(faults: Faults, spec: JobSpec, rules: readonly SuccessPolicyRule[]): void {
   if (spec.completionMode !== indexed) {
-    // Upstream shows its internal type, whose fields are named in Go's way.
+    // Upstream's error message prints its internal type, with Go field names.
     const shown = rules.map(rule => ({ SucceededIndexes: rule.succeededIndexes ?? null, SucceededCount: rule.succeededCount ?? null }))
     return faults.invalid('successPolicy', { Rules: shown }, 'requires indexed completion mode')
   }

@@ -1,6 +1,7 @@
-// Job status: what a controller may say of a Job, whoever's controller it is (pkg/apis/batch/validation, ValidateJobStatusUpdate).
+// Validates status updates of a Job, from the built-in controller or any other (`ValidateJobStatusUpdate` in
+// pkg/apis/batch/validation).
 //
-// A rule holds when what it is about changes, so that what was stored before it does not refuse other changes.
+// A rule is checked only if its fields change, so that a status that predates the rule does not block other updates.
 
 import type { Gates } from '../../gates/index.js'
 import { type FieldError, findCondition, immutableFault, isConditionTrue, parseTime, semanticEqual } from '../../object/index.js'
@@ -37,7 +38,7 @@ class Change {
 
   is = (type: Terminal): boolean => isConditionTrue(this.status.conditions, type)
   was = (type: Terminal): boolean => isConditionTrue(this.before.conditions, type)
-  /** Whether one of those is other than it was. */
+  /** Returns whether any of the named conditions or fields has changed. */
   of = (...names: readonly (Terminal | keyof JobStatus)[]): boolean =>
     names.some(name => (isTerminal(name) ? this.is(name) !== this.was(name) : !semanticEqual(this.status[name], this.before[name])))
 }
@@ -96,7 +97,7 @@ function checkFinished(faults: Faults, change: Change): void {
   const finishes = isFinished !== (change.was('Complete') || change.was('Failed'))
   const concerns = (name: keyof JobStatus): boolean => isFinished && (finishes || change.of(name))
   if (concerns('active') && active > 0) faults.invalid('active', active, 'active>0 is invalid for finished job')
-  // It is complete without ever having begun.
+  // A suspended Job with zero completions can complete without ever starting.
   const isEmpty = change.job.spec.suspend === true && change.job.spec.completions === 0
   if (concerns('startTime') && startTime === undefined && !isEmpty) faults.required('startTime', 'startTime is required for finished job')
   const uncountedPods = (uncounted?.failed ?? []).length + (uncounted?.succeeded ?? []).length
@@ -134,7 +135,7 @@ function checkIndexes(faults: Faults, change: Change): void {
   if (common !== undefined) faults.invalid('failedIndexes', failed, `failedIndexes and completedIndexes overlap at index: ${common}`)
 }
 
-/** What has ended does not begin again, and what was counted stays counted. */
+/** Terminal conditions cannot be reverted, and counters cannot decrease. */
 function checkTransitions(faults: Faults, change: Change): void {
   const { job, status, before, is, was } = change
   for (const type of ['Failed', 'Complete', 'FailureTarget'] as const) {
@@ -150,7 +151,7 @@ function checkTransitions(faults: Faults, change: Change): void {
   if (end !== undefined && before.completionTime !== undefined && msOf(end) !== msOf(before.completionTime)) {
     faults.invalid('completionTime', end, immutableFault)
   }
-  // The time of a Job that is resumed begins anew.
+  // The start time is reset when a suspended Job is resumed.
   const resumes = isConditionTrue(before.conditions, 'Suspended') && findCondition(status.conditions, 'Suspended')?.status === 'False'
   if (before.startTime !== undefined && msOf(before.startTime) !== msOf(start) && job.spec.suspend !== true && !resumes) {
     if (faults.gates.has('ImmutableJobStartTime')) faults.invalid('startTime', start, 'field is immutable for unsuspended job once set')

@@ -1,4 +1,4 @@
-// Job: runs pods until enough of them have succeeded.
+// Defines the Job kind, which runs pods until enough of them have succeeded.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -150,12 +150,13 @@ function defaultJob(job: Job): void {
   spec.suspend ??= false
   spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? 'TerminatingOrFailed' : 'Failed'
   spec.manualSelector ??= false
-  // Upstream has the very labels of the template here, so that those made for the template are the Job's, too.
+  // As in upstream, the Job shares the template's label map, so labels that are later generated for the template also
+  // appear on the Job.
   const { labels } = spec.template.metadata ?? {}
   if (labels !== undefined && Object.keys(metadata?.labels ?? {}).length === 0) job.metadata = Object.assign(metadata ?? {}, { labels })
 }
 
-/** What is filled in of a spec that is but a template, too. */
+/** Applies the defaults that also apply to the Job template of a CronJob. */
 export function defaultJobTemplate(spec: JobSpec): void {
   spec.template ??= { spec: { containers: [] } }
   defaultPodTemplate(spec.template)
@@ -176,7 +177,10 @@ const generatedLabels = ({ name = '', uid = '' }: Job['metadata']): Record<strin
   [oldNameLabel]: name
 })
 
-/** Its pods are told from those of every other Job by its uid. Labels that are there stay, and are refused if they are others. */
+/**
+ * Generates labels and a selector that identify the Job's pods by its UID. Existing labels are kept, and validation
+ * rejects them if their values differ.
+ */
 function generateSelector({ metadata, spec }: Job): void {
   spec.template.metadata ??= {}
   const labels = spec.template.metadata.labels ?? {}
@@ -239,7 +243,10 @@ function validateJobUpdate({ spec }: Job, { spec: old, status }: Job, gates?: Ga
   return faults.errors
 }
 
-/** Where the pods of a suspended Job run, and what they request, may change while it has none: queues decide that late. */
+/**
+ * The scheduling directives and resource requests of a suspended Job may change while it has no pods, because queueing
+ * systems decide them late.
+ */
 function checkSuspendedTemplate(faults: Faults, template: PodTemplateSpec, old: PodTemplateSpec, status: JobStatus): void {
   const isNew = status.startTime === undefined
   const isIdle = (isNew || isConditionTrue(status.conditions, 'Suspended')) && !status.active
@@ -277,7 +284,7 @@ function withScheduling(old: PodTemplateSpec, template: PodTemplateSpec): PodTem
 const indexesMax = 100_000
 const parallelMax = 10_000
 
-/** At the place the walk is at. */
+/** The collector must already be positioned at the spec. */
 export function warnOfJobSpec(warnings: Warnings, spec: JobSpec): void {
   if (spec.completionMode === indexed && (spec.completions ?? 0) > indexesMax && (spec.parallelism ?? 0) > parallelMax) {
     const text =

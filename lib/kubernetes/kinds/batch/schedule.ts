@@ -1,24 +1,27 @@
-// Schedule: when a CronJob runs, in five fields (`*/5 8-17 * * mon-fri`) or by name (`@hourly`); faults in the words of the library that
-// upstream reads it with (github.com/robfig/cron).
+// Parses a CronJob's schedule, which has five fields (`*/5 8-17 * * mon-fri`) or is a descriptor (`@hourly`). The error
+// messages are those of the library that upstream uses (github.com/robfig/cron).
 
 import { goDurationMs } from '../../../runtime/std/index.js'
 import { zoneNameFault } from '../../object/index.js'
 
-/** A time matches if each set has its part. Days: both have to match, unless both are said; then one is enough. */
+/**
+ * A time matches if each of its components is in the corresponding set. If both the day of the month and the weekday
+ * are restricted, it is enough that one of them matches.
+ */
 export interface Schedule {
   readonly minutes: ReadonlySet<number>
   readonly hours: ReadonlySet<number>
   readonly days: ReadonlySet<number>
   readonly months: ReadonlySet<number>
-  readonly weekdays: ReadonlySet<number> // 0: Sunday.
+  readonly weekdays: ReadonlySet<number> // Sunday is 0.
   readonly isEitherDay: boolean
-  readonly zone?: string // A zone in the schedule text, the form that predates `timeZone`.
+  readonly zone?: string // The time zone from a `TZ=` prefix in the schedule, a syntax that predates the `timeZone` field.
 }
 
 interface Field {
   readonly low: number
   readonly high: number
-  readonly names?: readonly string[] // The first stands for `low`.
+  readonly names?: readonly string[] // The first name has the value `low`.
 }
 
 const months = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
@@ -44,7 +47,7 @@ const descriptors: Readonly<Record<string, string>> = {
 const everyPrefix = '@every '
 const zonePrefix = /^(?:CRON_)?TZ=(\S*)/
 
-/** Undefined: it is a schedule. */
+/** Returns an error message, or undefined if the schedule is valid. */
 export function scheduleFault(text: string): string | undefined {
   const zone = zonePrefix.exec(text)?.[1] ?? ''
   const zoneFault = zoneNameFault(zone)
@@ -53,7 +56,7 @@ export function scheduleFault(text: string): string | undefined {
   return typeof schedule === 'string' ? schedule : undefined
 }
 
-/** The schedule, the time between two runs of `@every 5m`, or what is wrong with it. */
+/** Returns the parsed schedule, the interval of a schedule such as `@every 5m`, or an error message. */
 export function parseSchedule(text: string): Schedule | { readonly everyMs: number } | string {
   const zone = zonePrefix.exec(text)?.[1]
   const named = zone === undefined ? text : text.slice(text.indexOf(' ')).trim()
@@ -112,7 +115,7 @@ function parseRange(range: string, field: Field): readonly number[] | string {
 
 const noNames: Field = { low: 0, high: 0 }
 
-/** The number, or what is wrong with it. */
+/** Returns the number, or an error message. */
 function numberOf(text: string, { low, names = [] }: Field): number | string {
   const named = names.indexOf(text.toLowerCase())
   if (named >= 0) return low + named

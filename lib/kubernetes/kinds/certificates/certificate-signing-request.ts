@@ -1,4 +1,5 @@
-// CertificateSigningRequest: somebody wants a certificate; somebody else approves, and a signer makes it.
+// Defines the CertificateSigningRequest kind. A client requests a certificate, an approver approves the request, and a
+// signer issues the certificate.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -97,7 +98,7 @@ export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = de
 })
 
 const decisions = ['Approved', 'Denied']
-const final = [...decisions, 'Failed'] // Once there, they stay, and are true.
+const final = [...decisions, 'Failed'] // These conditions must have the status True and cannot be removed.
 
 function stateOf({ certificate = '', conditions }: NonNullable<CertificateSigningRequest['status']> = {}): string {
   const has = (type: string): boolean => conditions?.some(condition => condition.type === type) === true
@@ -108,14 +109,17 @@ function stateOf({ certificate = '', conditions }: NonNullable<CertificateSignin
 const ofType = ({ status }: CertificateSigningRequest, type: string): Condition[] =>
   (status?.conditions ?? []).filter(condition => condition.type === type)
 
-/** As they are: they are decided elsewhere. If there are more or fewer than before, that is a fault to be told. */
+/**
+ * Restores the old conditions of this type, because only the `approval` subresource may change them. If conditions were
+ * added or removed, they are left for validation to report.
+ */
 function keepDecision(request: CertificateSigningRequest, old: CertificateSigningRequest, type: string): void {
   const before = ofType(old, type)
   if (request.status?.conditions === undefined || ofType(request, type).length !== before.length) return
   request.status.conditions = request.status.conditions.map(one => (one.type === type ? (before.shift() ?? one) : one))
 }
 
-// Rules --------------------------------------------------------------------------------------------
+// Validation ---------------------------------------------------------------------------------------
 
 const usagesKnown = [
   ...['any', 'cert sign', 'client auth', 'code signing', 'content commitment', 'crl sign', 'data encipherment', 'decipher only'],
@@ -129,7 +133,7 @@ function validateRequest({ spec }: CertificateSigningRequest): readonly FieldErr
   const faults = new Faults('spec')
   const { request = '', usages = [], signerName = '', expirationSeconds: seconds } = spec
   const parsed = parseRequest(request)
-  if (!parsed.ok) faults.invalid('request', request || null, parsed.fault) // As Go shows no bytes.
+  if (!parsed.ok) faults.invalid('request', request || null, parsed.fault) // Go prints a missing byte slice as null.
   if (usages.length === 0) faults.required('usages')
   faults.each('usages', usages, (_faults, usage, _context, index) => {
     if (!usagesKnown.includes(usage)) faults.notSupported('', usage, usagesKnown)
@@ -143,7 +147,7 @@ function validateRequest({ spec }: CertificateSigningRequest): readonly FieldErr
   return faults.errors
 }
 
-/** `may`: what this way may be changed. */
+/** `may` names the part of the status that this subresource is allowed to change. */
 function validateChange(
   request: CertificateSigningRequest,
   old: CertificateSigningRequest,
@@ -169,7 +173,7 @@ function validateChange(
   return faults.errors
 }
 
-/** Whether upstream's declarative validation is what refuses both decisions at once. */
+/** Returns whether upstream uses declarative validation to reject a request that is both approved and denied. */
 const isUnion = ({ gates }: Faults): boolean => gates.has('CSRDecisionUnion') && gates.has('DeclarativeValidationBeta')
 
 function checkCertificate(faults: Faults, maySet: boolean, certificate = '', before = ''): void {

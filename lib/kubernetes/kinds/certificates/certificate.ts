@@ -1,4 +1,4 @@
-// Certificate: what validation reads of an X.509 certificate (RFC 5280). Its signature is not checked.
+// Parses the fields of an X.509 certificate that validation needs (RFC 5280). The signature is not verified.
 
 import { binaryText, type Der, decodeBase64, derTags, hexOf, type Pem, readDer } from '../../../runtime/std/index.js'
 import { parseTime } from '../../object/index.js'
@@ -7,15 +7,15 @@ import { within } from './request.js'
 export interface Certificate {
   readonly notBeforeMs: number
   readonly notAfterMs: number
-  /** Its SubjectPublicKeyInfo. */
+  /** The DER-encoded SubjectPublicKeyInfo. */
   readonly key: Uint8Array
   readonly isAuthority: boolean
   readonly dnsNames: readonly string[]
   readonly emailAddresses: readonly string[]
 }
 
-const constraintsId = '551d13' // 2.5.29.19
-const alternativeNamesId = '551d11' // 2.5.29.17
+const constraintsId = '551d13' // The OID of basicConstraints, 2.5.29.19.
+const alternativeNamesId = '551d11' // The OID of subjectAltName, 2.5.29.17.
 const tags = { version: 0xa0, extensions: 0xa3, email: 0x81, dns: 0x82, shortTime: 23 }
 const { sequence } = derTags
 
@@ -38,7 +38,7 @@ export function parseCertificate({ base64 }: Pem): Certificate | undefined {
   return { notBeforeMs, notAfterMs, key: key.bytes, isAuthority, dnsNames: namesOf(tags.dns), emailAddresses: namesOf(tags.email) }
 }
 
-/** A year of two digits lies between 1950 and 2049. */
+/** A two-digit year is between 1950 and 2049. */
 function timeOf({ tag, content }: Der): number | undefined {
   const text = binaryText(content)
   const century = tag !== tags.shortTime ? '' : text < '50' ? '20' : '19'

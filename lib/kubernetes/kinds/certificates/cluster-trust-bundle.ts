@@ -1,4 +1,4 @@
-// ClusterTrustBundle: certificates of authorities, which every pod may mount.
+// Defines the ClusterTrustBundle kind, which holds CA certificates that any pod may mount.
 
 import { addTo, type Pem, readPem } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'

@@ -1,4 +1,4 @@
-// Issued certificate: the rules for the certificate with which a signer answers a PodCertificateRequest. As upstream, most faults hide later ones.
+// Validates the certificate that a signer issues for a PodCertificateRequest. As in upstream, most errors skip the remaining checks.
 
 import { decodeBase64, equalBytes, readPem } from '../../../runtime/std/index.js'
 import { byteLength, type FieldError, parseTime } from '../../object/index.js'
@@ -33,12 +33,13 @@ function checkChain(faults: Faults, request: PodCertificateRequest, nowMs: numbe
   if (key === undefined || !equalBytes(key.bytes, leaf.key)) return refuse('leaf certificate was not issued to the requested public key')
   checkTimes(faults, request, leaf, nowMs)
   for (const block of faults.errors.length > 0 ? [] : intermediates) {
-    if (block.type !== 'CERTIFICATE') return refuse('issued certificate chain must consist entirely of CERTFICATE PEM blocks') // Upstream's spelling.
+    // The typo is in upstream's message.
+    if (block.type !== 'CERTIFICATE') return refuse('issued certificate chain must consist entirely of CERTFICATE PEM blocks')
     if (parseCertificate(block) === undefined) return refuse('intermediate certificate does not parse as valid X.509')
   }
 }
 
-/** The addr-spec of RFC 5322. */
+/** The following patterns match the addr-spec of RFC 5322. */
 const atoms = "[\\w!#$%&'*+/=?^`{|}~-]+(\\.[\\w!#$%&'*+/=?^`{|}~-]+)*"
 const emailForm = /* @__PURE__ */ new RegExp(`^(${atoms}|"[^"]+")@(${atoms}|\\[[^\\]]+\\])$`)
 

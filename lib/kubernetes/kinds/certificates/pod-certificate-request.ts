@@ -1,6 +1,8 @@
-// PodCertificateRequest: a kubelet asks a signer for a certificate of one pod. The signer answers once, in the status.
+// Defines the PodCertificateRequest kind, with which a kubelet requests a certificate for one pod. The signer responds
+// once, in the status.
 //
-// What takes a port, an authorizer or the time is checked at admission: the request's signature, the right to sign, and `validateIssued`.
+// Checks that need a runtime port, an authorizer or the current time run during admission. These are the request's
+// signature, the permission to sign, and `validateIssued`.
 
 import { type Der, decodeBase64, derTags, hexOf, readDer } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -81,7 +83,7 @@ export const podCertificateRequestKind: Kind<PodCertificateRequest> = defineKind
   ]
 })
 
-/** Upstream shows its internal type, whose fields are named in Go's way. */
+/** Upstream's error message prints its internal type, with Go field names. */
 const internal = (spec: Spec): object => ({
   SignerName: spec.signerName ?? '',
   PodName: spec.podName ?? '',
@@ -141,7 +143,7 @@ function validateStatusUpdate({ status = {} }: PodCertificateRequest, old: PodCe
   const { conditions = [], ...certificate } = status
   let count = 0
   for (const [index, { type = '', status: state = '' }] of conditions.entries()) {
-    const at = `conditions.[${index}]` // Upstream has the dot.
+    const at = `conditions.[${index}]` // Upstream's path also has a dot before the index.
     if (!answers.includes(type)) faults.notSupported(`${at}.type`, type, answers)
     else {
       if (count++ > 0) faults.invalid(`${at}.type`, type, 'There may be at most one condition with type "Issued", "Denied", or "Failed"')

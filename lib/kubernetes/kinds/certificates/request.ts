@@ -1,15 +1,15 @@
-// Request: what a PKCS #10 certificate request says of its subject (RFC 2986, in DER, X.690). Its signature is not checked.
+// Parses the subject of a PKCS #10 certificate request (RFC 2986, encoded in DER as per X.690). The signature is not verified.
 
 import { binaryOfBase64, type Der, derTags, hexOf, type Ip, parseIp, readDer } from '../../../runtime/std/index.js'
 
 export type ParsedRequest =
   | {
       readonly ok: true
-      /** The last of `commonNames`, as Go reads a subject. */
+      /** The last of `commonNames`, which is the one that Go uses. */
       readonly commonName: string
       readonly commonNames: readonly string[]
       readonly organizations: readonly string[]
-      /** Its alternative names. Undefined: one is of another type, or cannot be read. */
+      /** The subject alternative names. This is undefined if any of them is malformed, or is neither a DNS name nor an IP address. */
       readonly hosts: Hosts | undefined
     }
   | { readonly ok: false; readonly fault: string }
@@ -20,14 +20,14 @@ interface Hosts {
 }
 
 const blockType = 'CERTIFICATE REQUEST'
-const commonNameId = '550403' // 2.5.4.3
-const organizationId = '55040a' // 2.5.4.10
-const extensionRequestId = '2a864886f70d01090e' // 1.2.840.113549.1.9.14
-const alternativeNamesId = '551d11' // 2.5.29.17
+const commonNameId = '550403' // OID 2.5.4.3.
+const organizationId = '55040a' // OID 2.5.4.10.
+const extensionRequestId = '2a864886f70d01090e' // OID 1.2.840.113549.1.9.14.
+const alternativeNamesId = '551d11' // OID 2.5.29.17.
 const [attributesTag, dnsTag, ipTag] = [0xa0, 0x82, 0x87]
 const { integer, oid, sequence, set } = derTags
 
-/** `text`: PEM in base64, as `spec.request` is in JSON. */
+/** `text` is base64-encoded PEM, which is how `spec.request` appears in JSON. */
 export function parseRequest(text: string): ParsedRequest {
   const block = pemBlocks(text)[0]
   if (block?.type !== blockType) return { ok: false, fault: `PEM block type must be ${blockType}` }
@@ -52,7 +52,7 @@ export interface PemBlock {
 
 const pemForm = /-----BEGIN ([^\r\n]*?)-----\s*\n([^-]*)-----END \1-----/g
 
-/** The blocks of a text that is itself in base64; what is between them does not count. */
+/** Returns the PEM blocks in a base64-encoded text. Anything between the blocks is ignored. */
 export function pemBlocks(text: string): PemBlock[] {
   const plain = binaryOf(text)
   if (plain === undefined) return []
@@ -67,11 +67,11 @@ const binaryOf = (text: string): string | undefined => binaryOfBase64(text.repla
 
 export const within = (part: Der | undefined, tag: number): Der[] | undefined => (part?.tag === tag ? readDer(part.content) : undefined)
 
-/** The SubjectPublicKeyInfo of a request in DER; undefined if it is no request. */
+/** Returns the SubjectPublicKeyInfo of a DER-encoded request, or undefined if the request is malformed. */
 export const requestedKey = (bytes: Uint8Array): Der | undefined =>
   subjectOf(bytes) && within(within(readDer(bytes)?.[0], sequence)?.[0], sequence)?.[2]
 
-/** The attributes of the subject, in their order: type and value. */
+/** Returns the type and value of each subject attribute, in order. */
 function subjectOf(bytes: Uint8Array): (readonly [type: string, value: string])[] | undefined {
   const [request, ...more] = readDer(bytes) ?? []
   const [info, algorithm, signature] = within(request, sequence) ?? []

@@ -1,4 +1,4 @@
-// Signer: the rules for a signer's name, and for what a pod may ask of a signer.
+// Validates signer names, and the lifetime and annotations that a pod requests from a signer.
 
 import {
   annotationBytesMax,
@@ -13,7 +13,7 @@ import type { Faults } from '../faults.js'
 const domainBytesMax = 253
 const signerBytesMax = 571
 
-/** `example.com/name` */
+/** Checks for a name of the form `example.com/name`. */
 export function checkSigner(faults: Faults, name: string, signer: string): void {
   if (signer === '') return faults.required(name)
   const [domain = '', path, ...more] = signer.split('/')
@@ -36,7 +36,7 @@ export function checkSigner(faults: Faults, name: string, signer: string): void 
 
 export const lifeSecondsMin = 3_600
 
-/** Signers of Kubernetes itself issue for a day at most. */
+/** Signers in the kubernetes.io domain issue certificates for at most one day, and others for at most 91 days. */
 export const lifeSecondsMaxOf = (signer: string): number => (/^([^/]*\.)?kubernetes\.io(\/|$)/.test(signer) ? 1 : 91) * 86_400
 
 export function checkUserAnnotations(faults: Faults, name: string, annotations: Readonly<Record<string, string>> = {}): void {
@@ -53,7 +53,7 @@ function prefixedKeyFaults(key: string): readonly string[] {
   return faults.length > 0 || key.includes('/') ? faults : ['must be a domain-prefixed key (such as "acme.io/foo")']
 }
 
-/** A signer's trust bundles have its name before their own. */
+/** The name of a signer's trust bundle must start with the signer name. */
 export function bundleNameFaults(name: string, isPrefix: boolean, signerName = ''): readonly string[] {
   if (signerName === '' && name.includes(':')) return ['ClusterTrustBundle without signer name must not have ":" in its name']
   const prefix = signerName && `${signerName.replaceAll('/', ':')}:`

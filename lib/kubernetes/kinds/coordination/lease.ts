@@ -1,4 +1,5 @@
-// Lease: who holds something, and until when it must be renewed. Leaders and kubelets renew theirs.
+// Defines the Lease kind, which records a holder and the time of its last renewal. Elected leaders and kubelets renew
+// their leases periodically.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn } from '../../object/index.js'
@@ -11,11 +12,11 @@ export interface Lease extends ApiObject {
 }
 
 export interface LeaseSpec {
-  acquireTime?: string // Microseconds.
+  acquireTime?: string // A timestamp with microsecond precision.
   holderIdentity?: string
   leaseDurationSeconds?: number
   leaseTransitions?: number
-  renewTime?: string // Microseconds.
+  renewTime?: string // A timestamp with microsecond precision.
 }
 
 export const leaseKind: Kind<Lease> = defineKind<Lease>({

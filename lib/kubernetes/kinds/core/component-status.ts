@@ -1,4 +1,5 @@
-// ComponentStatus: whether a part of the control plane works. Nothing is stored of it: the server finds out when it is asked.
+// Defines the ComponentStatus kind, which reports the health of a control plane component. It is not stored, and the
+// server computes it on each request.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, column, nameColumn } from '../../object/index.js'

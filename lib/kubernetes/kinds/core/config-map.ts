@@ -1,4 +1,4 @@
-// ConfigMap: plain data for pods to read.
+// Defines the ConfigMap kind, which holds non-secret data for pods to read.
 
 import { names } from '../../names/index.js'
 import {
@@ -17,7 +17,7 @@ import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes } from '../validation.js'
 
-export const dataBytesMax = 1024 * 1024 // Total for all values in one ConfigMap or Secret.
+export const dataBytesMax = 1024 * 1024 // The limit on the total size of all values in one ConfigMap or Secret.
 
 export interface ConfigMap extends ApiObject {
   binaryData?: Record<string, string>
@@ -51,7 +51,7 @@ function validateConfigMap(map: ConfigMap): readonly FieldError[] {
     if (configKeyFaults(key).length > 0) faults.match(`binaryData[${key}]`, key, configKeyFaults)
     bytes += base64Bytes(map.binaryData[key] as string)
   }
-  // Upstream reports this of the nameless root, which prints as `[]`.
+  // Upstream reports this error on an empty path, which prints as `[]`.
   if (bytes > dataBytesMax) faults.tooLong('[]', dataBytesMax)
   return faults.errors
 }
@@ -64,7 +64,7 @@ interface ImmutableData {
 
 const noFaults: readonly FieldError[] = []
 
-/** Shared with Secret: once immutable, data stays and immutable stays. */
+/** Once a ConfigMap or Secret is immutable, neither its data nor the `immutable` flag can change. */
 export function validateImmutableData(object: ImmutableData, old: ImmutableData): readonly FieldError[] {
   if (old.immutable !== true) return noFaults
   const faults = new Faults()

@@ -1,4 +1,4 @@
-// Endpoints: the addresses behind a Service, all in one object; EndpointSlices have replaced it.
+// Defines the Endpoints kind, which lists all addresses of a Service in one object. It is superseded by EndpointSlice.
 
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -60,7 +60,7 @@ export const endpointsKind: Kind<Endpoints> = defineKind<Endpoints>({
 
 const shownMax = 3
 
-/** `10.0.0.1:80,10.0.0.2:80 + 3 more...` */
+/** Formats the ready addresses for a table, such as `10.0.0.1:80,10.0.0.2:80 + 3 more...`. */
 export function formatEndpoints(endpoints: Endpoints): string {
   const pairs = (endpoints.subsets ?? []).flatMap(subset => {
     const addresses = subset.addresses ?? []

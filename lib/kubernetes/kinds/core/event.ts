@@ -1,6 +1,6 @@
-// Event: something worth telling happened to an object. Kept for an hour.
+// Defines the Event kind, which reports that something happened to an object. Events are kept for one hour.
 //
-// core/v1 and events.k8s.io/v1 are two views of the same stored objects: `core/v1` is what is stored.
+// core/v1 and events.k8s.io/v1 serve the same objects, which are stored as core/v1.
 
 import { names } from '../../names/index.js'
 import {
@@ -22,7 +22,7 @@ import type { Kind } from '../kind.js'
 export interface Event extends ApiObject {
   action?: string
   count?: number
-  eventTime?: string // Microseconds.
+  eventTime?: string // A timestamp with microsecond precision.
   firstTimestamp?: string
   involvedObject: ObjectReference
   lastTimestamp?: string
@@ -137,13 +137,16 @@ function sourceText(event: Event): string {
   return host === '' ? component : `${component}, ${host}`
 }
 
-/** Events without an eventTime are checked loosely, as upstream does. `teller`: what the API calls the field that says who tells. */
+/**
+ * As in upstream, events without an `eventTime` are checked loosely. `teller` is the name of the reporting component's
+ * field in the API version used.
+ */
 export function validateEvent(event: Event, teller = 'reportingComponent'): readonly FieldError[] {
   const faults = new Faults()
   const about = event.involvedObject.namespace ?? ''
   const where = event.metadata.namespace ?? ''
   const isNew = event.eventTime !== undefined
-  // Events of what is cluster-scoped are kept in the namespace `default`, those of the newer API in `kube-system`, too.
+  // Events about cluster-scoped objects belong in the namespace `default`. The newer API also allows `kube-system`.
   if (about === '' ? !['default', isNew ? 'kube-system' : ''].includes(where) : !isNew && about !== where) {
     faults.invalid('involvedObject.namespace', about, 'does not match event.namespace')
   }

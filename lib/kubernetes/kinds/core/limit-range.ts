@@ -1,4 +1,4 @@
-// LimitRange: how much one pod, container or claim of a namespace may ask for, and what it is given if it does not say.
+// Defines the LimitRange kind, which sets the minimum, maximum and default resources of each pod, container or claim in a namespace.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
@@ -40,7 +40,7 @@ export const limitRangeKind: Kind<LimitRange> = defineKind<LimitRange>({
     range.spec ??= {}
     range.spec.limits?.forEach(defaultItem)
   },
-  // As upstream: one without a name gets an id for it.
+  // As in upstream, a LimitRange without a name gets a UUID as its name.
   prepareForCreate: ({ metadata }) => {
     metadata.name ||= metadata.uid ?? ''
   },
@@ -95,7 +95,10 @@ function checkItem(faults: Faults, item: LimitRangeItem, seen: Set<string>): voi
   for (const resource of resources) checkOrder(faults, item, resource)
 }
 
-/** Which amount must not be above which other, whose fault that is, and what they are called then. */
+/**
+ * In each row, the first amount must not exceed the second. The remaining columns give the field and the value to
+ * report, and the names to use in the message.
+ */
 const order: readonly (readonly [low: List, high: List, field: List, shown: List, lowName: string, highName: string])[] = [
   ['min', 'max', 'min', 'min', 'min value', 'max value'],
   ['min', 'defaultRequest', 'defaultRequest', 'defaultRequest', 'min value', 'default request value'],

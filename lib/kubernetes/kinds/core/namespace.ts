@@ -1,4 +1,4 @@
-// Namespace: a scope for names. It goes when everything in it has gone: its spec's finalizers say so.
+// Defines the Namespace kind. The finalizers in its spec keep a deleted namespace until all objects in it have been removed.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, labelName, nameColumn, qualifiedNameFaults } from '../../object/index.js'
@@ -16,7 +16,7 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
   verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
   subresources: [{ name: 'finalize', kind: 'Namespace', verbs: ['update'], part: { prepare: keepStatus } }, statusSubresource('Namespace')],
   answersDeleted: true,
-  // Its controller empties it first, and then takes its own finalizer away.
+  // The namespace controller deletes the contents first, and then removes its finalizer.
   ending: {
     begin: namespace => {
       namespace.status = { ...namespace.status, phase: 'Terminating' }
@@ -48,7 +48,7 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
   },
   validate: namespace => {
     const faults = new Faults('spec')
-    // Upstream does not say which of them.
+    // Upstream's error path does not include the index of the finalizer.
     faults.within('finalizers', namespace.spec?.finalizers, (_faults, names) => {
       for (const name of names) checkFinalizer(faults, name)
     })
@@ -74,7 +74,7 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
   ]
 })
 
-/** As upstream's IsStandardFinalizerName. */
+/** The names that upstream's `IsStandardFinalizerName` accepts. */
 const standardFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion']
 
 function checkFinalizer(faults: Faults, finalizer: string): void {

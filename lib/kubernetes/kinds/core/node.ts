@@ -1,4 +1,4 @@
-// Node: a machine that runs pods, as its kubelet and the node lifecycle describe it.
+// Defines the Node kind, which describes a machine that runs pods. Its kubelet and the node lifecycle controller keep it up to date.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -102,9 +102,9 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
     }
     if (node.status.allocatable !== undefined) roundResources(node.status.allocatable)
   },
-  // A kubelet registers with its status: it is not reset.
+  // The status is not reset on create, because a kubelet registers its node together with the status.
   prepareForCreate: node => {
-    delete node.spec?.configSource // The feature is gone.
+    delete node.spec?.configSource // Dynamic kubelet configuration has been removed from Kubernetes.
     delete node.status?.config
   },
   prepareForUpdate: (node, old) => {
@@ -171,7 +171,7 @@ function validateNode({ metadata, spec = {}, status = {} }: Node, gates?: Gates)
   const faults = new Faults('', gates)
   const avoided = metadata.annotations?.[avoidAnnotation]
   if (avoided) faults.within('metadata.annotations', avoided, checkAvoidedPods)
-  // Upstream looks for taints in the metadata.
+  // Upstream reports errors in taints under the path `metadata.taints`.
   if (spec.taints !== undefined) checkTaints(faults, spec.taints)
   faults.enter('status')
   for (const list of ['capacity', 'allocatable'] as const) checkAmounts(faults, list, status[list])
@@ -205,7 +205,7 @@ function checkFeature(faults: Faults, name: string, { declaredFeatures }: NodeSt
   faults.invalid('', name, `invalid feature name ${field.quote(name)}: ${rule}`)
 }
 
-/** Upstream checks this in every write except that of the status. */
+/** Upstream checks this on every write except a status update. */
 function validateSwap({ status }: Node): readonly FieldError[] {
   const capacity = status?.nodeInfo?.swap?.capacity ?? 1
   return capacity > 0 ? [] : [field.invalid('metadata.nodeSwapStatus.capacity', capacity, 'must be greater than zero')]
@@ -215,7 +215,7 @@ const avoidAnnotation = 'scheduler.alpha.kubernetes.io/preferAvoidPods'
 
 type AvoidedPods = { preferAvoidPods?: ({ podSignature?: { podController?: { controller?: boolean } } } | null)[] } | null
 
-/** The annotation is JSON, and names controllers. */
+/** The annotation must be JSON, and each entry must refer to a controller. */
 function checkAvoidedPods(faults: Faults, text: string): void {
   let entries: NonNullable<AvoidedPods>['preferAvoidPods']
   try {
@@ -241,7 +241,7 @@ function checkTaints(faults: Faults, taints: readonly Taint[]): void {
     faults.oneOf('effect', effect, taintEffects)
     const pair = `${key}:${effect}`
     if (pairs.has(pair)) {
-      // Upstream shows its internal type, whose fields are named in Go's way.
+      // Upstream's error message prints its internal type, with Go field names.
       const shown = { Key: key, Value: value, Effect: effect, TimeAdded: timeAdded ?? null }
       faults.duplicate('', shown, 'taints must be unique by key and effect pair')
     }
@@ -249,7 +249,7 @@ function checkTaints(faults: Faults, taints: readonly Taint[]): void {
   })
 }
 
-/** Amounts are not negative, and those of devices whole. */
+/** Quantities must not be negative, and those of extended resources must be integers. */
 function checkAmounts(faults: Faults, list: string, amounts: ResourceList | undefined): void {
   for (const name in amounts) {
     const text = amounts[name] as string

@@ -1,4 +1,4 @@
-// PersistentVolumeClaim: a request for storage, which a PersistentVolume meets.
+// Defines the PersistentVolumeClaim kind, which is a request for storage that a PersistentVolume satisfies.
 
 import { names } from '../../names/index.js'
 import {
@@ -102,7 +102,7 @@ export const persistentVolumeClaimKind: Kind<PersistentVolumeClaim> = defineKind
   ]
 })
 
-/** Also of a StatefulSet's claim templates. */
+/** These defaults also apply to the claim templates of a StatefulSet. */
 export function defaultClaim(claim: PersistentVolumeClaim): void {
   claim.spec ??= {}
   claim.status ??= {}
@@ -127,13 +127,14 @@ export const formatAccessModes = (modes: readonly string[] = []): string =>
 
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
-/** The old annotation wins. */
+/** The deprecated annotation takes precedence over the field. */
 export const classOf = (annotations: Readonly<Record<string, string>> | undefined, name: string | undefined): string =>
   annotations?.[classAnnotation] ?? name ?? ''
 
 /**
- * `dataSource` and `dataSourceRef` say the same. Of new claims the older field takes a claim or a snapshot, and anything else is dropped
- * without a word (pkg/api/persistentvolumeclaim, KEP 1495). Sources of other namespaces are behind a gate that is off.
+ * Keeps `dataSource` and `dataSourceRef` in sync. On a new claim, a `dataSource` that is neither a claim nor a snapshot
+ * is silently dropped (pkg/api/persistentvolumeclaim, KEP 1495). Cross-namespace sources are dropped because their
+ * feature gate is off.
  */
 function settleSources(spec: PersistentVolumeClaimSpec, old: PersistentVolumeClaimSpec | undefined): void {
   if (spec.dataSourceRef?.namespace && old?.dataSourceRef === undefined) delete spec.dataSourceRef
@@ -150,7 +151,7 @@ function isClaimOrSnapshot({ apiGroup = '', kind }: DataSource): boolean {
   return apiGroup === 'snapshot.storage.k8s.io' && kind === 'VolumeSnapshot'
 }
 
-// Changes -----------------------------------------------------------------------------------------
+// Updates -----------------------------------------------------------------------------------------
 
 const zero: Quantity = { nano: 0n, format: 'DecimalSI' }
 
@@ -186,7 +187,7 @@ function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolume
   return faults.errors
 }
 
-/** What may not change and did, a line for each value before and after. */
+/** Returns a diff of the immutable fields that have changed, with one line for each old and new value. */
 function changedFields({ spec, status }: PersistentVolumeClaim, { spec: old, metadata }: PersistentVolumeClaim): string[] {
   const isBound = status?.phase === 'Bound'
   const after: PersistentVolumeClaimSpec = { ...spec }
@@ -256,7 +257,7 @@ export function warnOfClassAnnotation(warnings: Warnings, annotations: Readonly<
   warnings.tell(`metadata.annotations[${classAnnotation}]`, 'deprecated since v1.8; use "storageClassName" attribute instead')
 }
 
-/** At the place the walk is at. */
+/** The collector must already be positioned at the spec. */
 export function warnOfClaimSpec(warnings: Warnings, { resources }: PersistentVolumeClaimSpec): void {
   warnOfFraction(warnings, 'resources.requests[storage]', resources?.requests?.storage)
   warnOfFraction(warnings, 'resources.limits[storage]', resources?.limits?.storage)

@@ -1,5 +1,5 @@
-// PersistentVolume rules: what the spec of a volume must be, of one that stands alone or inline in a VolumeAttachment
-// (pkg/apis/core/validation, ValidatePersistentVolumeSpec).
+// Validates the spec of a PersistentVolume, or of an inline volume in a VolumeAttachment
+// (`ValidatePersistentVolumeSpec` in pkg/apis/core/validation).
 
 import { dns1123LabelFaults, dns1123SubdomainFaults, formatQuantity, parseQuantity } from '../../object/index.js'
 import { type Faults, inOrder } from '../faults.js'
@@ -11,7 +11,7 @@ import { checkDriverName, rareSources, type Source, type SourceCheck, text } fro
 import { checkHostPath } from './pod-rules/volumes.js'
 import type { NodeSelectorTerm, ResourceList } from './pod-spec.js'
 
-/** The source of a pod's volume, but its secret may be in any namespace. */
+/** Validates the source as for a pod's volume, and also requires its secret reference to have a namespace. */
 const withSecret =
   (name: string): SourceCheck =>
   (faults, source) => {
@@ -46,13 +46,13 @@ const checks: Readonly<Record<string, SourceCheck>> = {
   storageos: withSecret('storageos')
 }
 
-/** Upstream's order: the first source is checked, every other is one too many. */
+/** The order is upstream's. The first source that is set is validated, and any others are forbidden. */
 export const sourceNames = [
   ...['hostPath', 'gcePersistentDisk', 'awsElasticBlockStore', 'glusterfs', 'flocker', 'nfs', 'rbd', 'quobyte', 'cephfs', 'iscsi'],
   ...['cinder', 'fc', 'flexVolume', 'azureFile', 'vsphereVolume', 'photonPersistentDisk', 'portworxVolume', 'azureDisk', 'scaleIO'],
   ...['local', 'storageos', 'csi']
 ] as const
-// Where upstream's paths are not the names of the fields.
+// For these sources, upstream's error path differs from the field name.
 const checkedAt: Readonly<Record<string, string>> = { gcePersistentDisk: 'persistentDisk' }
 const surplusAt: Readonly<Record<string, string>> = { cephfs: 'cephFS' }
 
@@ -138,7 +138,7 @@ function checkCsi(faults: Faults, source: Source): void {
   }
 }
 
-/** `/`, however it is written. */
+/** Returns whether the path normalizes to `/`. */
 function isRoot(path = ''): boolean {
   const left: string[] = []
   for (const part of path.split('/')) {

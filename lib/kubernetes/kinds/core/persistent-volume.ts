@@ -1,4 +1,4 @@
-// PersistentVolume: storage that outlives pods, and may be bound to one claim.
+// Defines the PersistentVolume kind, which is storage that outlives pods and can be bound to one claim.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -132,7 +132,7 @@ export const persistentVolumeKind: Kind<PersistentVolume> = defineKind<Persisten
 })
 
 const optionsAnnotation = 'volume.beta.kubernetes.io/mount-options'
-/** Volumes that are mounted without options of their own (pkg/volume/validation). */
+/** The volume types that do not support the mount options annotation (pkg/volume/validation). */
 const withoutOptions = new Set(['hostPath', 'flocker', 'fc', 'flexVolume', 'portworxVolume', 'scaleIO', 'local', 'storageos', 'csi'])
 
 function validateVolume({ metadata, spec }: PersistentVolume, gates?: Gates): readonly FieldError[] {
@@ -170,7 +170,7 @@ function validateVolumeUpdate({ spec }: PersistentVolume, { spec: old }: Persist
 
 type NodeAffinity = PersistentVolumeSpec['nodeAffinity']
 
-/** The old one, with the new names of labels where the other has them. */
+/** Returns the old affinity, with each beta label replaced by its GA name wherever the update makes that same change. */
 function renewed(old: NodeAffinity, to: NodeAffinity): NodeAffinity {
   const terms = old?.required?.nodeSelectorTerms?.map((term, index) => {
     const wanted = to?.required?.nodeSelectorTerms?.[index]
@@ -194,7 +194,7 @@ const newLabels = new Map([
   ['beta.kubernetes.io/instance-type', 'node.kubernetes.io/instance-type']
 ])
 
-/** The secret to expand a volume with may be added. */
+/** An update may add `controllerExpandSecretRef`, so it is left out of the comparison. */
 function withoutNewSecret({ csi }: PersistentVolumeSpec, { csi: old }: PersistentVolumeSpec): PersistentVolumeSpec['csi'] {
   if (csi === undefined || old === undefined || old.controllerExpandSecretRef !== undefined) return csi
   const { controllerExpandSecretRef: _added, ...rest } = csi

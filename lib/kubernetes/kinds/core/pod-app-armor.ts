@@ -1,5 +1,5 @@
-// AppArmor of pods: an annotation is the older way to give a container a profile. A new pod gets the field that says the same
-// (pkg/registry/core/pod/strategy.go, applyAppArmorVersionSkew).
+// Copies the deprecated AppArmor annotations of a new pod to the equivalent `appArmorProfile` fields
+// (`applyAppArmorVersionSkew` in pkg/registry/core/pod/strategy.go).
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { deepEqual } from '../../object/index.js'
@@ -8,7 +8,7 @@ import type { Container, Pod, PodSpec, SecurityProfile } from './pod-spec.js'
 
 const localPrefix = 'localhost/'
 
-/** Undefined: the annotation names no profile. */
+/** Returns undefined if the annotation is not a valid profile. */
 function profileOf(annotation: string): SecurityProfile | undefined {
   if (annotation === 'unconfined') return { type: 'Unconfined' }
   if (annotation === 'runtime/default') return { type: 'RuntimeDefault' }
@@ -16,7 +16,7 @@ function profileOf(annotation: string): SecurityProfile | undefined {
   return localhostProfile === '' || localhostProfile !== localhostProfile.trim() ? undefined : { type: 'Localhost', localhostProfile }
 }
 
-/** The containers whose profile only an annotation tells. */
+/** Returns the containers whose profile is specified only by an annotation. */
 export function annotatedContainers(spec: PodSpec, annotations: Readonly<Record<string, string>> | undefined): readonly Container[] {
   if (annotations === undefined) return []
   return allContainers(spec).filter(({ name, securityContext }) => {

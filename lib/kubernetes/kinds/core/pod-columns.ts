@@ -1,4 +1,4 @@
-// Pod columns: READY, STATUS and RESTARTS of `kubectl get pods`, by the rules of upstream's printPod.
+// Computes the READY, STATUS and RESTARTS columns of `kubectl get pods`, following upstream's `printPod`.
 
 import type { Gates } from '../../gates/index.js'
 import {
@@ -55,7 +55,7 @@ interface Summary {
   readonly lastRestartMs: number | undefined
 }
 
-/** What the STATUS column says, and what it counts. */
+/** Returns the text of the STATUS column, and the counts of ready containers and restarts. */
 export function summarize(pod: Pod, gates?: Gates): Summary {
   const status = pod.status ?? {}
   const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar)
@@ -69,7 +69,7 @@ export function summarize(pod: Pod, gates?: Gates): Summary {
   let ready = init.ready
   let restarts = init.restarts
   let lastRestart = init.lastRestartMs
-  // As upstream: once initialized, only sidecars' restarts count among the init containers'.
+  // As in upstream, once the pod is initialized, the restarts of init containers count only if they are sidecars.
   if (init.reason === undefined || findCondition(status.conditions, 'Initialized')?.status === 'True') {
     restarts = init.sidecarRestarts
     lastRestart = init.sidecarRestartMs

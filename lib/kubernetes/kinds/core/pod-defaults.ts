@@ -1,5 +1,5 @@
-// Pod defaults: what upstream's versioned defaults make of a PodSpec (pkg/apis/core/v1/defaults.go), and what its conversions
-// always write. Functions change what they are given, and are idempotent.
+// Applies upstream's versioned defaults to a PodSpec (pkg/apis/core/v1/defaults.go), and sets the fields that its
+// conversions always write. The functions modify their argument in place and are idempotent.
 
 import { defaultGates } from '../../gates/index.js'
 import { canonicalQuantity, formatQuantity, isCanonicalQuantity, parseQuantity, roundUpToMilli } from '../../object/index.js'
@@ -23,7 +23,7 @@ import type {
 const fileMode = 0o644
 const hourSeconds = 3600
 
-/** Defaults that pods alone have; templates do not show them. */
+/** Includes the defaults that apply only to pods and not to pod templates. */
 export function defaultPod(pod: Pod, gates = defaultGates): void {
   pod.spec ??= { containers: [] }
   defaultPodSpec(pod.spec)
@@ -63,8 +63,8 @@ export function defaultPodSpec(spec: PodSpec): void {
 }
 
 /**
- * What the DefaultTolerationSeconds admission plugin adds: a pod stays five minutes on a node that is not ready or unreachable.
- * Returns the tolerations to use; the same list if nothing is missing.
+ * Adds the tolerations of the DefaultTolerationSeconds admission plugin, which let a pod stay for five minutes on a
+ * node that is not ready or unreachable. Returns the same list if none is missing.
  */
 export function defaultTolerations(tolerations: readonly Toleration[] | undefined): readonly Toleration[] {
   const given = tolerations ?? []
@@ -74,17 +74,18 @@ export function defaultTolerations(tolerations: readonly Toleration[] | undefine
   return added.length === 0 ? given : [...given, ...added]
 }
 
-/** Rounds amounts up to thousandths and writes them canonically; what does not parse is left for validation. */
+/** Rounds quantities up to thousandths and formats them canonically. Invalid quantities are left for validation to report. */
 export function roundResources(resources: ResourceList): void {
   for (const name in resources) {
     const amount: unknown = resources[name]
-    if (typeof amount === 'string' && isCanonicalQuantity(amount)) continue // None finer than thousandths is among these.
+    // These quantities are never finer than thousandths, so they need no rounding.
+    if (typeof amount === 'string' && isCanonicalQuantity(amount)) continue
     const parsed = parseQuantity(String(amount))
     if (parsed.ok) resources[name] = formatQuantity(roundUpToMilli(parsed.quantity))
   }
 }
 
-/** `Always` for no tag and for `latest`, `IfNotPresent` for other tags and for digests. */
+/** Returns `Always` if the image has no tag or the tag `latest`, and `IfNotPresent` for other tags and for digests. */
 export function defaultPullPolicy(image: string): string {
   const parts = imageName.exec(image)?.groups
   if (parts === undefined) return 'IfNotPresent'
@@ -92,8 +93,8 @@ export function defaultPullPolicy(image: string): string {
   return (tag ?? (digest === undefined ? 'latest' : '')) === 'latest' ? 'Always' : 'IfNotPresent'
 }
 
-// [host[:port]/]path[:tag][@digest], as github.com/distribution/reference reads it: a path has no capitals, and only a host has a dot, a colon
-// or capitals before the first slash.
+// Matches [host[:port]/]path[:tag][@digest], as github.com/distribution/reference does. A path has no capital letters.
+// The text before the first slash is a host only if it is localhost or has a dot, a colon or a capital letter.
 const imageName =
   /^(?:(?:localhost|(?=[^/]*[.:A-Z])[A-Za-z0-9][A-Za-z0-9.-]*)(?::\d+)?\/)?[a-z0-9]+(?:(?:[._]|__|-+|\/)[a-z0-9]+)*(?::(?<tag>\w[\w.-]{0,127}))?(?:@(?<digest>[A-Za-z][\w+.-]*:[0-9a-fA-F]{32,}))?$/
 
@@ -149,7 +150,7 @@ function roundRequirements(resources: ResourceRequirements): void {
   if (resources.requests !== undefined) roundResources(resources.requests)
 }
 
-// Defaults of volume sources that are plain values: source → field → value.
+// The constant default values of volume sources, by source and field.
 const sourceDefaults = new Map<string, Readonly<Record<string, unknown>>>(
   Object.entries({
     secret: { defaultMode: fileMode },

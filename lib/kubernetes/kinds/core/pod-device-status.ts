@@ -1,4 +1,4 @@
-// Pod device status: the rules for the claim of a pod's extended resources, and for the health of its containers' devices.
+// Validates the fields of a pod's status that report the claim for its extended resources and the health of its containers' devices.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { byteLength, dns1123LabelFaults, dns1123SubdomainFaults } from '../../object/index.js'
@@ -55,7 +55,10 @@ function checkHealth(faults: Faults, status: ContainerStatus, pod: Pod, containe
   })
 }
 
-/** What the name should be one of; undefined: it is. */
+/**
+ * Returns undefined if the name matches a resource request or claim of the container. Otherwise it describes what the
+ * name must match.
+ */
 function unmatched({ gates }: Faults, name: string, container: Container, { status }: Pod): string | undefined {
   const { requests, claims = [] } = container.resources ?? {}
   if (!name.startsWith('claim:')) return getOwn(requests, name) === undefined ? 'requests' : undefined

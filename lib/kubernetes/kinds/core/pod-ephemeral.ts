@@ -1,4 +1,5 @@
-// Pod ephemeral containers: what `pods/ephemeralcontainers` changes: containers that are added to a pod that runs, to look into it. They stay.
+// Implements the `pods/ephemeralcontainers` subresource, which adds debugging containers to a running pod. Once added,
+// they cannot be changed or removed.
 
 import { type ApiObject, type FieldError, semanticEqual } from '../../object/index.js'
 import { keepAllBeside } from '../definition.js'
@@ -8,7 +9,7 @@ import { mirrorAnnotation } from './pod-rules/annotations.js'
 import type { Pod } from './pod-spec.js'
 
 export const ephemeralContainers: Part = {
-  resets: {}, // As upstream, a manager owns all that it sends, although most of that is ignored.
+  resets: {}, // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
   prepare(object: ApiObject, old: ApiObject) {
     const pod = object as Pod
     const before = old as Pod

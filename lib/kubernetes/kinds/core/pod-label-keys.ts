@@ -1,12 +1,13 @@
-// Label keys: terms may select by the values that the pod's own labels have. They become part of the selector when the pod is created
-// (registry/core/pod, mutatePodAffinity and mutateTopologySpreadConstraints).
+// With `matchLabelKeys` and `mismatchLabelKeys`, affinity terms and spread constraints select by the pod's own label
+// values. These values are merged into the selector when the pod is created (`mutatePodAffinity` and
+// `mutateTopologySpreadConstraints` in registry/core/pod).
 
 import type { LabelSelector } from '../../object/index.js'
 import type { Pod, PodAffinity, PodAffinityTerm } from './pod-spec.js'
 
 type Labels = Readonly<Record<string, string>> | undefined
 
-/** Changes the pod given. */
+/** Modifies the pod in place. */
 export function mergeLabelKeys({ spec, metadata: { labels } }: Pod): void {
   for (const constraint of spec.topologySpreadConstraints ?? []) merge(constraint.labelSelector, constraint.matchLabelKeys, 'In', labels)
   if (spec.affinity === undefined) return

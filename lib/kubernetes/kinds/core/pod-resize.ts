@@ -1,5 +1,5 @@
-// Pod resize: an update through `pods/resize` changes what a pod and its containers may take of CPU and memory, and nothing else
-// (upstream's podResizeStrategy and ValidatePodResize).
+// Implements the `pods/resize` subresource, which can change only the CPU and memory of a pod and its containers
+// (upstream's `podResizeStrategy` and `ValidatePodResize`).
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { defaultGates, type Gates } from '../../gates/index.js'
@@ -15,7 +15,7 @@ const lists = ['initContainers', 'containers'] as const
 const resizable = ['cpu', 'memory']
 
 export const resizePart: Part = {
-  resets: {}, // As upstream, a manager owns all that it sends, although most of that is ignored.
+  resets: {}, // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
   prepare(object: ApiObject, old: ApiObject, gates = defaultGates): void {
     const [pod, before] = [object as Pod, old as Pod]
     const asked = pod.spec
@@ -94,7 +94,7 @@ function checkContainer(faults: Faults, path: string, container: Container, old:
   }
   const [now = {}, before = {}] = [container.resources, old.resources]
   checkNoneRemoved(faults, path, 'resource', now, before)
-  // At first upstream could not resize a pod whose containers have claims.
+  // Without `PodResizeKeepsClaims`, upstream cannot resize a pod whose containers have claims.
   const keepsClaims = semanticEqual(gates.has('PodResizeKeepsClaims') ? now.claims : undefined, before.claims)
   if (!keepsClaims || !semanticEqual(container.resizePolicy, old.resizePolicy) || !keepsOthers(now, before)) {
     if (list === 'containers') faults.forbidden('spec', 'only cpu and memory resources are mutable')

@@ -1,4 +1,4 @@
-// Pod resources: what a pod's own resources are, given those of its containers.
+// Derives the defaults of pod-level resources from the resources of the pod's containers.
 
 import type { Gates } from '../../gates/index.js'
 import { compareQuantities, formatQuantity, parseQuantity, type Quantity } from '../../object/index.js'
@@ -7,8 +7,9 @@ import { isHugePages } from './pod-rules/resources.js'
 import type { PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
 
 /**
- * Pod-level resources that say some of it have the rest filled in: requests from what the containers ask for, else from the limits;
- * limits of huge pages from the containers' (defaultPodRequests, defaultHugePagePodLimits).
+ * Completes partially specified pod-level resources. Requests default to the containers' requests, or else to the pod's
+ * limits. Huge page limits default to the containers' limits (upstream's `defaultPodRequests` and
+ * `defaultHugePagePodLimits`).
  */
 export function defaultPodResources(spec: PodSpec): void {
   const { resources } = spec
@@ -20,8 +21,9 @@ export function defaultPodResources(spec: PodSpec): void {
 }
 
 /**
- * In its place with PodLevelResourcesFixDefaulting: after admission, at creation and resize. Requests alone are completed too, and a pod
- * whose containers all have a limit gets their sum, or its own request if that is more.
+ * Replaces `defaultPodResources` if PodLevelResourcesFixDefaulting is on. It runs after admission, on create and
+ * resize, and also applies to pods that specify only requests. If all containers have a limit, the pod's limit defaults
+ * to their sum, or to the pod's request if that is larger.
  */
 export function completePodResources(spec: PodSpec): void {
   if (!hasPodResources(spec)) return
@@ -41,7 +43,10 @@ export function completePodResources(spec: PodSpec): void {
 
 export const hasPodResources = ({ resources }: PodSpec): boolean => hasAny(resources?.limits) || hasAny(resources?.requests)
 
-/** Without the fix, an empty `resources` of the pod makes it BestEffort, whatever its containers ask for. */
+/**
+ * Without PodLevelResourcesFixKubeletQOSClass, an empty pod-level `resources` makes the pod BestEffort, regardless of
+ * what its containers request.
+ */
 export function qualityOf(spec: PodSpec, gates: Gates): string {
   if (spec.resources === undefined || hasPodResources(spec) || !gates.has('PodLevelResourcesFixKubeletQOSClass')) return podQuality(spec)
   return podQuality({ containers: spec.containers, initContainers: spec.initContainers ?? [] })

@@ -1,5 +1,5 @@
-// PodSpec: what a pod is asked to be. Lean: the fields this project reads are spelled out; volumes' sources and
-// affinity's rarer parts stay open, since they are stored and returned untouched.
+// The TypeScript types of a pod's spec. Only the fields that kabuki reads are typed in detail. Rare volume sources and
+// affinity fields are left open, because they are stored and returned unchanged.
 
 import type { ApiObject, IntOrString, Json, LabelSelector, LocalObjectReference, ObjectMeta, ObjectReference } from '../../object/index.js'
 import type { PodStatus } from './pod-status.js'
@@ -86,7 +86,7 @@ export interface Container {
   workingDir?: string
 }
 
-/** Exits after which a container restarts, regardless of its restart policy. */
+/** Specifies exit codes after which a container restarts, regardless of its restart policy. */
 export interface RestartRule {
   action?: string // Restart, RestartAllContainers
   exitCodes?: { operator?: string; values?: number[] } // In, NotIn
@@ -314,7 +314,7 @@ export interface ProjectedSource {
   } & Partial<Record<'credentialBundlePath' | 'keyPath' | 'certificateChainPath', string>>
 }
 
-/** core/v1 Binding: what the scheduler posts to pods/binding. */
+/** The core/v1 Binding object that the scheduler posts to `pods/binding`. */
 export interface Binding extends ApiObject {
   target: ObjectReference
 }

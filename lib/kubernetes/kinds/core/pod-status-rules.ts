@@ -1,4 +1,4 @@
-// Pod status updates: what may be said of a pod, in upstream's words (pkg/apis/core/validation, ValidatePodStatusUpdate).
+// Validates status updates of a pod, with upstream's error messages (`ValidatePodStatusUpdate` in pkg/apis/core/validation).
 
 import type { Gates } from '../../gates/index.js'
 import { dns1123SubdomainFaults, type FieldError, qualifiedNameFaults, rangeFault } from '../../object/index.js'
@@ -45,7 +45,7 @@ export function validatePodStatusUpdate(pod: Pod, old: Pod, gates?: Gates): Fiel
 const lists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const
 type StatusList = (typeof lists)[number]
 
-/** A container that ended for good does not start again. */
+/** A terminated container must stay terminated, unless its restart policy restarts it. */
 function checkStates(
   faults: Faults,
   list: StatusList,
@@ -95,7 +95,7 @@ function checkClaims(faults: Faults, { resourceClaimStatuses }: PodStatus, { res
   })
 }
 
-/** As whom the container runs. */
+/** Validates the user and group IDs that a container is reported to run as. */
 function checkUser(faults: Faults, { user }: ContainerStatus, { os }: PodSpec): void {
   if (user?.linux === undefined) return
   if (os?.name === 'windows') return faults.forbidden('user.linux', 'cannot be set for a windows pod')

@@ -1,4 +1,4 @@
-// PodStatus: what has become of a pod, written by its kubelet, the scheduler and the node lifecycle.
+// The TypeScript types of a pod's status, which the kubelet, the scheduler and the node lifecycle controller write.
 
 import type { Condition } from '../../object/index.js'
 import type { ResourceList, ResourceRequirements } from './pod-spec.js'

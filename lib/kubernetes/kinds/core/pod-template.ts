@@ -1,4 +1,4 @@
-// PodTemplate: a template of pods by itself. Nothing acts on it, here or upstream.
+// Defines the PodTemplate kind, which stores a standalone pod template. No controller acts on it, here or upstream.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, column, type FieldError, formatLabelSelector, nameColumn, semanticEqual } from '../../object/index.js'

@@ -1,4 +1,5 @@
-// Pod updates: what of a pod may still change, but for its status, in upstream's words.
+// Checks that an update changes only the mutable fields of a pod, with upstream's error messages. Status updates are
+// validated separately.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { type FieldError, type ObjectMeta, rangeFault, semanticEqual } from '../../object/index.js'
@@ -30,7 +31,7 @@ export function validatePodUpdate(pod: Pod, old: Pod): FieldError[] {
     faults.forbidden(`schedulingGates[${index}].name`, `only deletion is allowed, but found new scheduling gate '${name}'`)
   })
   const changed = changedFields(withMutableFieldsOf(faults, pod.spec, old.spec), old.spec)
-  // Upstream appends a diff of its internal structs; the names of the fields say the same.
+  // Upstream appends a diff of its internal structs. We list the names of the changed fields instead.
   if (changed.length > 0) faults.forbidden('', `${mutableFields}\nchanged: ${changed.join(', ')}`)
   return faults.errors
 }
@@ -48,7 +49,7 @@ export function checkFixedAnnotations(faults: Faults, { annotations = {} }: Obje
   }
 }
 
-/** False: upstream looks no further. */
+/** Returns false after an error on which upstream skips the remaining checks. */
 function checkDeadline(faults: Faults, seconds: number | undefined, old: number | undefined): boolean {
   const name = 'activeDeadlineSeconds'
   if (seconds === undefined) {
@@ -68,7 +69,7 @@ function checkTolerations(faults: Faults, { tolerations = [] }: PodSpec, { toler
   if (!isKept) faults.forbidden('tolerations', 'existing toleration can not be modified except its tolerationSeconds')
 }
 
-/** The new spec as it would be, had only the fields changed that may not. */
+/** Returns the new spec with its mutable fields reset to their old values, so that any remaining difference is a forbidden change. */
 function withMutableFieldsOf(faults: Faults, spec: PodSpec, old: PodSpec): PodSpec {
   const result: PodSpec = { ...spec, containers: withImagesOf(spec.containers, old.containers) }
   if (spec.initContainers !== undefined) result.initContainers = withImagesOf(spec.initContainers, old.initContainers ?? [])
@@ -76,7 +77,7 @@ function withMutableFieldsOf(faults: Faults, spec: PodSpec, old: PodSpec): PodSp
   if ((old.terminationGracePeriodSeconds ?? 0) < 0 && spec.terminationGracePeriodSeconds === 1) {
     restored.push('terminationGracePeriodSeconds')
   }
-  // Gated pods may be steered closer to a node before they are released.
+  // While a pod has scheduling gates, its node selector and node affinity may be narrowed.
   if ((old.schedulingGates ?? []).length > 0) {
     checkSelectorGrows(faults, spec.nodeSelector, old.nodeSelector)
     checkAffinityGrows(faults, spec.affinity?.nodeAffinity, old.affinity?.nodeAffinity)

@@ -1,5 +1,5 @@
-// Pod validation: what a pod and a template of pods must be, in upstream's words (pkg/apis/core/validation). The rules are in
-// `pod-rules`, grouped by what they are about; `pod-update.ts` says what of a pod may still change.
+// Validates pods and pod templates, with upstream's error messages (pkg/apis/core/validation). The individual checks
+// are grouped by topic in `pod-rules`, and `pod-update.ts` validates updates.
 
 import type { Gates } from '../../gates/index.js'
 import {
@@ -23,7 +23,7 @@ import { checkVolumes } from './pod-rules/volumes.js'
 import { checkHostProcess, checkOperatingSystem } from './pod-rules/windows.js'
 import type { Pod, PodSpec, PodTemplateSpec } from './pod-spec.js'
 
-/** What every state of a pod must be. */
+/** Runs the checks that apply on both create and update. */
 export function validatePod(pod: Pod, gates?: Gates): FieldError[] {
   const faults = new Faults('', gates)
   const { metadata, spec } = pod
@@ -37,7 +37,7 @@ export function validatePod(pod: Pod, gates?: Gates): FieldError[] {
   return faults.errors
 }
 
-/** What a new pod must be besides. */
+/** Runs the additional checks that apply only on create. */
 export function validateNewPod(pod: Pod): FieldError[] {
   const faults = new Faults('spec')
   const { spec } = pod
@@ -49,7 +49,7 @@ export function validateNewPod(pod: Pod): FieldError[] {
   return faults.errors
 }
 
-/** A template, at the place the walk is at. */
+/** The validator must already be positioned at the template. */
 export function checkPodTemplate(faults: Faults, template: PodTemplateSpec): void {
   const { metadata, spec } = template
   faults.labels('labels', metadata?.labels)
@@ -66,7 +66,7 @@ export function checkPodTemplate(faults: Faults, template: PodTemplateSpec): voi
   faults.leave()
 }
 
-/** `podName`: '' in a template. */
+/** `podName` is '' for a template. */
 function checkPodSpec(faults: Faults, spec: PodSpec, podName: string): void {
   if (spec.terminationGracePeriodSeconds === undefined) faults.required('terminationGracePeriodSeconds')
   const volumes = checkVolumes(faults, spec.volumes, podName)
@@ -132,7 +132,10 @@ function checkTokens(faults: Faults, spec: PodSpec): void {
   })
 }
 
-/** A pod in its host's network has the ports it says it has; a template may leave them to be filled in. */
+/**
+ * With `hostNetwork`, each host port must equal its container port. A template may leave the host port unset, to be
+ * defaulted in the pod.
+ */
 function checkHostNetwork(faults: Faults, spec: PodSpec, isPod: boolean): void {
   spec.containers.forEach((container, index) => {
     container.ports?.forEach(({ hostPort = 0, containerPort = 0 }, place) => {
@@ -142,7 +145,7 @@ function checkHostNetwork(faults: Faults, spec: PodSpec, isPod: boolean): void {
   })
 }
 
-/** Users of its own go with no other namespace of the host. The spelling of the paths is upstream's. */
+/** A pod with its own user namespace cannot share any other namespace with the host. The capitalization of the paths is upstream's. */
 function checkOwnUsers(faults: Faults, spec: PodSpec): void {
   const detail = 'when `hostUsers` is false'
   if (spec.hostNetwork === true) faults.forbidden('hostNetwork', detail)
@@ -155,7 +158,7 @@ function checkOwnUsers(faults: Faults, spec: PodSpec): void {
   }
 }
 
-// What the C library can take (validation.go, MaxDNSNameservers and others).
+// The limits of the C library's resolver (`MaxDNSNameservers` and others in upstream's validation.go).
 const nameserversMax = 3
 const searchesMax = 32
 const searchCharactersMax = 2048

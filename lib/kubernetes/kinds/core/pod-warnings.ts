@@ -1,4 +1,5 @@
-// Pod warnings: what is accepted of a pod or a template and will not do what its author thinks (pkg/api/pod/warnings.go).
+// Warns about settings in a pod or template that are accepted but probably do not do what their author intends
+// (pkg/api/pod/warnings.go).
 
 import { dns1123LabelFaults, field, type ObjectMeta, parseQuantity } from '../../object/index.js'
 import { Warnings } from '../warnings.js'
@@ -34,11 +35,11 @@ export function workloadWarnings(name: string | undefined, template: PodTemplate
   return warnings.texts
 }
 
-/** An object whose name becomes a part of its pods' names. */
+/** Warns if the name of an object that passes its name on to pods is not a DNS label. */
 export const warnOfPodNames = (warnings: Warnings, name: string | undefined): void =>
   warnOfName(warnings, name, 'this is used in Pod names and hostnames')
 
-/** A template, at the place the walk is at. */
+/** The collector must already be positioned at the template. */
 export function warnOfTemplate(warnings: Warnings, template: PodTemplateSpec): void {
   for (const { name } of annotatedContainers(template.spec, template.metadata?.annotations)) {
     warnings.tell(`metadata.annotations[${appArmorPrefix}${name}]`, appArmorWarning)
@@ -175,7 +176,7 @@ function warnOfContainer(warnings: Warnings, { resources, env }: Container): voi
   const seen = new Set<string>()
   env.forEach(({ name, value = '', valueFrom }, index) => {
     const reference = `$(${name})`
-    // A value may be built on the one before: PATH=$(PATH):/more.
+    // A redefinition may build on the previous value, as in PATH=$(PATH):/more.
     const builds = valueFrom === undefined && value !== reference && value.includes(reference)
     if (seen.has(name) && !builds) {
       warnings.tell(`env[${index}]`, `hides previous definition of ${quote(name)}, which may be dropped when using apply`)
@@ -191,7 +192,7 @@ function warnOfFractions(warnings: Warnings, name: string, list: ResourceList | 
   for (const resource of countedInBytes) warnOfFraction(warnings, `${name}[${resource}]`, list[resource])
 }
 
-/** An amount of bytes. */
+/** Warns if a quantity of bytes is not an integer. */
 export function warnOfFraction(warnings: Warnings, name: string, text: string | undefined): void {
   if (text === undefined || !text.endsWith('m')) return
   const parsed = parseQuantity(text)

@@ -1,4 +1,4 @@
-// Pod: one or more containers on one node.
+// Defines the Pod kind, which runs one or more containers on one node.
 
 import { addTo } from '../../../runtime/std/index.js'
 import { defaultGates } from '../../gates/index.js'
@@ -21,7 +21,7 @@ import { podStatusWarnings, podWarnings } from './pod-warnings.js'
 
 const connect = (name: string): Subresource => ({ name, kind: 'PodExecOptions', verbs: ['create', 'get'] })
 
-/** Who names one address and other addresses, or none, means the one: older clients know no others. */
+/** If `podIP` and `podIPs` disagree, `podIP` wins, because older clients know only that field. */
 function settleAddress(status: PodStatus): void {
   const first = status.podIPs?.[0]?.ip
   if (status.podIP) {
@@ -40,7 +40,7 @@ function keepObservedGenerations(status: PodStatus, old: PodStatus): void {
   }
 }
 
-/** A client that omits these fields keeps them. An empty list clears the claims. */
+/** These fields are preserved if a client omits them. An empty list clears the claim statuses. */
 function keepClaims(status: PodStatus, old: PodStatus): void {
   for (const name of ['resourceClaimStatuses', 'extendedResourceClaimStatus'] as (keyof PodStatus)[])
     if (status[name] === undefined && old[name] !== undefined) Object.assign(status, { [name]: old[name] })
@@ -91,7 +91,7 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
   },
   prepareForStatusUpdate: (pod, old, _nowMs, gates) => {
     pod.spec = old.spec
-    // The quality is decided at creation; upstream keeps it against kubelets that do not know it.
+    // The QoS class is set on create. As in upstream, it is preserved if a kubelet omits it.
     const quality = pod.status?.qosClass || old.status?.qosClass
     if (quality !== undefined) pod.status = { ...pod.status, qosClass: quality }
     if (gates?.has('PodStatusKeepsClaims')) keepClaims(pod.status ?? {}, old.status ?? {})
@@ -133,6 +133,6 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
   graceSeconds: (pod, requestedSeconds) => {
     if (!pod.spec.nodeName || pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return 0
     const seconds = requestedSeconds ?? pod.spec.terminationGracePeriodSeconds ?? 0
-    return seconds < 0 ? 1 : seconds // Upstream reads a negative grace as one second.
+    return seconds < 0 ? 1 : seconds // Upstream treats a negative grace period as one second.
   }
 })

@@ -1,4 +1,4 @@
-// ReplicationController: keeps a number of like pods, as ReplicaSets did later.
+// Defines the ReplicationController kind, the predecessor of ReplicaSet, which keeps a number of identical pods running.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -86,7 +86,7 @@ export const replicationControllerKind: Kind<ReplicationController> = defineKind
 /** Only the generated name is checked, not its prefix. */
 const longName = (name: string, isPrefix: boolean): string[] => (isPrefix ? [] : dns1123SubdomainFaults(name).map(inBytes))
 
-/** Labels and the selector are those of the template, where none are given. */
+/** The labels and the selector default to the labels of the template. */
 function defaultController(controller: ReplicationController): void {
   controller.spec ??= {}
   controller.status ??= { replicas: 0 }

@@ -1,6 +1,7 @@
-// ResourceQuota: how much a namespace may hold: objects by count, pods and claims also by what they ask for.
+// Defines the ResourceQuota kind, which limits the number of objects in a namespace, and the resources that its pods
+// and claims request.
 //
-// Its `status.used` is kept by whoever writes an object that counts, in the same transaction, and counted anew by a controller.
+// A write of a counted object updates `status.used` in the same transaction. A controller also recomputes it.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
@@ -89,7 +90,7 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
   }
 })
 
-// What can be limited ------------------------------------------------------------------------------
+// Resources ----------------------------------------------------------------------------------------
 
 const podCompute = ['cpu', 'memory', 'limits.cpu', 'limits.memory', 'requests.cpu', 'requests.memory']
 const claimStorage = ['persistentvolumeclaims', 'requests.storage']
@@ -131,7 +132,7 @@ const exclusive = [
   ['NotTerminating', 'Terminating']
 ]
 
-/** Whether objects of that scope use such a resource at all. */
+/** Returns whether a quota with this scope may limit the resource. */
 function appliesTo(scope: string, resource: string): boolean {
   if (!isLimitable(resource) || !knownScopes.includes(scope)) return true
   if (scope === 'BestEffort') return resource === 'pods'
@@ -154,7 +155,7 @@ interface Surroundings {
   readonly limited: readonly string[]
 }
 
-// Upstream shows its internal type, whose fields are named in Go's way.
+// Upstream's error messages print its internal type, with Go field names.
 const shownSelector = ({ matchExpressions = [] }: NonNullable<ResourceQuotaSpec['scopeSelector']>): object => ({
   MatchExpressions: matchExpressions.map(({ scopeName, operator, values }) => ({
     ScopeName: scopeName ?? '',
@@ -165,7 +166,7 @@ const shownSelector = ({ matchExpressions = [] }: NonNullable<ResourceQuotaSpec[
 
 function checkSelector(faults: Faults, selector: NonNullable<ResourceQuotaSpec['scopeSelector']>, { spec, limited }: Surroundings): void {
   const { matchExpressions = [] } = selector
-  // Upstream does not say which of the expressions.
+  // Upstream's error path does not include the index of the expression.
   faults.within('matchExpressions', matchExpressions, () => {
     for (const { scopeName = '', operator = '', values = [] } of matchExpressions) {
       if (!knownScopes.includes(scopeName)) faults.invalid('scopeName', scopeName, 'unsupported scope')

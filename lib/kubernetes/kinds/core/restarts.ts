@@ -1,10 +1,11 @@
-// Restarts: whether a container that has ended is to run again. Pure; the API server and the kubelet must agree on it.
+// Decides whether a container that has exited is restarted. The API server and the kubelet share these pure functions
+// because they must agree.
 
 import type { Container, PodSpec, RestartRule } from './pod-spec.js'
 
 /**
- * As upstream's ContainerShouldRestart (pkg/api/v1/pod/util.go): the container's own rules count first, then its own policy, then the pod's.
- * Init containers that succeeded are the caller's to know of.
+ * As in upstream's `ContainerShouldRestart` (pkg/api/v1/pod/util.go), the container's rules take precedence, then its
+ * policy, then the pod's policy. The caller must handle init containers that have succeeded.
  */
 export function isToRestart(
   { restartPolicy: ofPod }: Pick<PodSpec, 'restartPolicy'>,

@@ -1,4 +1,4 @@
-// Secret: data for few to read. Kept as base64, which hides nothing.
+// Defines the Secret kind, which holds confidential data. Values are base64-encoded, which is not encryption.
 
 import { decodeBase64, encodeBase64 } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
@@ -20,9 +20,9 @@ import { base64Bytes, checkImmutable } from '../validation.js'
 import { dataBytesMax, validateImmutableData } from './config-map.js'
 
 export interface Secret extends ApiObject {
-  data?: Record<string, string> // base64
+  data?: Record<string, string> // The values are base64-encoded.
   immutable?: boolean
-  stringData?: Record<string, string> // Write only: folded into data.
+  stringData?: Record<string, string> // This field is write-only, and is merged into `data`.
   type?: string
 }
 
@@ -36,7 +36,7 @@ export const secretKind: Kind<Secret> = defineKind<Secret>({
     delete secret.stringData
   },
   prepareForUpdate: (secret, old) => {
-    // As upstream: an update that says nothing of the type keeps it.
+    // As in upstream, an update that omits the type keeps the old one.
     if (!secret.type && old.type) secret.type = old.type
   },
   validate: validateSecret,
@@ -57,7 +57,7 @@ export const secretKind: Kind<Secret> = defineKind<Secret>({
   ]
 })
 
-// The keys a type cannot do without.
+// The keys that each type of Secret requires.
 const requiredKeys: Readonly<Record<string, readonly string[]>> = {
   'kubernetes.io/dockercfg': ['.dockercfg'],
   'kubernetes.io/dockerconfigjson': ['.dockerconfigjson'],
@@ -104,7 +104,7 @@ function checkJson(faults: Faults, data: Readonly<Record<string, string>>, key: 
 const none: readonly string[] = []
 const pemBlock = '-----BEGIN '
 
-/** Upstream also tries whether certificate and key are a pair. */
+/** This checks only for PEM data. Upstream also checks that the certificate and the key match. */
 function tlsWarnings({ type, data = {} }: Secret): readonly string[] {
   if (type !== 'kubernetes.io/tls') return none
   for (const [key, what] of [['tls.crt', 'certificate'] as const, ['tls.key', 'key'] as const]) {
@@ -113,7 +113,7 @@ function tlsWarnings({ type, data = {} }: Secret): readonly string[] {
   return none
 }
 
-/** '' for what is no base64: the schema has refused it before. */
+/** Returns '' for invalid base64, which schema validation has already rejected. */
 function fromBase64(text: string): string {
   try {
     return new TextDecoder().decode(decodeBase64(text))

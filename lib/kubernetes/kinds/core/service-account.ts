@@ -1,4 +1,4 @@
-// ServiceAccount: an identity pods run as.
+// Defines the ServiceAccount kind, which is an identity that pods run as.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type LocalObjectReference, nameColumn, type ObjectReference } from '../../object/index.js'

@@ -1,4 +1,4 @@
-// Service families: of which families a service has addresses, and how many (registry/core/service/storage, initIPFamilyFields).
+// Determines the IP families and the IP family policy of a Service (`initIPFamilyFields` in registry/core/service/storage).
 
 import type { FieldError } from '../../object/index.js'
 import { Faults } from '../faults.js'
@@ -7,7 +7,10 @@ import type { Service, ServiceSpec } from './service.js'
 
 const singleStack = ['IPv4']
 
-/** Fills in what the client left open. Changes the service given, and returns what a cluster of those families cannot do. */
+/**
+ * Fills in the IP family fields that the client omitted, modifying the Service in place. Returns errors for settings
+ * that the cluster's families cannot satisfy.
+ */
 export function settleFamilies(
   { spec }: Service,
   old: ServiceSpec | undefined,
@@ -16,7 +19,7 @@ export function settleFamilies(
   const faults = new Faults('spec')
   if (spec.type === 'ExternalName' || isSettled(spec, old)) return faults.errors
   const isOutside = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0
-  // Who fills in the endpoints of such a service by hand may have addresses of both families.
+  // The endpoints of a headless Service without a selector are managed manually, and may have addresses of both families.
   spec.ipFamilyPolicy ??= old?.ipFamilyPolicy ?? (isOutside ? 'RequireDualStack' : 'SingleStack')
   const isSingle = spec.ipFamilyPolicy === 'SingleStack'
   if (isSingle) checkSingle(faults, spec, old)
@@ -43,7 +46,7 @@ export function settleFamilies(
 
 const otherThan = (family: string): string => (family === 'IPv4' ? 'IPv6' : 'IPv4')
 
-/** A service that prefers both families and says nothing new stays as it is. */
+/** A PreferDualStack Service keeps its families if the update changes none of the related fields. */
 function isSettled(spec: ServiceSpec, old: ServiceSpec | undefined): boolean {
   if (old === undefined || old.type !== spec.type) return false
   return (
@@ -54,7 +57,7 @@ function isSettled(spec: ServiceSpec, old: ServiceSpec | undefined): boolean {
   )
 }
 
-/** Who turns to one family without saying which gives up the second. */
+/** An update that switches to SingleStack without changing the lists releases the secondary family. */
 function checkSingle(faults: Faults, spec: ServiceSpec, old: ServiceSpec | undefined): void {
   for (const name of ['clusterIPs', 'ipFamilies'] as const) {
     const values = spec[name] ?? []
@@ -68,7 +71,7 @@ function checkSingle(faults: Faults, spec: ServiceSpec, old: ServiceSpec | undef
   }
 }
 
-/** Nobody loses an address without having asked for it. */
+/** Releasing the secondary address or family requires an explicit switch to SingleStack. */
 function checkReduced(faults: Faults, spec: ServiceSpec, old: ServiceSpec): void {
   for (const name of ['clusterIPs', 'ipFamilies'] as const) {
     const [values, before] = [spec[name] ?? [], old[name] ?? []]
@@ -78,7 +81,7 @@ function checkReduced(faults: Faults, spec: ServiceSpec, old: ServiceSpec): void
   }
 }
 
-/** An address says its family. */
+/** Infers missing IP families from the cluster IPs. */
 function inferFamilies(faults: Faults, spec: ServiceSpec, ofCluster: readonly string[]): void {
   spec.clusterIPs?.forEach((address, index) => {
     if (address === 'None' || spec.ipFamilies?.[index] !== undefined) return

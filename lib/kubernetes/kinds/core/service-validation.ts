@@ -1,4 +1,4 @@
-// Service validation, in upstream's words. What depends on the addresses a cluster has is in `service-families.ts`.
+// Validates Services, with upstream's error messages. The checks that depend on the cluster's IP families are in `service-families.ts`.
 
 import type { Gates } from '../../gates/index.js'
 import { dns1123LabelFaults, dns1123SubdomainFaults, type FieldError, qualifiedNameFaults } from '../../object/index.js'
@@ -73,7 +73,7 @@ function checkPorts(faults: Faults, { ports, type }: ServiceSpec): void {
     if (nodePort && nodePorts.has(nodeKey)) faults.duplicate(`ports[${index}].nodePort`, nodePort)
     nodePorts.add(nodeKey)
     const key = `${protocol}/${port}`
-    // Upstream shows its internal type, of which it compares two fields.
+    // Upstream's error prints its internal type, with only the two compared fields set.
     const shown = { Name: '', Protocol: protocol, AppProtocol: null, Port: port, TargetPort: 0, NodePort: 0 }
     if (numbers.has(key)) faults.duplicate(`ports[${index}]`, shown)
     numbers.add(key)
@@ -166,7 +166,7 @@ function checkClusterIPs(faults: Faults, spec: ServiceSpec): void {
   })
 }
 
-/** The addresses of a service are for life, unless it had or gets none. */
+/** A Service's cluster IPs are immutable, unless it changes to or from ExternalName. */
 export function validateServiceUpdate({ spec }: Service, { spec: old }: Service): readonly FieldError[] {
   const faults = new Faults('spec')
   const bothHave = old.type !== 'ExternalName' && spec.type !== 'ExternalName'

@@ -1,6 +1,7 @@
-// Service: a name and an address for a set of pods.
+// Defines the Service kind, which gives a set of pods a stable name and address.
 //
-// Cluster IPs, IP families and node ports are allocated by the server, between `prepareForCreate` and storing.
+// The server allocates cluster IPs, IP families and node ports after `prepareForCreate` and before the object is
+// stored.
 
 import { names } from '../../names/index.js'
 import {
@@ -21,7 +22,7 @@ import type { Kind } from '../kind.js'
 import { balancerWarnings } from '../warnings.js'
 import { serviceWarnings, validateService, validateServiceStatus, validateServiceUpdate } from './service-validation.js'
 
-/** The domain of the cluster's names: kubelets search it, and who answers names answers those in it. */
+/** The cluster's DNS domain. Kubelets put it on the search path of pods, and the cluster DNS serves the names in it. */
 export const clusterDomain = 'cluster.local'
 
 export interface Service extends ApiObject {
@@ -121,7 +122,7 @@ export const serviceKind: Kind<Service> = defineKind<Service>({
   ]
 })
 
-const stickySeconds = 10_800 // DefaultClientIPServiceAffinitySeconds
+const stickySeconds = 10_800 // This is upstream's `DefaultClientIPServiceAffinitySeconds`.
 
 function defaultService(service: Service): void {
   service.spec ??= {}
@@ -144,10 +145,10 @@ function defaultService(service: Service): void {
   for (const ingress of service.status.loadBalancer?.ingress ?? []) if (ingress.ip) ingress.ipMode ??= 'VIP'
 }
 
-/** clusterIP and clusterIPs say the same; a client that knows but one of them has the other follow (NormalizeClusterIPs). */
+/** Keeps `clusterIPs` in sync for clients that know only `clusterIP` (upstream's `NormalizeClusterIPs`). */
 function normalizeClusterIPs(spec: ServiceSpec, old?: ServiceSpec): void {
   if (old === undefined) {
-    // Not the other way round: who knows the list is to fill in both.
+    // The reverse is not done, because a client that sets `clusterIPs` must set both fields.
     if (spec.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP]
     return
   }
@@ -182,7 +183,7 @@ function keepAllocations(spec: ServiceSpec, old: ServiceSpec): void {
   }
 }
 
-/** What the new type has no use for goes, unless the client changed it at the same time. */
+/** Drops the fields that the new Service type does not use, unless the client changed them in the same update. */
 function dropTypeDependentFields(spec: ServiceSpec, old: ServiceSpec): void {
   const dropUnchanged = (...names: (keyof ServiceSpec)[]): void => {
     if (names.every(name => spec[name] === undefined || semanticEqual(spec[name], old[name]))) for (const name of names) delete spec[name]
@@ -205,7 +206,7 @@ function dropTypeDependentFields(spec: ServiceSpec, old: ServiceSpec): void {
   if (isExternal(old) && !isExternal(spec)) dropUnchanged('externalTrafficPolicy')
 }
 
-/** Reached from outside the cluster, in whichever way. */
+/** Returns whether the Service is reachable from outside the cluster. */
 const isExternal = ({ type, externalIPs = [] }: ServiceSpec): boolean =>
   type === 'NodePort' || type === 'LoadBalancer' || (type === 'ClusterIP' && externalIPs.length > 0)
 

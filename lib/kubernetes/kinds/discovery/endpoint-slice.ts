@@ -1,4 +1,4 @@
-// EndpointSlice: up to 1000 of the addresses behind a Service.
+// Defines the EndpointSlice kind, which holds up to 1000 endpoints of a Service.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -62,7 +62,7 @@ export const endpointSliceKind: Kind<EndpointSlice> = defineKind<EndpointSlice>(
       port.protocol ??= 'TCP'
     }
   },
-  // Upstream counts changes of labels too: consumers select slices by them.
+  // Upstream also increments the generation when labels change, because consumers select slices by label.
   generationChanged: (slice, old) =>
     !(
       semanticEqual(slice.endpoints, old.endpoints) &&
@@ -151,7 +151,7 @@ function checkAddress(faults: Faults, address: string, type: string): void {
   checkOrdinaryIP(faults, '', address)
 }
 
-/** Upstream names the list, not the one that is wrong. */
+/** Upstream reports this error on the list, not on the element. */
 function checkFamily(faults: Faults, address: string, type: string): void {
   if (type === 'IPv4' && isIPv6(address)) faults.invalid('addresses', address, 'must be an IPv4 address')
   if (type === 'IPv6' && isIPv4(address)) faults.invalid('addresses', address, 'must be an IPv6 address')
@@ -167,7 +167,7 @@ function checkDomain(faults: Faults, address: string): void {
 
 function checkPorts(faults: Faults, ports: readonly EndpointPort[]): void {
   if (ports.length > portsMax) return faults.tooMany('ports', ports.length, portsMax)
-  // The empty name counts here: several ports must all be told apart.
+  // Port names must be unique, and that includes the empty name.
   const names = new Set<string>()
   faults.each('ports', ports, (_faults, { name = '', protocol, appProtocol }) => {
     faults.matchGiven('name', name, dns1123LabelFaults)
@@ -180,7 +180,7 @@ function checkPorts(faults: Faults, ports: readonly EndpointPort[]): void {
 
 function sliceWarnings(slice: EndpointSlice, old: EndpointSlice | undefined): readonly string[] {
   const warnings = new Warnings()
-  // Upstream's path: slices have no spec.
+  // Upstream uses this path although EndpointSlices have no spec.
   if (slice.addressType === 'FQDN' && old === undefined) warnings.tell('spec.addressType', 'FQDN endpoints are deprecated')
   return warnings.texts
 }

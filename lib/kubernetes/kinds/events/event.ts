@@ -1,4 +1,4 @@
-// Event of events.k8s.io/v1: the newer view of the events that core/v1 stores.
+// Serves events.k8s.io/v1 Event as a view of the events that are stored as core/v1.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, type FieldError, type ObjectReference, semanticEqual } from '../../object/index.js'
@@ -17,7 +17,7 @@ import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 
-/** events.k8s.io/v1 Event. */
+/** An Event in the events.k8s.io/v1 API. */
 export interface EventsEvent extends ApiObject {
   action?: string
   deprecatedCount?: number
@@ -49,7 +49,7 @@ export const eventsEventKind: Kind<EventsEvent> = defineKind<EventsEvent>({
   },
   validate: event => validateEvent(toCoreEvent(event), 'reportingController'),
   validateUpdate: (event, old) => validateChange(toCoreEvent(event), toCoreEvent(old)),
-  // What the old API forgave (ValidateEventCreate).
+  // These checks are stricter than those of core/v1 (upstream's `ValidateEventCreate`).
   validateNew: event => {
     const faults = new Faults()
     faults.within('series', event.series, checkSeries)
@@ -73,7 +73,7 @@ export const eventsEventKind: Kind<EventsEvent> = defineKind<EventsEvent>({
   cells: (event, nowMs) => eventCells(toCoreEvent(event), nowMs)
 })
 
-// The same thing under two names: events.k8s.io/v1 → core/v1. Everything else is named alike.
+// Maps the field names of events.k8s.io/v1 to those of core/v1. All other fields have the same name in both.
 const coreNames: Readonly<Record<string, string>> = {
   regarding: 'involvedObject',
   note: 'message',
@@ -85,14 +85,14 @@ const coreNames: Readonly<Record<string, string>> = {
 }
 const eventsNames = Object.fromEntries(Object.entries(coreNames).map(([events, core]) => [core, events]))
 
-/** The stored form. Shares its parts with the event given. */
+/** Converts an event to the stored form. The result shares nested objects with the input. */
 export function toCoreEvent(event: EventsEvent): Event {
   return { ...renamed<Event>(event, coreNames), apiVersion: 'v1', involvedObject: event.regarding ?? {} }
 }
 
-/** A stored event as events.k8s.io/v1 shows it. Shares its parts with the event given. */
+/** Converts a stored event to events.k8s.io/v1. The result shares nested objects with the input. */
 export function toEventsEvent({ reportingComponent, reportingInstance, ...rest }: Event): EventsEvent {
-  // The core group writes these even if they are empty.
+  // core/v1 serializes these two fields even if they are empty, but this API omits them.
   const event = { ...rest, ...(reportingComponent && { reportingComponent }), ...(reportingInstance && { reportingInstance }) }
   return { ...renamed<EventsEvent>(event, eventsNames), apiVersion: 'events.k8s.io/v1' }
 }

@@ -1,4 +1,4 @@
-// FlowSchema: which requests are of one priority level, and which of them share a queue.
+// Defines the FlowSchema kind, which assigns requests to a priority level and groups them into flows for queueing.
 
 import { names } from '../../names/index.js'
 import {
@@ -88,7 +88,7 @@ export function checkFlowConditions(conditions: readonly Condition[] | undefined
   return faults.errors
 }
 
-// Rules --------------------------------------------------------------------------------------------
+// Validation ---------------------------------------------------------------------------------------
 
 const precedenceMax = 10_000
 const methods = ['ByNamespace', 'ByUser']
@@ -102,7 +102,8 @@ function validateSchema({ metadata, spec }: FlowSchema): readonly FieldError[] {
     faults.invalid('matchingPrecedence', given, "only the schema named 'exempt' may have matchingPrecedence 1")
   }
   if (method !== undefined && !methods.includes(method.type ?? ''))
-    faults.notSupported('distinguisherMethod.type', { Type: method.type ?? '' }, methods) // As Go has the whole.
+    // Upstream's error message prints the whole Go struct.
+    faults.notSupported('distinguisherMethod.type', { Type: method.type ?? '' }, methods)
   if (!level?.name) faults.required('priorityLevelConfiguration.name', 'must reference a priority level')
   else faults.match('priorityLevelConfiguration.name', level.name, dns1123SubdomainFaults)
   faults.each('rules', spec.rules, checkRules)
@@ -147,7 +148,7 @@ function checkSubject(faults: Faults, subject: Subject): void {
   }
 }
 
-/** There is at least one, and `*` stands by itself. */
+/** The list must not be empty, and if it contains `*`, it must contain nothing else. */
 function checkAlone(faults: Faults, name: string, values: readonly string[], missing: string, what: string): void {
   if (values.length === 0) faults.required(name, missing)
   else if (values.length > 1 && values.includes('*')) faults.invalid(name, values, `if '*' is present, must not specify other ${what}`)

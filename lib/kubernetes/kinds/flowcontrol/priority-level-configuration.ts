@@ -1,4 +1,5 @@
-// PriorityLevelConfiguration: how many requests of a level are served at once, and what becomes of the others.
+// Defines the PriorityLevelConfiguration kind, which sets the concurrency of a priority level and whether excess
+// requests are queued or rejected.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -99,7 +100,7 @@ function refuseType(faults: Faults, name: string, type: string, supported: reado
   else faults.notSupported(name, type, supported)
 }
 
-/** Upstream's tags check these members whatever the type is. An error that is found twice is reported once. */
+/** Upstream's declarative validation checks these union members for every type. An error that is found twice is reported once. */
 function checkUnions(faults: Faults, { type, exempt, limited }: PriorityLevelConfiguration['spec']): void {
   if (exempt !== undefined && type !== 'Exempt') faults.forbidden('exempt', '')
   if (limited === undefined) return
@@ -154,7 +155,7 @@ function checkQueuing(faults: Faults, { queues = 0, handSize = 0, queueLengthLim
   }
 }
 
-/** How many bits it takes to deal that many cards of such a deck. */
+/** Returns the number of hash bits that shuffle sharding needs to pick a hand of queues from the deck of all queues. */
 function hashBits(deck: number, hand: number): number {
   let bits = 0
   for (let dealt = 0; dealt < hand && bits <= hashBitsMax; dealt++) bits += Math.log2(deck - dealt)

@@ -1,4 +1,5 @@
-// IngressClass: which controller serves the Ingresses that name it. As upstream, controllers are what people bring.
+// Defines the IngressClass kind, which names the controller that implements the Ingresses of that class. As in
+// upstream, users can install their own controllers.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, labelName, nameColumn } from '../../object/index.js'

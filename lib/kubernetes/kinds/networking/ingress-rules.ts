@@ -1,4 +1,4 @@
-// Ingress rules: what an Ingress must be (pkg/apis/networking/validation).
+// Validates the spec and status of an Ingress (pkg/apis/networking/validation).
 
 import type { Gates } from '../../gates/index.js'
 import {
@@ -82,7 +82,7 @@ function checkBackend(faults: Faults, { resource, service }: IngressBackend): vo
 
 const segmentFaults = (text: string): readonly string[] => pathSegmentFaults(text, false)
 
-/** An object by its kind and name. */
+/** Validates a reference to an object by API group, kind and name. */
 export function checkReference(faults: Faults, { apiGroup, kind, name }: NonNullable<IngressBackend['resource']>): void {
   if (apiGroup !== undefined) faults.match('apiGroup', apiGroup, dns1123SubdomainFaults)
   faults.matchNeeded('kind', kind, segmentFaults)

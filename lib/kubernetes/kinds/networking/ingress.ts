@@ -1,4 +1,4 @@
-// Ingress: which requests from outside go to which services.
+// Defines the Ingress kind, which routes external HTTP requests to Services.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, nameColumn } from '../../object/index.js'
@@ -87,7 +87,7 @@ export const ingressKind: Kind<Ingress> = defineKind<Ingress>({
   ]
 })
 
-const hostsMax = 3 // That are shown.
+const hostsMax = 3 // The maximum number of hosts that the table shows.
 
 function formatHosts(rules: NonNullable<IngressSpec['rules']>): string {
   const hosts: string[] = []

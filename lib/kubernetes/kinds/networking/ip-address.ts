@@ -1,4 +1,4 @@
-// IPAddress: an address that somebody has taken. It is the object's name.
+// Defines the IPAddress kind, which records an allocated IP address. The address is the name of the object.
 
 import { names } from '../../names/index.js'
 import {
@@ -46,7 +46,7 @@ export const ipAddressKind: Kind<IPAddress> = defineKind<IPAddress>({
   cells: ({ metadata, spec }) => [metadata.name ?? '', formatParent(spec.parentRef)]
 })
 
-/** In its one canonical form, so that nobody else has the same address by another name. */
+/** The name must be in canonical form, so that the same address cannot be allocated again under another spelling. */
 function addressFaults(name: string): readonly string[] {
   if (isIPv4(name)) return []
   if (!isIPv6(name)) return ['must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)']

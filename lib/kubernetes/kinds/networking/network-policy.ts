@@ -1,4 +1,4 @@
-// NetworkPolicy: who may talk to which pods.
+// Defines the NetworkPolicy kind, which restricts the traffic to and from a set of pods.
 
 import { isInRange, parseCidr } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'

@@ -1,4 +1,4 @@
-// ServiceCIDR: a range that services take their addresses from.
+// Defines the ServiceCIDR kind, which is an address range from which Services get their cluster IPs.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, type FieldError, immutableFault, nameColumn } from '../../object/index.js'
@@ -22,7 +22,7 @@ export const serviceCIDRKind: Kind<ServiceCIDR> = defineKind<ServiceCIDR>({
     range.spec ??= {}
     range.status ??= {}
   },
-  // Before 1.36, whoever may write the range may write its status.
+  // Before 1.36, a write to the main resource can also set the status.
   prepareForCreate: () => {},
   prepareForUpdate: () => {},
   prepareForStatusUpdate: keepAllBeside,
@@ -46,7 +46,7 @@ function validateRange({ spec }: ServiceCIDR): readonly FieldError[] {
   const faults = new Faults('spec')
   const { cidrs = [] } = spec
   if (cidrs.length === 0) faults.required('cidrs', 'at least one CIDR required')
-  // Upstream shows its internal type, whose fields are named in Go's way.
+  // Upstream's error message prints its internal type, with Go field names.
   else if (cidrs.length > rangesMax) faults.invalid('cidrs', { CIDRs: cidrs }, `may only hold up to ${rangesMax} values`)
   else {
     faults.each('cidrs', cidrs, (_faults, range) => checkStrictCidr(faults, '', range))
@@ -58,10 +58,10 @@ function validateRange({ spec }: ServiceCIDR): readonly FieldError[] {
   return faults.errors
 }
 
-/** 4 or 6; undefined: it is no range. */
+/** Returns 4 or 6, or undefined if the CIDR is invalid. */
 const familyOf = (range: string): number | undefined => (isCidr(range) ? (range.includes(':') ? 6 : 4) : undefined)
 
-/** A range of the other family may be added, once. */
+/** The only allowed change is to add a second CIDR, of the other IP family. */
 function validateRangeUpdate({ spec: { cidrs = [] } }: ServiceCIDR, { spec: { cidrs: old = [] } }: ServiceCIDR): readonly FieldError[] {
   const faults = new Faults('spec')
   const grows = old.length === 1 && cidrs.length === rangesMax

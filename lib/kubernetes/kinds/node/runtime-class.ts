@@ -1,4 +1,4 @@
-// RuntimeClass: with what the containers of a pod run, what that costs, and on which nodes it is there.
+// Defines the RuntimeClass kind, which specifies a container runtime handler, its resource overhead, and the nodes that support it.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -39,7 +39,7 @@ function validateClass({ handler = '', overhead, scheduling }: RuntimeClass, gat
 
 function checkScheduling(faults: Faults, { nodeSelector, tolerations = [] }: NonNullable<RuntimeClass['scheduling']>): void {
   faults.labels('nodeSelector', nodeSelector)
-  // Before 1.35, upstream names the field twice, but for doubles.
+  // Before 1.35, upstream repeats `tolerations` in the error path, except in errors about duplicates.
   faults.each(faults.gates.has('RuntimeClassTolerationsPath') ? 'tolerations' : 'tolerations.tolerations', tolerations, checkToleration)
   const seen = new Set<string>()
   tolerations.forEach((toleration, index) => {

@@ -1,4 +1,4 @@
-// PodDisruptionBudget: how many pods of a selection may be missing by will.
+// Defines the PodDisruptionBudget kind, which limits how many of the selected pods may be down because of voluntary disruptions.
 
 import { names } from '../../names/index.js'
 import {
@@ -84,7 +84,7 @@ function validateBudget({ spec }: PodDisruptionBudget): readonly FieldError[] {
   const faults = new Faults('spec')
   const { minAvailable, maxUnavailable, selector = null, unhealthyPodEvictionPolicy = null } = spec
   if (minAvailable !== undefined && maxUnavailable !== undefined) {
-    // As Go shows its own structure.
+    // Upstream's error message prints its internal type, with Go field names.
     const shown = {
       MinAvailable: minAvailable,
       Selector: selector,

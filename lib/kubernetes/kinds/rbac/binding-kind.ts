@@ -1,4 +1,4 @@
-// Binding kind: what a RoleBinding and a ClusterRoleBinding are alike: they differ in their names and in the roles they may give.
+// Builds the RoleBinding and ClusterRoleBinding kinds, which differ only in their names and in the kinds of roles that they may grant.
 
 import type { KindNames } from '../../names/index.js'
 import { age, ageColumn, column, nameColumn, pathSegmentFaults } from '../../object/index.js'

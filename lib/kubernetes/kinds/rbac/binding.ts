@@ -1,4 +1,4 @@
-// Binding: what RoleBindings and ClusterRoleBindings have in common: who has which role.
+// The types, defaults, validation and table cells that RoleBinding and ClusterRoleBinding share.
 
 import type { Gates } from '../../gates/index.js'
 import {
@@ -38,7 +38,7 @@ export function defaultBinding(binding: Partial<Binding>): void {
   for (const subject of subjects) if (subject.kind === 'User' || subject.kind === 'Group') subject.apiGroup ||= rbacGroup
 }
 
-/** `kinds`: of the roles that it may name. */
+/** `kinds` lists the kinds of roles that the binding may refer to. */
 export function bindingFaults({ roleRef, subjects }: Binding, kinds: readonly string[]): Faults {
   const faults = new Faults()
   faults.within('roleRef', roleRef ?? {}, checkRoleRef, kinds)
@@ -49,7 +49,7 @@ export function bindingFaults({ roleRef, subjects }: Binding, kinds: readonly st
 export function bindingUpdateFaults({ roleRef }: Binding, { roleRef: old }: Partial<Binding>, gates?: Gates): Faults {
   const faults = new Faults()
   const { apiGroup: APIGroup = '', kind: Kind = '', name: Name = '' }: Partial<RoleRef> = roleRef ?? {}
-  // As upstream, which prints its internal structure.
+  // Upstream's error message prints its internal type, with Go field names.
   if (APIGroup !== old?.apiGroup || Kind !== old.kind || Name !== old.name)
     faults.invalid('roleRef', { APIGroup, Kind, Name }, gates?.has('ImmutableRoleRef') ? immutableFault : 'cannot change roleRef')
   return faults

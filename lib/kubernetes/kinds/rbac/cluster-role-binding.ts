@@ -1,4 +1,4 @@
-// ClusterRoleBinding: who has a ClusterRole in the whole cluster.
+// Defines the ClusterRoleBinding kind, which grants a ClusterRole to subjects across the whole cluster.
 
 import { names } from '../../names/index.js'
 import { bindingKind } from './binding-kind.js'

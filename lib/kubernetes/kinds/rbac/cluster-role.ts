@@ -1,6 +1,7 @@
-// ClusterRole: what may be done in the whole cluster, or in each namespace whose RoleBindings name it.
+// Defines the ClusterRole kind, which is a set of permissions that can be granted cluster-wide, or in one namespace
+// through a RoleBinding.
 //
-// One with an aggregation rule has the rules of all that its selectors find; a controller writes them down.
+// If it has an aggregation rule, a controller fills in the rules of all ClusterRoles that match its selectors.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, createdColumn, type LabelSelector, nameColumn, pathSegmentFaults } from '../../object/index.js'

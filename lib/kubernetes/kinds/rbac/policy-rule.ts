@@ -1,4 +1,4 @@
-// PolicyRule: what a role allows: verbs on resources of API groups, or on paths outside resources. `*` stands for all.
+// A PolicyRule allows verbs either on resources of API groups or on non-resource URLs. `*` matches everything.
 
 import type { Faults } from '../faults.js'
 
@@ -9,7 +9,7 @@ export interface PolicyRule {
   nonResourceURLs?: string[]
   /** If absent or empty, the rule applies to every object. */
   resourceNames?: string[]
-  resources?: string[] // `pods`, `pods/status`, `*/scale`
+  resources?: string[] // Examples are `pods`, `pods/status` and `*/scale`.
   verbs?: string[]
 }
 

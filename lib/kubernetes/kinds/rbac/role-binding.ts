@@ -1,4 +1,4 @@
-// RoleBinding: who has a Role, or the rules of a ClusterRole, in one namespace.
+// Defines the RoleBinding kind, which grants a Role or a ClusterRole to subjects within one namespace.
 
 import { names } from '../../names/index.js'
 import { bindingKind } from './binding-kind.js'

@@ -1,4 +1,4 @@
-// Role: what may be done in one namespace. Who may is said by a RoleBinding.
+// Defines the Role kind, which is a set of permissions within one namespace. A RoleBinding grants it to subjects.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, createdColumn, nameColumn, pathSegmentFaults } from '../../object/index.js'

@@ -1,4 +1,5 @@
-// Device claim: which devices are asked for: by class and by their attributes, and what has to be so of all of them together.
+// The types, defaults and validation of a DeviceClaim, which requests devices by class and attributes, and sets
+// constraints across them.
 
 import { compileDeviceSelector } from '../../cel/index.js'
 import { defaultGates } from '../../gates/index.js'
@@ -75,7 +76,10 @@ export function defaultDeviceClaim({ requests = [] }: DeviceClaim): void {
   }
 }
 
-/** 1.34 keeps tolerations although their gate is closed, so the table of gates cannot name them. */
+/**
+ * Kubernetes 1.34 keeps tolerations even though their gate is disabled, so they are dropped here and not through the
+ * table of gated fields.
+ */
 export function dropTolerations(claim: DeviceClaim | undefined, old: DeviceClaim | undefined, gates = defaultGates): void {
   if (gates.has('DRADeviceTaints') || !gates.has('DRARevisedStrategies')) return
   const all = (one: DeviceClaim = {}): ExactRequest[] =>
@@ -83,7 +87,7 @@ export function dropTolerations(claim: DeviceClaim | undefined, old: DeviceClaim
   if (!all(old).some(({ tolerations }) => tolerations?.length)) for (const request of all(claim)) delete request.tolerations
 }
 
-/** What may be named of a claim: `request`, `request/alternative`. */
+/** Returns the names by which the claim's requests can be referenced, in the forms `request` and `request/alternative`. */
 export function requestNames({ requests = [] }: DeviceClaim): ReadonlySet<string> {
   return new Set(
     requests.flatMap(({ name = '', firstAvailable = [] }) => [name, ...firstAvailable.map(alternative => `${name}/${alternative.name}`)])
@@ -115,7 +119,10 @@ export function checkList<T>(faults: Faults, name: string, items: readonly T[] |
   faults.each(name, items, check)
 }
 
-/** `place`: the field that is the key. `shown`: how a fault shows an item that is there twice. */
+/**
+ * Validates a list whose items must have unique keys. `place` is the name of the key field, and `shown` returns the
+ * value to print for a duplicate item.
+ */
 export function checkSet<T>(
   faults: Faults,
   name: string,
@@ -211,7 +218,7 @@ export function checkConfiguration(faults: Faults, { opaque }: DeviceConfigurati
   checkRawObject(faults, 'opaque.parameters', opaque.parameters)
 }
 
-/** What a driver alone understands. */
+/** Validates an opaque JSON object that only the driver interprets. */
 export function checkRawObject(faults: Faults, name: string, value: Json | undefined): void {
   if (value === undefined || value === null) return faults.required(name)
   if (typeof value !== 'object' || Array.isArray(value)) faults.invalid(name, '<value omitted>', 'must be a valid JSON object')

@@ -1,4 +1,4 @@
-// DeviceClass: devices that are alike for those who ask for them, and how they are set up.
+// Defines the DeviceClass kind, which selects a category of devices that claims can request, and holds their configuration.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, nameColumn, qualifiedNameFaults, subdomainName } from '../../object/index.js'

@@ -1,4 +1,4 @@
-// Device features: the rules for a device's taints, counters, binding conditions and request policies.
+// Validates the taints, counters, binding conditions and request policies of a device.
 
 import { addQuantities, dns1123LabelFaults, formatQuantity, labelValueFaults, qualifiedNameFaults, quantity } from '../../object/index.js'
 import { type Faults, negativeFault } from '../faults.js'
@@ -19,7 +19,7 @@ export interface BindingConditions {
   bindingFailureConditions?: string[]
 }
 
-/** Which amounts of a shared device's capacity a request may take. */
+/** Restricts the amounts of a shared device's capacity that a request may consume. */
 export interface RequestPolicy {
   default?: string
   validRange?: { max?: string; min?: string; step?: string }
@@ -36,7 +36,7 @@ export function checkTaint(faults: Faults, { key = '', value, effect }: DeviceTa
   faults.oneOf('effect', effect, taintEffects)
 }
 
-/** `key`: the field that names a set. */
+/** `key` is the field that holds the name of a counter set. */
 export function checkCounterSets<K extends string>(
   faults: Faults,
   at: string,
@@ -74,7 +74,7 @@ export function checkBindingConditions(faults: Faults, conditions: BindingCondit
 }
 
 const nanoOf = (amount: string): bigint => quantity(amount).nano
-/** Rounded away from zero. */
+/** Returns the quantity in whole units, rounded away from zero. */
 const unitsOf = (amount: string): bigint => (nanoOf(amount) + (nanoOf(amount) < 0n ? -1n : 1n) * 999_999_999n) / 1_000_000_000n
 const int64Max = 2n ** 63n - 1n
 

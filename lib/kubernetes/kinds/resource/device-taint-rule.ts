@@ -1,4 +1,4 @@
-// DeviceTaintRule: a taint on the devices that it selects, as if their driver had published it.
+// Defines the DeviceTaintRule kind, which taints the selected devices as if their driver had published the taint.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, dns1123LabelFaults, formatTime, nameColumn } from '../../object/index.js'
@@ -27,7 +27,7 @@ export const deviceTaintRuleKind: Kind<DeviceTaintRule> = defineKind<DeviceTaint
     rule.spec ??= { taint: {} }
     rule.spec.taint ??= {}
   },
-  // Tolerations count from when the taint got its effect.
+  // `timeAdded` is reset when the effect changes, because toleration periods count from that moment.
   stamp: ({ spec: { taint } }, nowMs, old) => {
     const isRenewed = old !== undefined && old.spec.taint.effect !== taint.effect && old.spec.taint.timeAdded === taint.timeAdded
     if (isRenewed || taint.timeAdded === undefined) taint.timeAdded = formatTime(nowMs)

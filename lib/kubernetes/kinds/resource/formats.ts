@@ -1,5 +1,5 @@
-// Formats: rules that the kinds of this group share. Where upstream's generated validation decides (`isDeclarative`), the same values are
-// wrong in other words (apimachinery, pkg/api/validate).
+// Format checks that the kinds of resource.k8s.io share. Where upstream uses declarative validation (`isDeclarative`),
+// the same values are rejected with different messages (apimachinery, pkg/api/validate).
 
 import { dns1123LabelFaults, dns1123SubdomainFaults, type NameCheck } from '../../object/index.js'
 import { checkDriverName } from '../core/pod-rules/volume-sources.js'
@@ -35,7 +35,7 @@ export function checkShareId(faults: Faults, id: string | undefined): void {
   faults.invalid('shareID', id, isUuid ? spellingFault : `error validating uid: invalid UUID ${why}`)
 }
 
-// One order fits all structs that a fault shows.
+// The field order of upstream's Go structs. This single order works for all structs that appear in error messages.
 const fieldOrder =
   `apiGroup resource name uid counterSet counters exactly firstAvailable deviceClassName selectors allocationMode count adminAccess
   tolerations capacity key operator value effect tolerationSeconds driver pool device shareID conditions data networkData`.split(/\s+/)

@@ -1,4 +1,4 @@
-// Pool name: what a driver calls devices that it manages together: DNS names with slashes between them.
+// Validates the name of a driver's device pool, which consists of DNS subdomains separated by slashes.
 
 import { byteLength, dns1123SubdomainFaults } from '../../object/index.js'
 import type { Faults } from '../faults.js'

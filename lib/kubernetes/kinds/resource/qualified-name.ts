@@ -1,4 +1,4 @@
-// Qualified name: what an attribute or a capacity of devices is called, by itself or with the domain of whoever defines it.
+// Validates the name of a device attribute or capacity, which is an identifier with an optional domain prefix.
 
 import { byteLength } from '../../object/index.js'
 import type { Faults } from '../faults.js'

@@ -1,4 +1,4 @@
-// ResourceClaimTemplate: what the claims are made from that pods get one each of.
+// Defines the ResourceClaimTemplate kind, from which a separate ResourceClaim is created for each pod.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, nameColumn, type ObjectMeta } from '../../object/index.js'

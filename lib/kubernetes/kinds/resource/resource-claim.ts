@@ -1,4 +1,4 @@
-// ResourceClaim: devices that pods ask for, and which they were given.
+// Defines the ResourceClaim kind, which requests devices for pods and records the devices that were allocated.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -120,7 +120,7 @@ export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>(
     const found = immutable('spec', spec, old)
     return found.length > 0 && isDeclarative(new Faults('', gates)) ? [field.invalid('spec', null, 'field is immutable')] : found
   },
-  // What was said of devices goes with them.
+  // When a device is deallocated, its status entry is removed too.
   prepareForStatusUpdate: (claim, old) => {
     keepAllBeside(claim, old)
     const { status } = claim

@@ -1,4 +1,4 @@
-// ResourceSlice: devices that a driver has, on one node or within reach of several.
+// Defines the ResourceSlice kind, with which a driver publishes devices that one or several nodes can access.
 
 import { names } from '../../names/index.js'
 import {
@@ -128,7 +128,7 @@ export const resourceSliceKind: Kind<ResourceSlice> = defineKind<ResourceSlice>(
 })
 
 const devicesMax = 128
-const advancedDevicesMax = 64 // If one has taints or consumes counters.
+const advancedDevicesMax = 64 // This lower limit applies if any device has taints or consumes counters.
 const counterSetsMax = 8
 const consumptionsMax = 2
 const taintsMax = 16
@@ -212,7 +212,7 @@ function checkProperties(faults: Faults, { attributes = {}, capacity = {}, allow
 const semanticVersion =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*)?(?:\+[0-9a-zA-Z-]+(?:\.[0-9a-zA-Z-]+)*)?$/
 
-// Upstream shows its internal type, whose fields are named in Go's way.
+// Upstream's error message prints its internal type, with Go field names.
 const shownAttribute = ({ int, bool, string, version }: DeviceAttribute, { gates }: Faults): object => ({
   IntValue: int ?? null,
   BoolValue: bool ?? null,
@@ -226,7 +226,7 @@ function checkAttribute(faults: Faults, attribute: DeviceAttribute): void {
   if (string !== undefined && byteLength(string) > attributeBytesMax) faults.tooLong('string', attributeBytesMax)
   if (version !== undefined) {
     const isLong = byteLength(version) > attributeBytesMax
-    // The expression is too slow for text of any length.
+    // The regular expression is too slow for arbitrarily long input, so an overlong value gets only a cheap check.
     if (isLong ? isRevised(faults) && !version.includes('.') : !semanticVersion.test(version))
       faults.invalid('version', version, 'must be a string compatible with semver.org spec 2.0.0')
     if (isLong) faults.tooLong('version', attributeBytesMax)

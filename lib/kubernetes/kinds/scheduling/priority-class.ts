@@ -1,4 +1,5 @@
-// PriorityClass: how important the pods that name it are. The scheduler, the kubelet and admission go by its value.
+// Defines the PriorityClass kind, which sets the priority of the pods that name it. The scheduler, the kubelet and
+// admission use its value.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn } from '../../object/index.js'
@@ -14,7 +15,7 @@ export interface PriorityClass extends ApiObject {
   value: number
 }
 
-/** What every cluster has (pkg/apis/scheduling/v1/helpers.go). */
+/** The built-in priority classes of every cluster (pkg/apis/scheduling/v1/helpers.go). */
 export const systemPriorityClasses: readonly Omit<PriorityClass, 'apiVersion' | 'kind'>[] = [
   {
     metadata: { name: 'system-cluster-critical' },

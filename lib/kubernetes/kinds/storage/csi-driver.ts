@@ -1,4 +1,4 @@
-// CSIDriver: what a driver of volumes can do, and what it wants to be told.
+// Defines the CSIDriver kind, which declares the capabilities of a CSI driver and the information that it needs from the kubelet.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn, semanticEqual } from '../../object/index.js'
@@ -43,13 +43,13 @@ export const csiDriverKind: Kind<CSIDriver> = defineKind<CSIDriver>({
   },
   varies: gates => (gates.has('VolumeLimitScaling') ? { storedDefaults: defaultScheduling } : {}),
   prepareForUpdate: (driver, old) => {
-    // New drivers have no generation: upstream counts from the first change.
+    // As in upstream, a new CSIDriver has no generation, and counting starts with the first change.
     if (specChanged(driver, old)) driver.metadata.generation = (old.metadata.generation ?? 0) + 1
   },
   validate: validateDriver,
   validateUpdate: ({ spec }, { spec: old }) => {
     const faults = new Faults('spec')
-    // The spelling is upstream's.
+    // The misspelled path is upstream's.
     checkImmutable(faults, 'attachedRequired', spec.attachRequired, old.attachRequired)
     checkImmutable(faults, 'volumeLifecycleModes', spec.volumeLifecycleModes, old.volumeLifecycleModes)
     return faults.errors

@@ -1,4 +1,4 @@
-// CSINode: which drivers of volumes a node has. A kubelet writes it.
+// Defines the CSINode kind, in which a kubelet lists the CSI drivers on its node.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, nameColumn, qualifiedNameFaults } from '../../object/index.js'
@@ -68,7 +68,7 @@ function checkDriver(faults: Faults, { name, nodeID = '', allocatable, topologyK
   if (nodeID === '') faults.required('nodeID')
   if (byteLength(nodeID) > nodeIdBytesMax) faults.invalid('nodeID', nodeID, `must be ${nodeIdBytesMax} characters or less`)
   faults.nonNegative('allocatable.count', allocatable?.count)
-  // Upstream tells of all keys at the driver.
+  // Upstream reports errors in topology keys on the driver entry, not on the key.
   for (const [index, key] of topologyKeys.entries()) {
     if (key === '') faults.required('')
     if (faults.isRepeated(topologyKeys, index)) faults.duplicate('', key)

@@ -1,4 +1,4 @@
-// CSIStorageCapacity: how much storage of a class is left for some nodes. Drivers write it.
+// Defines the CSIStorageCapacity kind, in which a driver reports how much storage of a class is available to a set of nodes.
 
 import { names } from '../../names/index.js'
 import {

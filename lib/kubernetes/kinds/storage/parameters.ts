@@ -1,4 +1,4 @@
-// Parameters: what classes of storage say to the driver they name (pkg/apis/storage/validation).
+// Validates the driver name and the parameters of a StorageClass or VolumeAttributesClass (pkg/apis/storage/validation).
 
 import { byteLength, qualifiedNameFaults } from '../../object/index.js'
 import type { Faults } from '../faults.js'
@@ -20,12 +20,11 @@ export function checkParameters(faults: Faults, parameters: Parameters = {}, may
   if (!mayBeEmpty && pairs.length === 0) faults.required('parameters', 'must contain at least one key/value pair')
 }
 
-/** Who makes the volumes. */
 export function checkProvisioner(faults: Faults, name: string, provisioner = ''): void {
   if (provisioner === '') faults.required(name)
   else faults.match(name, provisioner.toLowerCase(), qualifiedNameFaults)
 }
 
-/** Parameters that are other than they were: neither order nor an empty map is a change. */
+/** Ignores the order of keys, and treats an absent map as empty. */
 export const sameParameters = (a: Parameters = {}, b: Parameters = {}): boolean =>
   Object.keys(a).length === Object.keys(b).length && Object.keys(a).every(key => Object.hasOwn(b, key) && a[key] === b[key])

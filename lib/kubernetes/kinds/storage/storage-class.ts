@@ -1,4 +1,4 @@
-// StorageClass: how volumes are made for the claims that name it.
+// Defines the StorageClass kind, which specifies how volumes are provisioned for the claims that name it.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -37,7 +37,7 @@ interface Topology {
   matchLabelExpressions?: { key?: string; values?: string[] }[]
 }
 
-/** What claims that name no class are of, called and set as in kind. */
+/** The default storage class, with the same name and settings as in a kind cluster. */
 export const standardStorageClass: Omit<StorageClass, 'apiVersion' | 'kind'> = {
   metadata: { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
   provisioner: 'rancher.io/local-path',
@@ -90,7 +90,7 @@ const cellsOf = ({ metadata, ...storage }: StorageClass, nowMs: number, isMarked
   age(metadata.creationTimestamp, nowMs)
 ]
 
-/** Only the default that claims get is marked: the newest, and of those the first in the list, which is sorted by name. */
+/** Marks only the effective default class, which is the newest one. A tie goes to the first in the list, which is sorted by name. */
 function cellsAmong(classes: readonly StorageClass[]): (storage: ApiObject, nowMs: number) => TableCell[] {
   const createdMs = ({ metadata }: StorageClass): number => parseTime(metadata.creationTimestamp ?? '') ?? 0
   const [newest] = classes.filter(isDefault).sort((a, b) => createdMs(b) - createdMs(a))
@@ -107,7 +107,7 @@ function validateClass(storage: StorageClass): readonly FieldError[] {
   if (storage.reclaimPolicy !== '') faults.oneOfGiven('reclaimPolicy', storage.reclaimPolicy, reclaimPolicies)
   faults.oneOfGiven('volumeBindingMode', storage.volumeBindingMode, bindingModes)
   const { allowedTopologies: topologies = [] } = storage
-  // Upstream's list of those before begins with empty ones.
+  // Upstream's list of previous terms starts out with empty entries, so an empty term counts as a duplicate.
   const seen = new Set([textOf({})])
   faults.each('allowedTopologies', topologies, (_faults, topology) => {
     checkTopology(faults, topology)
@@ -129,7 +129,7 @@ function checkTopology(faults: Faults, { matchLabelExpressions: expressions }: T
   })
 }
 
-/** The same for those that differ only in their order. */
+/** Returns a key that is equal for terms that differ only in order. */
 const textOf = ({ matchLabelExpressions: expressions = [] }: Topology): string =>
   JSON.stringify(expressions.map(({ key = '', values = [] }) => JSON.stringify([key, [...values].sort()])).sort())
 

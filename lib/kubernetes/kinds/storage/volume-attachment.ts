@@ -1,4 +1,4 @@
-// VolumeAttachment: the wish to have a volume at a node, and what came of it.
+// Defines the VolumeAttachment kind, which requests that a volume be attached to a node and records the result.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'

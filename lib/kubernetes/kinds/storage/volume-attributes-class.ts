@@ -1,4 +1,5 @@
-// VolumeAttributesClass: what of a volume may change while it is used, such as its speed.
+// Defines the VolumeAttributesClass kind, which holds the attributes of a volume that can change while it is in use,
+// such as its throughput.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, nameColumn } from '../../object/index.js'

@@ -1,4 +1,5 @@
-// StorageVersionMigration: asks that all objects of a resource be stored anew, in the present storage version and by the present key.
+// Defines the StorageVersionMigration kind, which requests that all objects of a resource be rewritten with the current
+// storage version and encryption key.
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
@@ -36,7 +37,7 @@ export const storageVersionMigrationKind: Kind<StorageVersionMigration> = define
   allowUnconditionalUpdate: false,
   prepareForStatusUpdate: keepAllBeside,
   validate,
-  // Upstream shows its internal type, whose fields are named in Go's way.
+  // Upstream's error message prints its internal type, with Go field names.
   validateUpdate: (migration, old) => immutable('spec', { Resource: resourceOf(migration) }, { Resource: resourceOf(old) }),
   validateStatusUpdate,
   columns: [column('Name', nameColumn.description), column('Resource', 'What is stored anew.'), column('Status', 'How far it is.')],

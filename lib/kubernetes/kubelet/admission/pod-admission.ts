@@ -1,7 +1,8 @@
-// PodAdmission: decides of each pod that is new on this node whether it may run, counts those that do, and makes room for critical ones.
+// Decides whether each pod that is new on this node may run, tracks the resources of admitted pods, and preempts pods
+// for critical ones.
 //
-// The node is known by what its kubelet says of it. Where a label or a taint of somebody else's could change the answer, the Node is
-// read first, as upstream does it.
+// Admission normally uses the kubelet's own description of the node. If a label or taint that another client set could
+// change the verdict, the Node is read from the API first, as upstream does.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../client/index.js'
@@ -26,19 +27,19 @@ import { isCritical, preempted } from './preemption.js'
 
 export interface Verdict {
   readonly rejection?: Rejection
-  readonly preempted?: readonly Pod[] // They give way to it.
+  readonly preempted?: readonly Pod[] // The pods that must be stopped to free resources for the admitted pod.
 }
 
 const admitted: Verdict = {}
-const retryMs = 1_000 // Real: the API may be away.
-const readForMs = 5_000 // Real. Many pods that ask for the same label come together.
+const retryMs = 1_000 // This delay is in real time, because it waits for the API server to become reachable.
+const readForMs = 5_000 // How long a fetched Node is reused, in real time. Pods that select the same label often arrive together.
 
 export class PodAdmission {
   readonly load = new NodeLoad()
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #name: string
-  readonly #own: KnownNode // What the kubelet itself says of it.
+  readonly #own: KnownNode // The node as the kubelet itself describes it, without changes by other clients.
   readonly #pressure: NodePressure
   readonly #gates: Gates
   #read: { readonly node: KnownNode; readonly atMs: number } | undefined
@@ -73,7 +74,7 @@ export class PodAdmission {
     return shortage && { reason: 'Deferred', message: shortageText(shortage).message }
   }
 
-  /** Undefined: that depends on what others say of the node; `ask` finds out. `others`: pods that run here. */
+  /** Returns undefined if the verdict depends on labels or taints of the Node in the API. The caller must then use `ask`. */
   decide(pod: Pod, others: () => readonly Pod[]): Verdict | undefined {
     const seat = seatOf(pod)
     const judgement = judge(pod, seat, this.#node, this.load)

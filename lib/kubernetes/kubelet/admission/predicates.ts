@@ -1,5 +1,6 @@
-// Predicates: whether a pod that was bound to this node may run here. Pure. A scheduler has asked the same before, but nobody asks it who
-// sets `nodeName`. Checks, their order, reasons and texts are upstream's (pkg/kubelet/lifecycle/predicate.go).
+// Pure checks of whether a pod that is bound to this node may run here. The scheduler makes the same checks, but a
+// client that sets `nodeName` bypasses it. The checks, their order, reasons and messages follow upstream
+// (pkg/kubelet/lifecycle/predicate.go).
 
 import { isClaimed } from '../../devices/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -23,20 +24,20 @@ export interface Rejection {
   readonly message: string
 }
 
-/** More of a resource than is free. */
+/** A request for more of a resource than the node has free. */
 export interface Shortage {
   readonly resource: string
-  readonly requested: number // CPU in thousandths, all else in whole units.
+  readonly requested: number // CPU is in millicores. All other resources are in whole units.
   readonly used: number
   readonly capacity: number
 }
 
 export interface Judgement {
   readonly shortages: readonly Shortage[]
-  readonly unfit: Rejection | undefined // What else speaks against it.
+  readonly unfit: Rejection | undefined // The first failed check of node affinity, host ports or taints, if any.
 }
 
-/** What one pod takes of its node. */
+/** The resources and host ports that one pod reserves on its node. */
 export interface Seat {
   readonly requests: Resources
   readonly ports: readonly HostPort[]
@@ -44,7 +45,7 @@ export interface Seat {
 
 export const seatOf = (pod: Pod): Seat => ({ requests: podRequests(pod.spec).requests, ports: hostPorts(pod) })
 
-/** What the pods that were admitted take of their node. */
+/** Tracks the resources and host ports that the admitted pods reserve on a node. */
 export class NodeLoad {
   readonly requested = noResources()
   readonly #seats = new Map<string, Seat>()
@@ -64,7 +65,7 @@ export class NodeLoad {
     addResources(this.requested, seat.requests, 1)
   }
 
-  /** What it took. */
+  /** Releases the pod's reservation and returns it. */
   remove(uid: string): Seat | undefined {
     const seat = this.#seats.get(uid)
     if (seat === undefined) return undefined
@@ -85,7 +86,7 @@ export const judge = (pod: Pod, seat: Seat, node: NodeFacts, load: NodeLoad): Ju
   unfit: unfitness(pod, seat, node, load)
 })
 
-/** A pod for another operating system: nothing else is asked then. */
+/** Rejects a pod that is meant for another operating system. This rejection takes precedence over the resource and predicate checks. */
 export function foreignness({ metadata, spec }: Pod): Rejection | undefined {
   const label = metadata.labels?.['kubernetes.io/os']
   if (label !== undefined && label !== 'linux') {
@@ -96,7 +97,7 @@ export function foreignness({ metadata, spec }: Pod): Rejection | undefined {
   return { reason: 'PodOSNotSupported', message: "Failed to admit pod as the OS field doesn't match node OS" }
 }
 
-/** As upstream's pkg/kubelet/sysctl: what a pod may set without its node's consent. */
+/** The sysctls that a pod may set without an allowlist entry on its node (upstream's pkg/kubelet/sysctl). */
 const safeSysctls = new Set([
   'kernel.shm_rmid_forced',
   'net.ipv4.ip_local_port_range',
@@ -142,7 +143,7 @@ function shortagesOf({ requests }: Seat, { allocatable }: NodeFacts, load: NodeL
   check('ephemeral-storage', requests.ephemeralStorage, load.requested.ephemeralStorage, allocatable.ephemeralStorage)
   for (const [name, amount] of requests.scalars) {
     const capacity = allocatable.scalars.get(name)
-    // An extended resource that the node does not know may be one of the cluster's.
+    // An extended resource that the node does not advertise is skipped, because it may be a cluster-level resource.
     if (capacity !== undefined || !name.includes('/')) check(name, amount, load.requested.scalars.get(name) ?? 0, capacity ?? 0)
   }
   return found

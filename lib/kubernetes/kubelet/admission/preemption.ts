@@ -1,11 +1,12 @@
-// Preemption: which pods of a node make room for a critical one. Pure. As upstream (pkg/kubelet/preemption): none that is guaranteed if
-// burstable ones do, none that is burstable if best-effort ones do; of each class as few as possible, and small ones rather than large.
+// Pure selection of the pods to preempt for a critical pod, following upstream (pkg/kubelet/preemption). Guaranteed
+// pods are spared if Burstable pods free enough, and Burstable pods are spared if BestEffort pods free enough. Within a
+// QoS class, as few pods as possible are chosen, and small pods are preferred.
 
 import type { Pod } from '../../kinds/index.js'
 import { amountOf, podRequests, type Resources } from '../../scheduler/index.js'
 import type { Shortage } from './predicates.js'
 
-/** How a pod ends that gives way to a critical one. */
+/** The status reason and messages of a pod that is preempted for a critical pod. */
 export const preemption = {
   reason: 'Preempting',
   message: 'Preempted in order to admit critical pod',
@@ -20,7 +21,7 @@ interface Candidate {
   readonly requests: Resources
 }
 
-/** Amounts by resource that are still lacking. */
+/** The amount of each resource that still has to be freed. */
 type Lacks = ReadonlyMap<string, number>
 
 export type Chosen = { readonly ok: true; readonly pods: readonly Pod[] } | { readonly ok: false; readonly message: string }
@@ -68,7 +69,7 @@ function isBetter(a: Candidate, b: Candidate, lacks: Lacks): boolean {
   return a.requests.memory === b.requests.memory ? a.requests.milliCpu < b.requests.milliCpu : a.requests.memory < b.requests.memory
 }
 
-/** How much would be lacking still, each resource weighing the same. */
+/** Measures the deficit that would remain after preempting the candidate. Every resource has the same weight. */
 function distance({ requests }: Candidate, lacks: Lacks): number {
   let sum = 0
   for (const [name, amount] of lacks) sum += (Math.max(0, amount - needOf(requests, name)) / amount) ** 2

@@ -1,4 +1,5 @@
-// ContainerConfig: what a container is told at its start, made of its pod's spec. Pure but for the chance in its id.
+// Builds the configuration that a container starts with from its pod's spec. The functions are pure, except that the
+// container ID is random.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Container, Pod, Volume } from '../../kinds/index.js'
@@ -87,7 +88,7 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
   }
 }
 
-/** Undefined: it sees its own processes only. */
+/** Returns which other processes the container can see, or undefined if it sees only its own. */
 function sightOf({ spec }: Pod, container: string): Sight | undefined {
   if (spec.hostPID === true) return { isNode: true }
   if (spec.shareProcessNamespace === true) return {}
@@ -110,8 +111,9 @@ const propagations: Readonly<Record<string, 'slave' | 'shared'>> = { HostToConta
 // Volumes --------------------------------------------------------------------------------------------------
 
 /**
- * What shows objects is read-only. A subPath of it is what was there when the container started: it gets the files of that moment for
- * itself, as upstream's is a mount of a file that a later link no longer leads to.
+ * Builds the container's mounts. Volumes that project API objects are read-only. A subPath mount of such a volume gets
+ * a private copy of the files as they were when the container started. Upstream behaves the same, because it mounts a
+ * file that later symlink updates no longer point to.
  */
 function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: boolean): Mounted {
   const mounts: Mount[] = []
@@ -126,7 +128,7 @@ function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: 
     const own = isFrozen ? { ...files, name: `${files.name}/${container.name}`, isFrozen } : files
     used.set(`${own.name} ${name}`, own)
     mounts.push({
-      path: `/${mountPath.replace(/^\/+|\/+$/g, '')}`, // Absolute, as upstream's, and without the slash that people put at its end.
+      path: `/${mountPath.replace(/^\/+|\/+$/g, '')}`, // The path is made absolute, as upstream does, and trailing slashes are removed.
       volume: own.name,
       of: name,
       ...((subPath ?? files.at) === undefined ? {} : { subPath: [files.at, subPath].filter(part => part !== undefined).join('/') }),
@@ -143,7 +145,7 @@ function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: 
     mounts.push({ path: devicePath, volume: files.name, of: name, ...(files.at !== undefined && { subPath: files.at }), readOnly })
   }
   if (!hasProc && pod.spec.hostPID === true && container.securityContext?.privileged === true) {
-    // As Linux has it: the root of the node's first process.
+    // On Linux, such a container reaches the node's file system through the root of the node's PID 1.
     const node = wholeNode(pod.spec.nodeName ?? '')
     used.set(node.name, node)
     mounts.push({ path: '/proc/1/root', volume: node.name })
@@ -151,7 +153,7 @@ function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: 
   return { mounts, volumes: [...used.values()] }
 }
 
-/** What belongs to a device is a directory or a file of the host. */
+/** Adds the mounts that device plugins request. Each one is a directory or a file on the host. */
 function withDevices({ mounts, volumes }: Mounted, uid: string, own: DeviceGifts['mounts']): Mounted {
   const added = own.map(({ containerPath, hostPath, readOnly }) => {
     const slash = hostPath.lastIndexOf('/')
@@ -163,13 +165,16 @@ function withDevices({ mounts, volumes }: Mounted, uid: string, own: DeviceGifts
   return { mounts: [...mounts, ...added.map(({ mount }) => mount)], volumes: [...volumes, ...added.map(({ volume }) => volume)] }
 }
 
-/** Why a pod cannot be called by its full name, as `setHostnameAsFQDN` asks for. */
+/** Returns an error message if `setHostnameAsFQDN` is set and the pod's FQDN is too long. */
 export const nameRefusal = (pod: Pod, nodeName: string): string | undefined =>
   hostnameOf(pod, nodeName) === undefined
     ? 'failed to construct FQDN from pod hostname and cluster domain: it is too long (64 characters is the max)'
     : undefined
 
-/** Why a subPathExpr leads nowhere, in upstream's words (makeMounts); undefined: none does. A plain subPath was validated by the API. */
+/**
+ * Returns upstream's error message (makeMounts) for the first invalid subPathExpr, or undefined if all are valid. The
+ * API server has already validated plain subPaths.
+ */
 export function subPathRefusal({ volumeMounts = [] }: Container, env: Env): string | undefined {
   for (const { subPathExpr = '' } of volumeMounts) {
     const names = [...subPathExpr.matchAll(/\$\$|\$\(([^()]*)\)/g)].flatMap(([, name]) => (name === undefined ? [] : [name]))
@@ -191,7 +196,10 @@ const isReadOnly = (volume: Volume): boolean =>
 
 const securityOf = (pod: Pod, container: Container) => ({ ...pod.spec.securityContext, ...container.securityContext })
 
-/** A user of the image's that has a name only is one the shell does not know. Groups that the image gives the user count, unless the pod is strict. */
+/**
+ * Resolves the user and groups of the container. An image user that is not numeric is ignored, because the shell does
+ * not know it. The user's groups in the image are included unless `supplementalGroupsPolicy` is `Strict`.
+ */
 function runAs(pod: Pod, container: Container, pulled: PulledImage): ContainerConfig['runAs'] {
   const { user: imageUser = '' } = pulled
   const { runAsUser, runAsGroup } = securityOf(pod, container)
@@ -211,7 +219,7 @@ function runAs(pod: Pod, container: Container, pulled: PulledImage): ContainerCo
   }
 }
 
-/** Why the container may not run as the user it would run as (upstream's verifyRunAsNonRoot); undefined: it may. */
+/** Returns upstream's error message if the container's user violates `runAsNonRoot`, and undefined otherwise. */
 export function rootRefusal(pod: Pod, container: Container, imageUser: string | undefined): string | undefined {
   if ((container.securityContext?.runAsNonRoot ?? pod.spec.securityContext?.runAsNonRoot) !== true) return undefined
   const { runAsUser } = securityOf(pod, container)
@@ -227,8 +235,9 @@ export function rootRefusal(pod: Pod, container: Container, imageUser: string | 
 // Scripts --------------------------------------------------------------------------------------------------
 
 /**
- * Annotations that let a simulated container exit by itself: after how many seconds, with which code. An init container does at once, and that of a
- * Job after a while: nobody waits for work that never ends.
+ * These annotations make a simulated container exit after a number of seconds, with an exit code. An init container
+ * exits immediately, and a Job's container exits after `jobSeconds` by default. Otherwise their pods and Jobs would
+ * never make progress.
  */
 export const runSecondsAnnotation = 'kabuki.dev/run-seconds'
 export const exitCodeAnnotation = 'kabuki.dev/exit-code'
@@ -245,7 +254,7 @@ export function scriptOf({ metadata }: Pod, init: boolean): ExitScript | undefin
 
 function newContainerId(random: () => number): string {
   const parts = ['kabuki://']
-  // With a leading 1, which keeps the zeros. Sixteen bits at a time are small integers, whose digits come several times faster.
+  // The leading 1 preserves leading zeros. Sixteen-bit chunks are small integers, which convert to hex several times faster.
   for (let i = 0; i < 8; i++) {
     const bits = Math.floor(random() * 0x100000000)
     parts.push((0x10000 | (bits >>> 16)).toString(16).slice(1), (0x10000 | (bits & 0xffff)).toString(16).slice(1))

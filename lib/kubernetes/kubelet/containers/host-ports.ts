@@ -1,5 +1,5 @@
-// HostPorts: annotations of a pod that say where programs of the host reach its ports, if that is not the port itself:
-// `kabuki.dev/port-8080: 127.9.2.5:58080`. lib/io/sockets/host-port.ts says why.
+// Annotates a pod with the address at which programs on the host reach each of its remapped ports, for example
+// `kabuki.dev/port-8080: 127.9.2.5:58080`. lib/io/sockets/host-port.ts explains why ports are remapped.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
@@ -8,7 +8,7 @@ import type { Pod } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
 import type { ContainerReport } from '../runtime.js'
 
-/** Best effort, as an event is: whoever misses it finds the same there. */
+/** The patch is best effort. The pod's events carry the same information. */
 export function* annotateHostPorts({ client }: PodHost, { metadata }: Pod, { moved = [] }: ContainerReport): Flow<void> {
   if (moved.length === 0) return
   const { namespace, name, uid } = metadata

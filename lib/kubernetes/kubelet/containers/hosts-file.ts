@@ -1,4 +1,5 @@
-// HostsFile: what /etc/hosts says in a container: the entries that kubelet gives every pod, the pod itself, and its hostAliases. Pure.
+// Pure functions that generate a container's /etc/hosts. The file has the kubelet's standard entries, the pod's own
+// name and its hostAliases.
 
 import { clusterDomain, type Pod } from '../../kinds/index.js'
 import { hostAlias } from '../../network/index.js'
@@ -12,9 +13,12 @@ const local: readonly (readonly [address: string, names: string])[] = [
   ['fe00::2', 'ip6-allrouters']
 ]
 
-const hostnameMax = 63 // A label of a domain name. The kernel takes one character more, which a full name may have.
+const hostnameMax = 63 // The maximum length of a DNS label. The kernel allows one more character, which an FQDN may use.
 
-/** The name of a pod's containers; a full one has its domain. Undefined: it is too long (upstream's GeneratePodHostNameAndDomain). */
+/**
+ * Returns the hostname of a pod's containers, including the domain if `setHostnameAsFQDN` is set. Returns undefined if
+ * that FQDN is too long (upstream's GeneratePodHostNameAndDomain).
+ */
 export function hostnameOf(pod: Pod, nodeName: string): string | undefined {
   const { metadata, spec } = pod
   if (spec.hostnameOverride !== undefined) return spec.hostnameOverride.slice(0, hostnameMax).replace(/[-.]+$/, '')

@@ -1,4 +1,4 @@
-// ImagePull: an image is brought to the node, or why not, in upstream's reasons, words and events: that of a container, or of a volume.
+// Pulls the image of a container or a volume to the node. Failures are reported with upstream's reasons, messages and events.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type BackOffEntry, goDuration, retryAtMs, tried } from '../crash-back-off.js'
@@ -7,7 +7,7 @@ import { byFault } from '../pod-faults.js'
 import { type PodHost, type Subject, subjectOf } from '../pod-host.js'
 import type { Pull, PulledImage, PullOptions, PullProgress } from '../runtime.js'
 
-/** What a pull that failed leaves behind. */
+/** The back-off state after a failed pull. */
 export interface PullBackOff {
   readonly image: string
   readonly entry: BackOffEntry
@@ -16,11 +16,11 @@ export interface PullBackOff {
 }
 
 export interface PullRequest {
-  readonly subject: Subject // Whom events are about.
+  readonly subject: Subject // The pod or container that events refer to.
   readonly image: string
   readonly policy: string | undefined
   readonly backOff: PullBackOff | undefined
-  /** False once the pod ends or names another image: the pull is then given up. */
+  /** Returns false once the pod terminates or specifies another image, which cancels the pull. */
   isWanted(): boolean
 }
 
@@ -28,16 +28,17 @@ export type Pulled = PulledImage | PullFailure
 
 export interface PullFailure {
   readonly ok: false
-  /** Absent: it was given up, and there is nothing to show. */
+  /** The container's waiting state. It is absent if the pull was cancelled. */
   readonly waiting?: { readonly reason: string; readonly message: string }
   readonly retryAtMs: number
   readonly pullBackOff?: PullBackOff
 }
 
-export const configRetryMs = 10_000 // As upstream's pod worker backs off after a failed sync.
+export const configRetryMs = 10_000 // Upstream's pod worker backs off for the same time after a failed sync.
 export const givenUp: PullFailure = { ok: false, retryAtMs: 0 }
-const backOffShownMs = 1_000 // ErrImagePull is seen this long before ImagePullBackOff takes its place.
-const firstProgressMs = 5_000 // Real. The time to the next one doubles: a pod may only have 25 events at once.
+const backOffShownMs = 1_000 // The status shows ErrImagePull for this long before it changes to ImagePullBackOff.
+/** The real time until the first progress event. The interval then doubles, because a pod is limited to a burst of 25 events. */
+const firstProgressMs = 5_000
 
 export function* pullImage(host: PodHost, request: PullRequest): Flow<Pulled> {
   const { recorder, runtime, ctx, faults } = host
@@ -45,7 +46,7 @@ export function* pullImage(host: PodHost, request: PullRequest): Flow<Pulled> {
   const { image, policy, subject } = request
   const backOff = request.backOff?.image === image ? request.backOff : undefined
   const isBackingOff = backOff !== undefined && retryAtMs(backOff.entry, backOff.failedAtMs) > ctx.clusterMs
-  // An image with bytes can be loaded meanwhile.
+  // A runtime with real images is still checked during back-off, because the user may have loaded the image in the meantime.
   if (isBackingOff && !registries) return backedOff(host, request, backOff)
   const found = yield* runtime.imageStatus(image)
   const about = subjectOf(subject)
@@ -59,7 +60,7 @@ export function* pullImage(host: PodHost, request: PullRequest): Flow<Pulled> {
     recorder.event(about, 'Warning', 'Failed', `Error: ${found.reason}`)
     return failed(found.reason, found.message)
   }
-  // Under a fault the node does not have the image, and its registry is down.
+  // An injected pull fault makes the image appear missing from the node and its registry appear down.
   const isDown = (found !== undefined || registries) && subject.container !== undefined && faults.failsPull(subject.pod, subject.container)
   if (found !== undefined && !isDown && (policy !== 'Always' || !programs) && (!registries || (yield* mayUse(host, subject, found)))) {
     const access = host.gates.has('KubeletEnsureSecretPulledImages') ? ' and can be accessed by the pod' : ''
@@ -77,13 +78,13 @@ export function* pullImage(host: PodHost, request: PullRequest): Flow<Pulled> {
   const { reason, message } = pulled
   recorder.event(about, 'Warning', 'Failed', `Failed to pull image "${image}": ${message}`)
   recorder.event(about, 'Warning', 'Failed', 'Error: ErrImagePull')
-  // Upstream looks again at once, and then finds itself in back-off.
+  // Upstream syncs again immediately after a failed pull and then reports the back-off, so the retry delay is short.
   const nowMs = ctx.clusterMs
   const pullBackOff = { image, entry: tried(backOff?.entry, nowMs), failedAtMs: nowMs, message }
   return { ok: false, waiting: { reason, message }, retryAtMs: nowMs + backOffShownMs, pullBackOff }
 }
 
-/** Returns the end of an error message, if an image was loaded under nearly that name. */
+/** Returns a hint to append to an error message if an image with a similar name was loaded. */
 function* suggestion({ runtime }: PodHost, image: string): Flow<string> {
   const names = runtime.similarImages === undefined ? [] : yield* runtime.similarImages(image)
   if (names.length === 0) return ''
@@ -98,7 +99,7 @@ function* mayUse(host: PodHost, { pod }: Subject, image: PulledImage): Flow<bool
   return runtime.mayUse(image, (yield* fetchPullSecrets(host, pod)).secrets)
 }
 
-/** Undefined: it was given up. */
+/** Returns undefined if the pull was cancelled. */
 function* pull(host: PodHost, request: PullRequest): Flow<Pull | undefined> {
   const { recorder, runtime, ctx } = host
   const { image, subject } = request
@@ -118,7 +119,7 @@ function* pull(host: PodHost, request: PullRequest): Flow<Pull | undefined> {
   return pulled
 }
 
-/** Tells of the progress of a long pull, less and less often. */
+/** Returns a callback that reports the progress of a long pull as events, at increasing intervals. */
 function watcher({ ctx, recorder }: PodHost, { subject, image, isWanted }: PullRequest): PullOptions['watch'] {
   const beganMs = ctx.nowMs
   let dueAfterMs = firstProgressMs

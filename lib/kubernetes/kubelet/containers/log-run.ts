@@ -1,5 +1,5 @@
-// LogRun: which run of a container a reader of its log means, or why there is none, in upstream's words (kubelet_pods.go
-// validateContainerLogStatus). Pure.
+// Selects the run of a container that a log request refers to. If there is none, the result is upstream's error message
+// (validateContainerLogStatus in kubelet_pods.go). The functions are pure.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod } from '../../kinds/index.js'
@@ -11,7 +11,7 @@ export function logRun(pod: Pod, name: string, view: ContainerView | undefined, 
   const subject = `container ${JSON.stringify(name)} in pod ${JSON.stringify(pod.metadata.name ?? '')}`
   const { run, last, waiting } = view ?? {}
   if (previous) {
-    // The run that failed is the previous one for as long as the next waits, as in `lastState`.
+    // While the container waits to restart, the run that exited counts as the previous one, as it does in `lastState`.
     const before = run?.phase === 'exited' && waiting !== undefined ? run : last
     return before === undefined ? { fault: `previous terminated ${subject} not found` } : { id: before.id }
   }

@@ -1,6 +1,7 @@
-// OomScore: how soon the kernel ends a container's processes if the node has no memory left: /proc/1/oom_score_adj, from -1000 (never) to 1000. Pure.
+// Computes a container's /proc/1/oom_score_adj, from -1000 (never killed) to 1000. The kernel uses it to choose which
+// processes to kill when the node runs out of memory. The functions are pure.
 //
-// As upstream (pkg/kubelet/qos/policy.go): who asks for more of the node's memory is ended later.
+// As in upstream (pkg/kubelet/qos/policy.go), a container that requests more of the node's memory is killed later.
 
 import type { Container, Pod } from '../../kinds/index.js'
 import { quantity, unitValue } from '../../object/index.js'
@@ -22,13 +23,13 @@ export function oomScore(pod: Pick<Pod, 'spec' | 'status'>, container: Container
   const spare = sparePerContainer(spec)
   const scoreOf = (bytes: number): number => 1000 - Math.floor((1000 * (bytes + spare)) / nodeBytes)
   const own = scoreOf(memoryOf(container))
-  // A sidecar is not ended before those that it is there for.
+  // A sidecar must not be killed before the regular containers that it supports.
   const isOther = isSidecar(container) && spec.initContainers?.some(({ name }) => name === container.name) === true
   const score = isOther ? Math.min(own, scoreOf(Math.min(...spec.containers.map(memoryOf)))) : own
   return Math.min(Math.max(score, burstableMin), bestEffort - 1)
 }
 
-/** What the pod as a whole asks for and none of its containers is shared by them. */
+/** Returns each container's equal share of the pod-level memory request that exceeds the containers' own requests. */
 function sparePerContainer(spec: Pod['spec']): number {
   const whole = memoryOf(spec)
   if (whole === 0) return 0

@@ -1,16 +1,16 @@
-// Privileges: what the first process of a container may do: its groups and its capabilities. Pure.
+// Pure functions that compute the groups and Linux capabilities of a container's first process.
 
 import type { Container, Pod } from '../../kinds/index.js'
 import type { Privileges } from '../runtime.js'
 
-/** In the order of their bits. */
+/** The Linux capabilities, ordered by bit number. */
 export const capabilityNames = (
   'CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE NET_BIND_SERVICE NET_BROADCAST NET_ADMIN ' +
   'NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE SYS_PACCT SYS_ADMIN SYS_BOOT SYS_NICE SYS_RESOURCE SYS_TIME ' +
   'SYS_TTY_CONFIG MKNOD LEASE AUDIT_WRITE AUDIT_CONTROL SETFCAP MAC_OVERRIDE MAC_ADMIN SYSLOG WAKE_ALARM BLOCK_SUSPEND AUDIT_READ PERFMON ' +
   'BPF CHECKPOINT_RESTORE'
 ).split(' ')
-/** What containerd gives a container that asks for nothing. */
+/** The capabilities that containerd grants a container by default. */
 export const usualCapabilities =
   'CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT MKNOD AUDIT_WRITE SETFCAP'.split(' ')
 
@@ -31,7 +31,7 @@ export function privilegesOf({ spec }: Pod, { securityContext = {} }: Container)
   }
 }
 
-/** The groups that an image's files give a user, his own first; none: they do not know him. */
+/** Returns a user's groups from the image's /etc/passwd and /etc/group, primary group first. The list is empty for an unknown user. */
 export function groupsIn(files: Readonly<Record<string, Uint8Array | string>>, uid: number): readonly number[] {
   const rows = (file: string): string[][] => {
     const content = files[file] ?? ''

@@ -1,4 +1,5 @@
-// ContainerRecord: what a pod keeps to itself of one of its containers: its spec and its back-offs. Others see its ContainerView.
+// A `ContainerRecord` is a pod worker's private state for one container: its spec and its back-offs. Other modules see
+// only the `ContainerView`.
 
 import type { Container, Pod } from '../../kinds/index.js'
 import { containersOf } from '../container-view.js'
@@ -6,13 +7,13 @@ import type { BackOffEntry } from '../crash-back-off.js'
 import type { PullBackOff } from './image-pull.js'
 
 export interface ContainerRecord {
-  container: Container // As its pod's spec has it.
+  container: Container // The container's entry in the pod spec.
   readonly init: boolean
   crashBackOff: BackOffEntry | undefined
   pullBackOff: PullBackOff | undefined
 }
 
-/** The pod's spec has changed. True: the container has another image, and what held up the one before does not count. */
+/** Updates the record after a change of the pod's spec. If the image changed, it resets the back-offs and returns true. */
 export function renewed(record: ContainerRecord, { spec }: Pod): boolean {
   const container = (record.init ? (spec.initContainers ?? []) : spec.containers).find(({ name }) => name === record.container.name)
   const isOther = container !== undefined && container.image !== record.container.image
@@ -23,7 +24,7 @@ export function renewed(record: ContainerRecord, { spec }: Pod): boolean {
   return true
 }
 
-/** For each container of the pod that has none yet: some are added while it runs. */
+/** Adds a record for each container that has none yet. Ephemeral containers can be added while the pod runs. */
 export function addRecords(records: Map<string, ContainerRecord>, pod: Pod): void {
   for (const container of containersOf(pod)) {
     const init = pod.spec.initContainers?.includes(container) === true

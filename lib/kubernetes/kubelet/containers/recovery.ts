@@ -1,9 +1,10 @@
-// Recovery: what a kubelet knows of a pod it finds when it starts: from the containers that are there and from the status in the
-// API. Pure.
+// Pure functions that rebuild the state of a pod when the kubelet starts, from the runtime's containers and the pod's
+// status in the API.
 //
-// A container that the status shows as running, but that is not there, ended unseen. If the node's disk has a record of it, it ended as
-// containerd reports after a reboot: code 255, reason Unknown. Otherwise it gets the kubelet's code 137 and ContainerStatusUnknown.
-// If no container of the pod is left, its sandbox is gone too, and its init containers run again.
+// A container that is running according to the status but is missing from the runtime exited while the kubelet was
+// down. If the node's disk has a record of it, it gets code 255 and reason Unknown, as containerd reports after a
+// reboot. Otherwise it gets the kubelet's code 137 and ContainerStatusUnknown. If no container of the pod is left, its
+// sandbox is gone too, and its init containers run again.
 
 import { type Container, type ContainerStatus, isToRestart, type Pod } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
@@ -40,7 +41,7 @@ export function recovered(
   return views
 }
 
-/** What changes of the containers of a pod that goes on in a new sandbox. None of them runs. */
+/** Returns the container views that change when a pod continues in a new sandbox. None of its containers is running at that point. */
 export function inNewSandbox(pod: Pod, views: ReadonlyMap<string, ContainerView>): (readonly [string, ContainerView])[] {
   const isOver = (container: Container): boolean => {
     const run = views.get(container.name)?.run
@@ -71,7 +72,7 @@ function fromReports(reports: readonly ContainerReport[], status: ContainerStatu
     run,
     last: before === undefined ? exitedRun(status?.lastState, status, 0) : runOf(before),
     restartCount: run.attempt,
-    // What was ready stays so until a probe says otherwise: a restart of the kubelet is no reason to lose traffic.
+    // A ready container stays ready until a probe fails, so that a kubelet restart does not interrupt traffic.
     started: run.phase === 'running' && status?.started === true,
     ready: run.phase === 'running' && status?.ready === true
   }
@@ -87,7 +88,7 @@ function fromStatus(status: ContainerStatus | undefined, nowMs: number, isOnDisk
     const isRebooted = state?.running !== undefined && isOnDisk(run.id)
     return { ...newContainerView, run: isRebooted ? { ...unexplained, exitCode: 255, reason: 'Unknown' } : run, last, restartCount }
   }
-  // Such a container already waits in a new sandbox, and its restart has been counted.
+  // A container with one of these reasons is already waiting in a new sandbox, and its restart has been counted.
   if (state?.waiting?.reason === 'PodInitializing' || state?.waiting?.reason === 'ContainerCreating')
     return { ...newContainerView, last, restartCount }
   return { ...newContainerView, run: state?.waiting && last, restartCount }
@@ -135,7 +136,7 @@ function exitedRun(state: ContainerStatus['state'], status: ContainerStatus | un
   }
 }
 
-/** The run that a report tells of. */
+/** Converts a report from the container runtime to a `ContainerRun`. */
 export function runOf({ config, phase, process, startedAtMs, exit }: ContainerReport): ContainerRun {
   const { id, attempt, image, imageId, imageAsked } = config
   const asked = imageAsked === undefined ? {} : { imageAsked }

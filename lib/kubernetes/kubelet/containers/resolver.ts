@@ -1,11 +1,11 @@
-// Resolver: what /etc/resolv.conf says in a pod, and with it how short names are searched. Pure.
+// A pure function that generates a pod's /etc/resolv.conf, which determines how short names are resolved.
 //
-// As upstream for each dnsPolicy; `Default` is the host's own resolver there, and has no search here: a stand-in's names
-// are those of the cluster, whatever the host can look up.
+// Each dnsPolicy behaves as in upstream, except for `Default`. Upstream uses the host's resolver for it. Here it has no
+// search domains, because a stand-in resolves the cluster's names regardless of what the host can look up.
 
 import { clusterDomain, type Pod } from '../../kinds/index.js'
 
-const searchesMax = 32 // Both as upstream's limits.
+const searchesMax = 32 // This limit and the next one match upstream.
 const nameserversMax = 3
 
 export function resolvConf({ metadata, spec }: Pod, clusterDns: string, nodeDns = clusterDns): string {

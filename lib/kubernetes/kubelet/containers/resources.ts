@@ -1,4 +1,4 @@
-// Resources: the requests and limits of a container as a cgroup takes them (upstream's kuberuntime_container_linux.go). Pure.
+// A pure conversion of a container's requests and limits to cgroup settings (upstream's kuberuntime_container_linux.go).
 
 import type { Container, Pod } from '../../kinds/index.js'
 import { milliValue, quantity, unitValue } from '../../object/index.js'

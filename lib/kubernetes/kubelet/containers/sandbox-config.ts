@@ -1,4 +1,4 @@
-// SandboxConfig: what the containers of a pod share, made of its spec. Pure.
+// Pure functions that build the sandbox configuration, which all containers of a pod share, from the pod's spec.
 
 import type { Pod } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
@@ -36,7 +36,7 @@ export function sandboxConfig(pod: Pod, ip: string, facts: NodeFacts): SandboxCo
   }
 }
 
-/** A warning of what the pod asks of the kernel and no runtime is told. */
+/** Returns a warning event for each kernel security setting of the pod that is not passed to any runtime. */
 export function unenforced(pod: Pod): readonly RuntimeEvent[] {
   const contexts = [pod.spec, ...containersOf(pod)].map(({ securityContext }) => securityContext ?? {})
   const fields = [

@@ -1,5 +1,5 @@
-// ContainerStart: the steps from a container of a pod's spec to one that runs: image, volumes, environment, start. Flows; each
-// step that fails says why, in upstream's reasons and words, and when to try again.
+// The flows that start a container: they pull the image, prepare volumes and environment, and call the runtime. A step
+// that fails returns upstream's reason and message, and the time at which to retry.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
@@ -17,9 +17,9 @@ import { runOf } from './recovery.js'
 
 export interface StartRequest extends ConfigRequest {
   readonly pullBackOff: PullBackOff | undefined
-  /** False once the pod ends or names another image. */
+  /** Returns false once the pod terminates or specifies another image. */
   isWanted(): boolean
-  /** As they are now. */
+  /** Returns the current pod, container and volumes, which may have changed since the request was made. */
   latest(): Pick<ConfigRequest, 'pod' | 'container' | 'volumes'>
 }
 
@@ -51,7 +51,7 @@ export function* startContainer(host: PodHost, asked: StartRequest): Flow<StartR
     return failed(host, request, started.error.code === 'unfit' ? 'CreateContainerConfigError' : 'RunContainerError', started.error.detail)
   const subject = subjectOf({ pod, container, init })
   const isNamed = !host.gates.has('ContainerEventsWithoutName')
-  // By the thousand, events are most of the writes: simulated containers tell of their start, and leave out how it came about.
+  // With thousands of pods, events make up most of the writes. Simulated containers therefore emit only the Started event.
   if (programs) host.recorder.event(subject, 'Normal', 'Created', isNamed ? `Created container: ${container.name}` : 'Container created')
   const { exit, notes, events = [] } = started.value
   if (exit?.reason === 'StartError') host.recorder.event(subject, 'Warning', 'Failed', `Error: ${exit.message}`)
@@ -70,11 +70,14 @@ function failed({ recorder, ctx }: PodHost, request: StartRequest, reason: strin
 interface Images {
   readonly ok: true
   readonly pulled: PulledImage
-  /** The ids of the real images that volumes show, by the volumes' names. */
+  /** The IDs of the real images behind image volumes, keyed by volume name. */
   readonly ofVolumes: ReadonlyMap<string, string>
 }
 
-/** The images of a container: those of volumes that it mounts, then its own. One that is missing keeps back only who mounts it. */
+/**
+ * Pulls the images of the volumes that a container mounts, and then its own image. A missing volume image blocks only
+ * the containers that mount it.
+ */
 function* pullImages(host: PodHost, request: StartRequest): Flow<Images | PullFailure> {
   const { pod, container, init, pullBackOff: backOff, isWanted } = request
   const subject = { pod, container, init }
@@ -98,7 +101,7 @@ function* pullImages(host: PodHost, request: StartRequest): Flow<Images | PullFa
   return pulled.ok ? { ok: true, pulled, ofVolumes } : pulled
 }
 
-/** The waiting state of a container that keeps failing, and its event. */
+/** Returns the waiting state and the event message for a container that keeps failing. */
 export const crashBackOffText = (
   pod: Pod,
   container: string,

@@ -1,6 +1,8 @@
-// ContainerStops: how the containers of one pod are ended: a preStop hook, the signal, and SIGKILL when the grace is over.
+// Stops the containers of one pod. It runs the preStop hook, sends the stop signal, and sends SIGKILL when the grace
+// period expires.
 //
-// Guarantee: a signal waits for the hook and, if the whole pod ends, for the containers that end before it; nothing outlives its grace.
+// The signal is sent only after the hook has finished. If the whole pod terminates, it also waits for the containers
+// that must stop earlier. No container outlives its grace period.
 
 import { type Delay, delay, type Flow, type Running } from '../../../runtime/actor/index.js'
 import type { Container, Handler, Pod } from '../../kinds/index.js'
@@ -11,37 +13,37 @@ import { isSimulated } from '../probes/prober.js'
 import type { ContainerRecord } from './record.js'
 import { graceMs, graceSecondsMin, killingText, runHook } from './termination.js'
 
-const killRepeatMs = 5_000 // SIGKILL is sent again if its effect is not seen.
+const killRepeatMs = 5_000 // SIGKILL is repeated at this interval until the container exits.
 
 export interface ContainerStopsOwner {
   readonly pod: Pod
   readonly podIp: string
-  /** Its object is no longer in the API. */
+  /** Whether the Pod object has been removed from the API. */
   readonly isGone: boolean
   view(name: string): ContainerView | undefined
   track(run: Running): void
-  /** A hook is over. */
+  /** Called when a preStop hook has finished. */
   sync(): void
 }
 
 interface Stopping {
   readonly why: Stop['why']
   killAtMs: number
-  hooked: boolean // There is no hook, or it is over.
+  hooked: boolean // True if the preStop hook has finished, or if there is none.
   told: boolean
 }
 
 export class ContainerStops {
   readonly #host: PodHost
   readonly #owner: ContainerStopsOwner
-  #stopping: Map<string, Stopping> | undefined // By the container's name, from the first stop on.
+  #stopping: Map<string, Stopping> | undefined // Keyed by container name. The map is allocated on the first stop.
 
   constructor(host: PodHost, owner: ContainerStopsOwner) {
     this.#host = host
     this.#owner = owner
   }
 
-  /** `id` is of the run that is to end; `ending` says how the pod does, if it does. */
+  /** Starts to stop the container run `id`. `ending` is set if the whole pod is terminating. */
   begin({ container, init }: ContainerRecord, why: Stop['why'], id: string, ending: PodEnding | undefined): void {
     const { pod } = this.#owner
     this.#host.recorder.event(subjectOf({ pod, container, init }), 'Normal', 'Killing', killingText(container, why))
@@ -54,21 +56,24 @@ export class ContainerStops {
     else this.#owner.track(this.#host.ctx.run(this.#preStop({ container, init }, id, stopping, hook, timeoutMs)))
   }
 
-  /** Its run is over. Answers why it was to end; undefined: it ended by itself. */
+  /** Called when a container has exited. Returns why it was being stopped, or undefined if it exited by itself. */
   end(name: string): Stop['why'] | undefined {
     const why = this.#stopping?.get(name)?.why
     this.#stopping?.delete(name)
     return why
   }
 
-  /** Signals those that are next, and kills what outlived its grace. Answers when to look again. */
+  /**
+   * Signals the containers that are next in order, and kills those whose grace period has expired. Returns the time of
+   * the next check.
+   */
   run(records: Iterable<ContainerRecord>, view: PodView, nowMs: number): number {
     let wakeAtMs = Number.POSITIVE_INFINITY
     for (const { container } of records) {
       const stopping = this.#stopping?.get(container.name)
       const run = this.#owner.view(container.name)?.run
       if (stopping === undefined || run?.phase !== 'running') continue
-      // A second deletion may shorten the grace.
+      // A second deletion may shorten the grace period.
       if (view.ending?.why === 'deleted') {
         stopping.killAtMs = Math.min(stopping.killAtMs, nowMs + graceMs(this.#owner.pod, container, 'pod'))
       }
@@ -76,14 +81,18 @@ export class ContainerStops {
         const { told } = stopping
         stopping.killAtMs = told ? nowMs + killRepeatMs : Math.max(stopping.killAtMs, nowMs + graceSecondsMin * 1000)
         stopping.told = true
-        this.#host.runtime.stop(run.id, told ? 'SIGKILL' : undefined) // Under a simulated runtime the exit is told within this call.
+        // A simulated runtime reports the exit synchronously during this call.
+        this.#host.runtime.stop(run.id, told ? 'SIGKILL' : undefined)
       }
       wakeAtMs = Math.min(wakeAtMs, stopping.killAtMs)
     }
     return wakeAtMs
   }
 
-  /** What is left of their grace. A simulated container ends at its signal, and never needs it. */
+  /**
+   * Returns the remaining grace periods of stopping containers. Simulated containers are left out, because they exit as
+   * soon as they are signalled.
+   */
   delays(records: Iterable<ContainerRecord>, nowMs: number): Delay[] {
     return [...records].flatMap(({ container }) => {
       const stopping = this.#stopping?.get(container.name)

@@ -1,4 +1,4 @@
-// Termination: how long a container may take to end, the hooks around its life, and the end of a pod's object.
+// Computes termination grace periods, runs container lifecycle hooks, and deletes the Pod object after termination.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -9,12 +9,12 @@ import { probeOf } from '../probes/probe.js'
 import { type HandlerTarget, runHandler } from '../probes/prober.js'
 
 const graceSecondsDefault = 30
-/** As upstream: what every container gets after its signal, however much of its grace is left. */
+/** As in upstream, every container gets at least this long after its stop signal, however little of its grace period remains. */
 export const graceSecondsMin = 2
-const writtenMs = 10 // Real: between looks at whether the last status is written.
-const retryMs = 1_000 // Real.
+const writtenMs = 10 // The real time between checks of whether the pod's final status has been written.
+const retryMs = 1_000 // This delay is in real time.
 
-/** `endingSeconds`: what its pod's end leaves it in place of the pod's own. */
+/** Returns a container's grace period. When the whole pod terminates, `endingSeconds` overrides the pod's own grace period. */
 export function graceMs({ metadata, spec }: Pod, container: Container, why: Stop['why'], endingSeconds?: number): number {
   if (why === 'all') return graceSecondsMin * 1000
   const probe = why === 'liveness' || why === 'startup' ? probeOf(container, why) : undefined
@@ -24,14 +24,14 @@ export function graceMs({ metadata, spec }: Pod, container: Container, why: Stop
   return Math.max(seconds, graceSecondsMin) * 1000
 }
 
-/** How a pod ends whose deadline has passed. */
+/** The failure that is reported for a pod that has exceeded `activeDeadlineSeconds`. */
 export const overdue = {
   why: 'failed',
   reason: 'DeadlineExceeded',
   message: 'Pod was active on the node longer than the specified deadline'
 } as const
 
-/** What the event of its end says. */
+/** Returns the message of the Killing event for a container. */
 export function killingText({ name }: Container, why: Stop['why']): string {
   if (why === 'pod') return `Stopping container ${name}`
   if (why === 'all') return 'killing'
@@ -40,7 +40,7 @@ export function killingText({ name }: Container, why: Stop['why']): string {
   return `Container ${name} ${why === 'image' ? 'definition changed' : `failed ${why} probe`}, will be restarted`
 }
 
-/** Runs a hook; a failure is told as an event. */
+/** Runs a lifecycle hook and returns whether it succeeded. A failure is reported as an event. */
 export function* runHook(
   host: PodHost,
   target: HandlerTarget & { readonly init: boolean },
@@ -51,14 +51,14 @@ export function* runHook(
   const { result, output } = yield* runHandler(host, target, hook, timeoutMs, 'lifecycle')
   const ok = result === 'success' || result === 'warning'
   if (ok) return true
-  // As upstream, the event does not say what the hook wrote: it may hold secrets. The kubelet's log does.
+  // As in upstream, the event omits the hook's output, which may contain secrets. The output goes to the kubelet's log.
   host.recorder.event(subjectOf(target), 'Warning', `Failed${name}Hook`, `${name}Hook failed`)
   const { namespace, name: pod } = target.pod.metadata
   host.ctx.log('hook failed', { hook: name, pod: `${namespace}/${pod}`, container: target.container.name, output })
   return false
 }
 
-/** Removes a pod's object for good, once its last status is written. */
+/** Deletes the Pod object permanently, once its final status has been written. */
 export function* removePod(host: PodHost, pod: Pod, written: () => boolean, gone: () => boolean): Flow<void> {
   for (;;) {
     while (!written()) yield* sleep('real', writtenMs)

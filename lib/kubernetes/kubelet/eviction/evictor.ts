@@ -1,7 +1,9 @@
-// Evictor: ends pods that take more than they may, and pods of a node that runs short (upstream's eviction manager): one at a time, until enough is free.
+// The equivalent of upstream's eviction manager. It evicts pods that exceed their limits. When the node is low on a
+// resource, it evicts one pod at a time until enough is free.
 //
-// What containers use of memory is mostly made up (`usage.ts`). So a node runs short where annotations say that pods use much, where pods fill its disk,
-// or where `exhaust` has something else on the machine take what is left.
+// The memory usage of containers is mostly synthetic (`usage.ts`). A node therefore runs low only if annotations
+// declare high usage, if pods fill its disk, or if `exhaust` simulates another program on the machine that consumes the
+// remainder.
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import type { ClientContext, NodeUsage, Recorder } from '../../client/index.js'
@@ -22,20 +24,20 @@ export interface EvictorHost {
   readonly pressure: NodePressure
   readonly workers: () => readonly PodWorker[]
   readonly usage: () => Flow<NodeUsage>
-  /** The node's status has something new to say. */
+  /** Called when the node's status needs to be updated. */
   readonly changed: () => void
 }
 
-const lookMs = 10_000 // As upstream's.
-const cleanUpMs = 30_000 // So long it waits for a pod that it ended before it looks again.
+const lookMs = 10_000 // This matches upstream's eviction monitoring period.
+const cleanUpMs = 30_000 // How long to wait for an evicted pod to terminate before checking the thresholds again.
 const cleanUpLookMs = 1_000
-const graceSeconds = 1 // As upstream's for a node that is short now.
-const ownProcesses = 100 // The node's processes outside its pods.
+const graceSeconds = 1 // Upstream uses the same grace period for a hard eviction.
+const ownProcesses = 100 // The number of processes on the node that belong to no pod.
 
 export class Evictor {
   readonly #host: EvictorHost
   readonly #capacity: Amounts
-  #taken = nothing // By something else on the machine.
+  #taken = nothing
   #tending: Running | undefined
 
   constructor(host: EvictorHost) {
@@ -43,7 +45,7 @@ export class Evictor {
     this.#capacity = capacityOf(host.facts.capacity)
   }
 
-  /** What something else on the machine takes. */
+  /** The resources that a simulated program outside of any pod consumes. See `exhaust`. */
   get taken(): Amounts {
     return this.#taken
   }
@@ -52,7 +54,7 @@ export class Evictor {
     this.#tending ??= this.#host.ctx.run(this.#tend())
   }
 
-  /** Something else takes what is left of these, as long as they are named; the rest is free again. */
+  /** Simulates another program that consumes the remainder of the named resources. Resources that are no longer named are released. */
   *exhaust(names: readonly StarvedResource[]): Flow<void> {
     const kept: Record<StarvedResource, number> = { ...nothing }
     for (const name of names) kept[name] = this.#taken[name]
@@ -81,7 +83,7 @@ export class Evictor {
     }
   }
 
-  /** The pod that had to go for the node's sake. */
+  /** Checks limits and thresholds once. Returns the pod that was evicted because of node pressure, if any. */
   *#look(): Flow<PodWorker | undefined> {
     const { ctx, pressure, workers, recorder, facts, changed } = this.#host
     const { pods, used, bytes } = yield* this.#measure(false)
@@ -106,7 +108,7 @@ export class Evictor {
     return worker.evict({ reason: 'Evicted', message, disruption: message, graceSeconds })
   }
 
-  /** Those that have more on the disk than they may. */
+  /** Evicts the pods that exceed their local storage limits, and returns whether there were any. */
   #evictLarge(pods: readonly PodConsumption[], bytes: Readonly<Record<string, number>>): boolean {
     const containersOf = new Map(pods.map(({ pod, containers }) => [pod.metadata.uid, containers]))
     let isEvicted = false
@@ -117,7 +119,7 @@ export class Evictor {
     return isEvicted
   }
 
-  /** `isWhole`: volumes without a limit count, too; they always do where the disk is known to be taken. */
+  /** Measures usage. Volumes without a limit are counted only if `isWhole` is set or the disk has been exhausted with `exhaust`. */
   *#measure(isWhole: boolean): Flow<{
     readonly pods: readonly PodConsumption[]
     readonly used: Amounts

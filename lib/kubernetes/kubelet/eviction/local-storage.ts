@@ -1,4 +1,4 @@
-// StorageEviction: pods that have more on their node's disk than they may (upstream's localStorageEviction). Pure.
+// Pure checks for pods that exceed their local storage limits (upstream's localStorageEviction).
 
 import type { Pod, Volume } from '../../kinds/index.js'
 import { formatQuantity, type Quantity, quantity, unitValue } from '../../object/index.js'
@@ -6,13 +6,13 @@ import { podLimits } from '../../usage/index.js'
 
 const resource = 'ephemeral-storage'
 
-/** Names of the pod's volumes on disk that have a limit, or count for one. */
+/** Returns the names of the pod's disk-backed volumes that have a size limit or count towards the pod's limit. */
 export function limitedVolumes(pod: Pod): readonly string[] {
   const isLimited = podLimits(pod.spec).has(resource)
   return storedVolumes(pod, emptyDir => isLimited || emptyDir.sizeLimit !== undefined)
 }
 
-/** Names of the pod's volumes that take room on its node's disk and go with it. */
+/** Returns the names of the pod's emptyDir volumes that use space on the node's disk. */
 export const storedVolumes = (
   { metadata, spec }: Pod,
   counts: (emptyDir: NonNullable<Volume['emptyDir']>) => boolean = () => true
@@ -21,7 +21,10 @@ export const storedVolumes = (
     emptyDir === undefined || emptyDir.medium === 'Memory' || !counts(emptyDir) ? [] : [`${metadata.uid}/${name}`]
   )
 
-/** Why it has to go; undefined: it may stay. `bytes`: by the name of a volume. `containers`: what each has beside its volumes. */
+/**
+ * Returns the eviction message if the pod exceeds a storage limit, and undefined otherwise. `bytes` is the usage by
+ * volume name. `containers` is each container's usage outside its volumes.
+ */
 export function storageExcess(
   { metadata, spec }: Pod,
   bytes: Readonly<Record<string, number>>,
@@ -46,5 +49,5 @@ export function storageExcess(
   return undefined
 }
 
-/** A limit of 0 is none. */
+/** A limit of 0 means no limit. */
 const isOver = (used: number, limit: Quantity): boolean => limit.nano > 0n && used > unitValue(limit)

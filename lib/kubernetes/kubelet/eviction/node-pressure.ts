@@ -1,6 +1,8 @@
-// NodePressure: what ails a node: what it is short of, and whether it shuts down. Its status says so, and new pods may be turned away.
+// Tracks a node's resource pressures and whether it is shutting down. Both appear in the node's status and can cause
+// new pods to be rejected.
 //
-// As upstream, a pressure is told of for five minutes after it was seen last: pods are not to come back to a node that barely recovered.
+// As in upstream, a pressure is reported for five minutes after it was last observed, so that pods do not return to a
+// node that has barely recovered.
 
 import type { Pod } from '../../kinds/index.js'
 import { toleratesTaint } from '../../scheduler/index.js'
@@ -15,18 +17,17 @@ export type Ailment = Pressure | 'shutdown'
 export const pressureTransitionMs = 300_000
 
 export class NodePressure {
-  /** It shuts down. */
   isLeaving = false
   readonly #seenAtMs = new Map<Pressure, number>()
 
-  /** True: it ails of something else than before. */
+  /** Records the observed pressures. Returns true if the node's set of problems changed. */
   saw(pressures: readonly Pressure[], nowMs: number): boolean {
     const before = this.ailments(nowMs).join()
     for (const pressure of pressures) this.#seenAtMs.set(pressure, nowMs)
     return this.ailments(nowMs).join() !== before
   }
 
-  /** As upstream's order of a node's conditions has it. */
+  /** Returns the active pressures in upstream's order of node conditions. */
   pressures(nowMs: number): readonly Pressure[] {
     return thresholds.map(({ pressure }) => pressure).filter(one => nowMs - (this.#seenAtMs.get(one) ?? -Infinity) < pressureTransitionMs)
   }
@@ -35,7 +36,7 @@ export class NodePressure {
     return this.isLeaving ? [...this.pressures(nowMs), 'shutdown'] : this.pressures(nowMs)
   }
 
-  /** Why that pod may not begin here now. */
+  /** Returns a rejection if shutdown or resource pressure prevents the pod from starting on this node. */
   refusal(pod: Pod, nowMs: number): Rejection | undefined {
     if (this.isLeaving) return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' }
     const pressures = this.pressures(nowMs)
@@ -45,7 +46,7 @@ export class NodePressure {
   }
 }
 
-/** No pressure ends it. */
+/** Mirror pods and critical pods are never evicted because of node pressure. */
 export const isUntouchable = (pod: Pod): boolean => isMirror(pod) || isCritical(pod)
 
 const toleratesMemoryPressure = ({ spec }: Pod): boolean =>

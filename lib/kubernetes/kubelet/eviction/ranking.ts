@@ -1,5 +1,6 @@
-// EvictionRanking: which pods a node that is short of something ends first, and what they are told. Pure; order and words are upstream's
-// (pkg/kubelet/eviction/helpers.go): those that use more than they asked for, then by priority, then by how much more it is.
+// Pure functions that rank pods for eviction and format the eviction message, following upstream
+// (pkg/kubelet/eviction/helpers.go). Pods that use more than they requested come first. Ties are ordered by priority,
+// and then by the size of the excess.
 
 import type { Container, Pod } from '../../kinds/index.js'
 import { compareQuantities, formatQuantity, fromUnits, type Quantity, quantity, subtractQuantities } from '../../object/index.js'
@@ -9,17 +10,17 @@ import type { Amounts, Shortfall, Threshold } from './thresholds.js'
 export interface PodConsumption {
   readonly pod: Pod
   readonly used: Amounts
-  /** By container. */
+  /** The usage of each container, keyed by name. */
   readonly containers: ReadonlyMap<string, Pick<Amounts, 'memory' | 'disk'>>
 }
 
 const zero = quantity('0')
 
-/** The first is the first to go. */
+/** Sorts the pods in the order in which they should be evicted. */
 export function ranked(pods: readonly PodConsumption[], of: Threshold): readonly PodConsumption[] {
   const judged = pods.map(one => {
     const used = fromUnits(one.used[of.name], of.format)
-    // Nobody requests processes: upstream ranks them by their number alone.
+    // Pods cannot request PIDs, so upstream compares their process counts directly.
     const requested = podRequests(one.pod.spec).get(of.resource) ?? zero
     return { one, excess: subtractQuantities(used, requested), priority: one.pod.spec.priority ?? 0 }
   })

@@ -1,30 +1,31 @@
-// Thresholds: what a node can run out of, and from when on it is short of it. Pure.
+// Defines the resources that a node can run out of, and their eviction thresholds. The functions are pure.
 //
-// The thresholds are upstream's defaults (pkg/kubelet/eviction/defaults_linux.go), and one for processes, which upstream has only where somebody sets
-// it. A node has one disk: of its two thresholds the one for images is met first.
+// The thresholds are upstream's defaults (pkg/kubelet/eviction/defaults_linux.go), plus a PID threshold, which upstream
+// has only if it is configured. A node has a single disk, so the imagefs threshold is always reached before the nodefs
+// threshold.
 
 import type { ResourceList } from '../../kinds/index.js'
 import { fromUnits, type Quantity, quantity, unitValue } from '../../object/index.js'
 import { pageBytes } from '../node/usage.js'
 
 export type StarvedResource = 'memory' | 'disk' | 'pids'
-export type Amounts = Readonly<Record<StarvedResource, number>> // Bytes, and processes.
+export type Amounts = Readonly<Record<StarvedResource, number>> // Memory and disk are in bytes, and `pids` is a number of processes.
 export type Pressure = 'MemoryPressure' | 'DiskPressure' | 'PIDPressure'
 
 export interface Threshold {
   readonly name: StarvedResource
-  /** As messages and containers' requests call it. */
+  /** The name of the resource in messages and in container requests. */
   readonly resource: string
   readonly pressure: Pressure
   readonly format: Quantity['format']
-  /** So much is to be free of that capacity. */
+  /** Returns how much of the given capacity must remain free. */
   readonly leastOf: (capacity: number) => number
 }
 
 export const evictionHard = { 'imagefs.available': '15%', 'memory.available': '100Mi', 'nodefs.available': '10%', 'pid.available': '10%' }
 const memoryLeastBytes = 100 * 2 ** 20
 
-/** In the order in which upstream sees to them. */
+/** The thresholds, in the order in which upstream reclaims their resources. */
 export const thresholds: readonly Threshold[] = [
   { name: 'memory', resource: 'memory', pressure: 'MemoryPressure', format: 'BinarySI', leastOf: () => memoryLeastBytes },
   {
@@ -38,7 +39,7 @@ export const thresholds: readonly Threshold[] = [
 ]
 
 export const nothing: Amounts = { memory: 0, disk: 0, pids: 0 }
-export const processesMax = 32_768 // Per node.
+export const processesMax = 32_768 // The PID capacity of each node.
 
 export const capacityOf = (capacity: ResourceList): Amounts => ({
   memory: unitValue(quantity(capacity.memory ?? '0')),
@@ -60,7 +61,7 @@ export function shortfalls(capacity: Amounts, used: Amounts): readonly Shortfall
   })
 }
 
-/** What somebody else has to take for the node to be just short of it. */
+/** Returns how much more of a resource must be consumed for the node to just cross its eviction threshold. */
 export function takenBy(name: StarvedResource, capacity: Amounts, used: Amounts): number {
   const least = thresholds.find(one => one.name === name)?.leastOf(capacity[name]) ?? 0
   return Math.max(0, capacity[name] - used[name] - least + (name === 'pids' ? 1 : pageBytes))

@@ -1,5 +1,5 @@
-// Devices: what a container is told of the devices that plugins gave it, and of those of its pod's ResourceClaims: variables, as the driver of
-// kubernetes-sigs/dra-example-driver sets them: `GPU_DEVICE_0=gpu-0`.
+// Builds the environment variables for a container's devices, which come from device plugins or from its pod's
+// ResourceClaims. The variables follow kubernetes-sigs/dra-example-driver, for example `GPU_DEVICE_0=gpu-0`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { setOwn } from '../../../runtime/std/index.js'
@@ -30,7 +30,7 @@ export function* fetchDevices(host: PodHost, pod: Pod, container: Container): Fl
   return { ok: true, env }
 }
 
-/** `request`: of that one alone. */
+/** If `request` is set, only the devices allocated for that request are included. */
 export function variablesOf({ status }: ResourceClaim, request: string | undefined): Record<string, string> {
   const env: Record<string, string> = {}
   for (const { device = '', request: its = '' } of status?.allocation?.devices?.results ?? []) {

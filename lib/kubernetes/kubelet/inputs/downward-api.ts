@@ -1,4 +1,4 @@
-// DownwardApi: what a pod may read of itself: fieldRef and resourceFieldRef. Pure.
+// Pure functions for the downward API, through which a pod reads its own fields with fieldRef and resourceFieldRef.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Container, Pod, ResourceList } from '../../kinds/index.js'
@@ -13,7 +13,7 @@ export interface DownwardFacts {
   readonly allocatable: ResourceList
 }
 
-/** The value of a field; undefined: no such field is to be had. */
+/** Returns the value of a pod field, or undefined if the path is not supported. */
 export function fieldValue(pod: Pod, path: string, facts: DownwardFacts): string | undefined {
   const { metadata, spec } = pod
   const keyed = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(path)
@@ -46,7 +46,7 @@ export function fieldValue(pod: Pod, path: string, facts: DownwardFacts): string
   }
 }
 
-/** As files of the downward API show maps: sorted, one `key="value"` a line. */
+/** Formats a map as downward API files do: sorted by key, with one `key="value"` per line. */
 function mapText(map: Readonly<Record<string, string>> | undefined): string {
   return Object.keys(map ?? {})
     .sort()
@@ -54,13 +54,16 @@ function mapText(map: Readonly<Record<string, string>> | undefined): string {
     .join('\n')
 }
 
-/** What limits a container that has none: its pod as a whole, or the node. */
+/** Returns the limits for a container that sets none: the pod-level limits, or else the node's allocatable resources. */
 export const outerLimits = ({ spec }: Pod, { allocatable }: Pick<DownwardFacts, 'allocatable'>): ResourceList => ({
   ...allocatable,
   ...spec.resources?.limits
 })
 
-/** Resolves `limits.cpu`, `requests.memory` and so on. An unset limit falls back to `outer`. Rounds up to the divisor, as upstream. */
+/**
+ * Resolves `limits.cpu`, `requests.memory` and so on. An unset limit is taken from `outer`. The value is divided by the
+ * divisor and rounded up, as upstream does.
+ */
 export function resourceValue(
   container: Container,
   resource: string,

@@ -1,4 +1,5 @@
-// EnvFiles: variables that a container gets from files in the pod's emptyDirs (`fileKeyRef`), read anew at each of its starts.
+// Reads environment variables from files in the pod's emptyDir volumes (`fileKeyRef`). The files are read again each
+// time the container starts.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { utf8Text } from '../../../runtime/std/index.js'
@@ -7,7 +8,7 @@ import type { PodHost } from '../pod-host.js'
 
 const fileBytesMax = 1 << 20
 
-/** Returns the values, or what is wrong. `isLenient`: what cannot be had is left out. */
+/** Returns the values, or an error message. If `isLenient` is set, values that cannot be read are omitted instead. */
 export function* fetchFileValues(
   { runtime }: PodHost,
   { metadata: { uid } }: Pod,
@@ -30,8 +31,9 @@ export function* fetchFileValues(
 }
 
 /**
- * The first value of a key in lines of `KEY='value'`; empty if it has none. Undefined: the file is malformed up to there. A value may span lines,
- * and a blank after `=` makes it empty (pkg/kubelet/util/env).
+ * Returns the first value of a key in a file of `KEY='value'` lines, or an empty string if the key is missing. Returns
+ * undefined if the file is malformed before the key is found. A value may span lines, and a blank after `=` makes it
+ * empty (pkg/kubelet/util/env).
  */
 export function envFileValue(file: string, key: string): string | undefined {
   const text = `${file}\n`.replaceAll('\r\n', '\n')

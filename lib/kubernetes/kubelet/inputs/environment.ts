@@ -1,5 +1,5 @@
-// Environment: the variables of a container, and `$(NAME)` in its command, as upstream's makeEnvironmentVariables. Pure: the
-// ConfigMaps and Secrets it needs are fetched before and handed in.
+// Builds a container's environment and expands `$(NAME)` in its command, like upstream's makeEnvironmentVariables. The
+// functions are pure: the caller fetches the required ConfigMaps and Secrets and passes them in.
 
 import { decodeBase64, joinHostPort, utf8Text } from '../../../runtime/std/index.js'
 import type { ConfigMap, Container, EnvVar, Pod, Secret, Service } from '../../kinds/index.js'
@@ -18,7 +18,7 @@ export type EnvironmentResult =
 
 class Missing extends Error {}
 
-/** Which ConfigMaps and Secrets the environment of a container comes from. */
+/** Returns the names of the ConfigMaps and Secrets that a container's environment refers to. */
 export function environmentSources(container: Container): { readonly configMaps: Set<string>; readonly secrets: Set<string> } {
   const configMaps = new Set<string>()
   const secrets = new Set<string>()
@@ -108,7 +108,7 @@ function keyOf(
   throw new Missing(`couldn't find key ${reference.key} in ${kind} ${pod.metadata.namespace}/${reference.name}`)
 }
 
-/** `$(NAME)` becomes the value; `$$(NAME)` stays `$(NAME)`; what is not known stays as it is. */
+/** Replaces `$(NAME)` with the variable's value, and `$$(NAME)` with the literal `$(NAME)`. Unknown variables are left unchanged. */
 export function expand(text: string, env: Readonly<Record<string, string>>): string {
   return text.replace(/\$\$|\$\(([^()]*)\)/g, (whole, name: string | undefined) => {
     if (name === undefined) return '$'
@@ -116,7 +116,10 @@ export function expand(text: string, env: Readonly<Record<string, string>>): str
   })
 }
 
-/** Variables of services, as links of Docker once were: those of the pod's namespace, and the API's own in any case. */
+/**
+ * Returns variables in the style of Docker links for the Services in the pod's namespace. The `kubernetes` Service is
+ * always included.
+ */
 export function serviceVariables(services: Iterable<Service>, links: boolean, namespace: string): Record<string, string> {
   const env: Record<string, string> = {}
   for (const service of services) {

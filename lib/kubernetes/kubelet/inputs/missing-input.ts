@@ -1,11 +1,12 @@
-// MissingInput: what a pod waits for because nobody made it: a Secret or a ConfigMap. Where programs are simulated, the one that makes it may be among
-// them, and would never do so: the user is told how to.
+// Adds a hint to the error of a pod that waits for a missing Secret or ConfigMap. The program that should create the
+// object may be simulated, in which case it never will. The hint tells the user how to create the object.
 
 import type { ContainerRuntime } from '../runtime.js'
 
-const anyProgram = 'kabuki.dev/any' // An image that has no stand-in.
+/** An image name with no stand-in of its own. It is used to test whether unknown images are simulated. */
+const anyProgram = 'kabuki.dev/any'
 
-/** The fault as upstream says it, and what helps. */
+/** Returns upstream's error message, followed by a hint if one applies. */
 export function withAdvice(runtime: Pick<ContainerRuntime, 'standInFor'>, namespace: string, fault: string): string {
   const [, kind, name] = /^(secret|configmap) "(.+)" not found$/.exec(fault) ?? []
   if (kind === undefined || runtime.standInFor(anyProgram) === undefined) return fault

@@ -1,5 +1,5 @@
-// PodInputs: fetches what a pod's containers are told at their start: ConfigMaps, Secrets, tokens, services; and makes of it
-// their volumes and environment. Flows; a failure is a message in upstream's words, and is tried again by the caller.
+// Flows that fetch the ConfigMaps, Secrets, tokens and Services needed for the volumes and environment of a pod's
+// containers. A failure is returned as upstream's error message, and the caller retries.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Resource, resourcePath, resources } from '../../client/index.js'
@@ -17,11 +17,14 @@ const renewalSpreadMs = 10_000
 
 export interface FetchedToken {
   readonly text: string
-  /** On the cluster's clock. */
+  /** When to renew the token, in cluster time. */
   readonly renewAtMs: number
 }
 
-/** A simulated container does not wait for a file of variables: the program that should write it is mostly simulated too. */
+/**
+ * Fetches a container's environment. A simulated container does not wait for an env file, because the program that
+ * should write the file is usually simulated too.
+ */
 export function* fetchEnvironment(
   host: PodHost,
   pod: Pod,
@@ -53,7 +56,7 @@ export const downwardFacts = ({ facts }: PodHost, podIp: string): DownwardFacts 
   allocatable: facts.capacity
 })
 
-// What cannot be fetched is absent: the reader of it says what is missing.
+// Objects that cannot be fetched are omitted. The code that needs them reports them as missing.
 export function* fetchAll<T extends ApiObject>(
   host: PodHost,
   pod: Pod,
@@ -68,7 +71,7 @@ export function* fetchAll<T extends ApiObject>(
   return found
 }
 
-/** Undefined: it cannot be had now. */
+/** Returns undefined if the token request fails. */
 export function* fetchToken(host: PodHost, pod: Pod, { audience, seconds }: WantedToken): Flow<FetchedToken | undefined> {
   const made = yield* requestToken(host, pod, audience, seconds)
   return made && { text: made.token, renewAtMs: host.ctx.clusterMs + freshMs(seconds, host.ctx.random) }
@@ -102,6 +105,9 @@ export function* requestToken(
   return result.ok ? result.value.status : undefined
 }
 
-/** Upstream's token manager: it is renewed after four fifths of its life, or a day, and not with all others at once. */
+/**
+ * As in upstream's token manager, a token is renewed after 80% of its lifetime or after a day, whichever is sooner.
+ * Jitter spreads out the renewals.
+ */
 const freshMs = (seconds: number, random: () => number): number =>
   Math.min(seconds * 800, tokenAgeMsMax) - Math.floor(random() * renewalSpreadMs)

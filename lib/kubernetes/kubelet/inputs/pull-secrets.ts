@@ -1,4 +1,4 @@
-// PullSecrets: the Docker configurations in a pod's imagePullSecrets. A Secret of another type is passed over, as upstream does.
+// Fetches the Docker configurations in a pod's imagePullSecrets. Secrets of other types are ignored, as in upstream.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeBase64, utf8Text } from '../../../runtime/std/index.js'

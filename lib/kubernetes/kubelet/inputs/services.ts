@@ -1,5 +1,5 @@
-// Services: those of the cluster, for the variables that containers are started with. As upstream's kubelet, one watch is begun when they are first
-// needed: a container starts without asking anybody.
+// Caches the cluster's Services for the environment variables of containers. Like upstream's kubelet it uses a single
+// watch, so starting a container needs no extra request. The watch starts on first use.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, Informer, resources } from '../../client/index.js'
@@ -18,7 +18,7 @@ export class Services {
     this.#client = client
   }
 
-  /** Undefined: they are not known yet. */
+  /** Returns undefined if the informer does not sync in time. */
   *known(): Flow<Iterable<Service> | undefined> {
     if (this.#informer === undefined) {
       this.#informer = new Informer<Service>(this.#ctx, this.#client, { resource: resources.services })

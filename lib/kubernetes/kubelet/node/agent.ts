@@ -1,7 +1,8 @@
-// NodeAgent: keeps the Node object and its Lease: registers, renews, reports. Flows on the cluster's clock, as a Lease is cluster
-// time: a node that stops renewing is seen to be gone after the same cluster time at any speed.
+// Maintains the Node object and its Lease: it registers the node, renews the Lease and reports the status. The flows
+// run on the cluster clock, which Leases also use, so a node that stops renewing is detected after the same cluster
+// time at any clock speed.
 //
-// As upstream's kubelet: it registers once in its life and does not come back if somebody deletes the Node.
+// Like upstream's kubelet, the agent registers only once per start and does not recreate a Node that has been deleted.
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, isAlreadyExists, isNotFound, type Recorder, resources } from '../../client/index.js'
@@ -24,14 +25,14 @@ import {
   withRuntime
 } from './status.js'
 
-/** By the cluster's clock. */
+/** The intervals of a node's periodic work, in cluster time. */
 export interface NodePace {
   readonly leaseRenewMs: number
-  readonly statusCheckMs: number // How often the status is looked at;
-  readonly statusReportMs: number // and how often it is written though nothing changed.
+  readonly statusCheckMs: number // How often the status is checked for changes.
+  readonly statusReportMs: number // How often the status is written even if it has not changed.
   /**
-   * For a group of nodes in one thread: all of them do their periodic work at this offset into each period. Renewing a hundred Leases at
-   * once wakes no more threads and disks than renewing one. If absent, each node keeps its own schedule.
+   * If set, all nodes in one thread do their periodic work at this offset into each period. Renewing a hundred Leases
+   * at once wakes no more threads and disks than renewing one. If absent, each node keeps its own schedule.
    */
   readonly togetherAtMs?: number
 }
@@ -40,14 +41,14 @@ export interface NodeAgentOptions extends NodePace {
   readonly facts: NodeFacts
   readonly pressure: NodePressure
   readonly runtime: Pick<ContainerRuntime, 'status'>
-  /** What drivers add to the node's status. */
+  /** Returns the fields that plugins contribute to the node's status. */
   readonly plugins?: () => PluginStatus
-  /** The Node is there and says Ready. */
+  /** Called once the Node exists and reports Ready. */
   readonly registered?: () => void
 }
 
 export const nodePaceDefault: NodePace = { leaseRenewMs: 10_000, statusCheckMs: 10_000, statusReportMs: 300_000 }
-const simulatedStatusCheckMs = 60_000 // By the thousand, looking is what costs.
+const simulatedStatusCheckMs = 60_000 // With thousands of simulated nodes, status checks are the main cost, so they run less often.
 
 export const nodePace = (asked: Partial<NodePace>, isSimulated: boolean): NodePace => ({
   leaseRenewMs: asked.leaseRenewMs ?? nodePaceDefault.leaseRenewMs,
@@ -56,9 +57,9 @@ export const nodePace = (asked: Partial<NodePace>, isSimulated: boolean): NodePa
   ...(asked.togetherAtMs !== undefined && { togetherAtMs: asked.togetherAtMs })
 })
 
-const retryMs = 200 // Real: between attempts to register.
+const retryMs = 200 // The real time between attempts to register.
 const leaseTimeoutMs = 10_000
-const slack = 0.02 // Share of a period. Keeps a node that just woke from waking again at once.
+const slack = 0.02 // The shortest sleep, as a fraction of the period. It prevents a node that just woke from waking again immediately.
 
 export class NodeAgent {
   readonly #ctx: ClientContext
@@ -86,7 +87,7 @@ export class NodeAgent {
     this.#runs = [this.#ctx.run(this.#keepNode())]
   }
 
-  /** The node's status has something new to say. */
+  /** Checks the node's status without waiting for the next period. */
   changed(): void {
     if (this.registered) this.#ctx.run(this.#check())
   }
@@ -147,7 +148,8 @@ export class NodeAgent {
     const own = withRuntime(nodeStatus(facts, found.value, nowMs, ailments), this.#options.runtime.status)
     const status = withPlugins(own, this.#options.plugins?.())
     if (!always && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status)) return true
-    // Merged by their types, two addresses of one type would become the same (upstream's fixupPatchForNodeStatusAddresses).
+    // A strategic merge uses the address type as its key, which would collapse two addresses of one type. The patch
+    // therefore replaces the list (upstream's fixupPatchForNodeStatusAddresses).
     const patch = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } }
     const result = yield* this.#client.patch(resources.nodes, { name: facts.name }, patch, { type: 'strategic', subresource: 'status' })
     if (result.ok) this.#reportedAtMs = nowMs
@@ -159,12 +161,13 @@ export class NodeAgent {
     for (;;) {
       if (yield* this.#renew()) {
         const nowMs = this.#ctx.clusterMs
-        // A renewal failed: others may have taken the node for dead, and said so in its conditions.
+        // After a missed renewal, the control plane may have marked the node as unreachable in its conditions, so the
+        // status is checked again.
         const late = nowMs - this.#renewedAtMs > 1.5 * this.#options.leaseRenewMs
         if (late && this.#renewedAtMs > 0) this.#ctx.run(this.#check())
         this.#renewedAtMs = nowMs
       }
-      // Jitter as upstream's, so that nodes started together do not renew together.
+      // The jitter matches upstream. It keeps nodes that started together from renewing together.
       yield* sleep('cluster', this.#restMs(this.#options.leaseRenewMs, 0.04))
     }
   }
@@ -184,7 +187,7 @@ export class NodeAgent {
     const { name } = this.#options.facts
     const spec = { holderIdentity: name, leaseDurationSeconds, renewTime: formatMicroTime(this.#ctx.clusterMs) }
     const at = { namespace: leaseNamespace, name }
-    // As upstream, no longer than a period: another apiserver may answer the next one.
+    // As in upstream, a renewal times out after at most one period, because another API server may respond to the next attempt.
     const timeoutMs = Math.min(leaseTimeoutMs, this.#options.leaseRenewMs)
     const renewed = yield* this.#client.patch(resources.leases, at, { spec }, { timeoutMs, members: [] })
     if (renewed.ok || !isNotFound(renewed)) return renewed.ok

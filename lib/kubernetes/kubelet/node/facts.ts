@@ -1,4 +1,4 @@
-// NodeArgs: what a kubelet is told of its node, and what it makes of it. Pure.
+// Defines the arguments that describe a kubelet's node, and derives the node's full configuration from them. The functions are pure.
 
 import { familyOf } from '../../../runtime/std/index.js'
 import { type GateChoice, gatesOf } from '../../gates/index.js'
@@ -8,15 +8,18 @@ import { capacityDefault, type NodeFacts } from './status.js'
 
 export interface NodeArgs {
   readonly node: string
-  readonly podPrefix: string // What the addresses of the node and its pods begin with: `127.9.2`, `fd00:10:244:2::`.
-  readonly twinPrefix?: string | undefined // The same of the cluster's second family.
-  /** The nameserver of its pods. Default: the node itself. */
+  readonly podPrefix: string // The address prefix of the node and its pods, such as `127.9.2` or `fd00:10:244:2::`.
+  readonly twinPrefix?: string | undefined // The address prefix in the second IP family of a dual-stack cluster.
+  /** The nameserver of the node's pods. Defaults to the node's own address. */
   readonly clusterDns?: string
-  /** The nameserver for `dnsPolicy: Default`. CoreDNS forwards to it, and exits if that leads back to itself. Default: `clusterDns`. */
+  /**
+   * The nameserver for `dnsPolicy: Default`, which defaults to `clusterDns`. CoreDNS forwards to it, and exits if it
+   * detects a forwarding loop.
+   */
   readonly nodeDns?: string
   readonly hasHostAlias?: boolean
-  readonly runtime?: 'stand-in' | 'simulated' | 'runc' // Default: stand-in.
-  /** Under runc: its version, and the machine's architecture (as Go names it) and kernel. */
+  readonly runtime?: 'stand-in' | 'simulated' | 'runc' // Defaults to `stand-in`.
+  /** The runc version, and the machine's architecture (as Go names it) and kernel version. Only set if the runtime is runc. */
   readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
   readonly mounts?: NodeFacts['mounts']
   readonly labels?: Readonly<Record<string, string>>
@@ -26,7 +29,7 @@ export interface NodeArgs {
   readonly gates?: GateChoice
 }
 
-/** The gates that a node declares while they are on, in the order that the API asks for. */
+/** The feature gates that a node lists in `declaredFeatures` when they are enabled, in the order that the API requires. */
 const declared = [
   'ExtendWebSocketsToKubelet',
   'InPlacePodLevelResourcesVerticalScaling',
@@ -36,7 +39,7 @@ const declared = [
 
 const rangeOf = (prefix: string): string => (familyOf(prefix) === 'IPv4' ? `${prefix}.0/24` : `${prefix}/64`)
 
-/** `version`: of Kubernetes, as `1.34`. `port`: of its HTTPS server; absent: it has none. */
+/** `version` is the Kubernetes version, such as `1.34`. `port` is the kubelet's HTTPS port, and is absent if it has no server. */
 export function nodeFacts(args: NodeArgs, kubelet: { readonly version: string; readonly port?: number }): NodeFacts {
   const { node, podPrefix, twinPrefix, runtime = 'stand-in' } = args
   const gates = gatesOf(args.gates)

@@ -1,31 +1,35 @@
-// RuntimeHandlers: which runtimes a node has, for RuntimeClasses to name. A handler that is not the name of a runtime stands for the node's usual one.
+// Determines the runtime handlers of a node, which RuntimeClasses refer to. A handler that is not the name of a runtime
+// maps to the node's default runtime.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { isNotFound, resources } from '../../client/index.js'
 import type { Node, NodeStatus } from '../../kinds/index.js'
 import type { NodeHost } from '../pod-host.js'
 
-/** More of them, with commas between: `kubectl annotate nodes --all kabuki.dev/runtime-handlers=runsc,kata`. */
+/** A comma-separated list of additional handlers, for example `kubectl annotate nodes --all kabuki.dev/runtime-handlers=runsc,kata`. */
 export const runtimeHandlersAnnotation = 'kabuki.dev/runtime-handlers'
 
-/** Those that nodes of kind have. */
+/** The same handlers that the nodes of a kind cluster have. */
 export const usualHandlers: readonly string[] = ['runc', 'test-handler']
 
-/** Every node takes it, so that manifests for a cluster with real containers work in any other. */
+/** Every node accepts this handler, so that manifests written for a cluster with real containers also work in other clusters. */
 const standIn = 'stand-in'
 
 export const handlersOf = (annotations: Node['metadata']['annotations']): readonly string[] => [
   ...new Set([...usualHandlers, ...(annotations?.[runtimeHandlersAnnotation] ?? '').split(/[\s,]+/).filter(name => name !== '')])
 ]
 
-/** The first has no name: it is whose pods name none. `hasRunc`: the usual runtime is runc, which gives no pod users of its own. */
+/**
+ * Returns the node's `status.runtimeHandlers`. The first entry has an empty name and applies to pods without a
+ * RuntimeClass. `hasRunc` means that the default runtime is runc, which does not give pods their own user namespace.
+ */
 export const shownHandlers = (annotations: Node['metadata']['annotations'], hasRunc: boolean): NonNullable<NodeStatus['runtimeHandlers']> =>
   [...new Set(['', ...handlersOf(annotations), ...(hasRunc ? [standIn] : [])])].map(name => ({
     name,
     features: { recursiveReadOnlyMounts: true, userNamespaces: !hasRunc || name === standIn }
   }))
 
-/** The handler of that RuntimeClass; or why no sandbox of it can be made here, as containerd says it, and what helps. */
+/** Returns the handler of the named RuntimeClass. If this node does not have it, returns containerd's error message with a hint. */
 export function* findHandler({ client, facts }: Pick<NodeHost, 'client' | 'facts'>, name = ''): Flow<string | { readonly fault: string }> {
   if (name === '') return ''
   const found = yield* client.get(resources.runtimeClasses, { name })

@@ -1,4 +1,4 @@
-// Runtimes: the container runtimes of one node, and which of them runs a pod.
+// Holds the container runtimes of one node and selects the runtime for each pod.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
@@ -7,18 +7,21 @@ import type { ContainerRuntime } from '../runtime.js'
 
 export class Runtimes {
   readonly all: readonly ContainerRuntime[]
-  /** It runs the pods that name no other. */
+  /** The runtime for pods that do not select another one. */
   readonly usual: ContainerRuntime
   readonly #isAdded: (image: string) => boolean
 
-  /** `isAdded`: whether the user has added that image to the cluster. No registry has it. */
+  /** `isAdded` returns whether the user added an image to the cluster, in which case no registry has it. */
   constructor(all: readonly [usual: ContainerRuntime, ...others: ContainerRuntime[]], isAdded: (image: string) => boolean) {
     this.all = all
     this.usual = all[0]
     this.#isAdded = isAdded
   }
 
-  /** `handler`: of the pod's RuntimeClass; empty if it has none. One that names no runtime stands for the usual one. */
+  /**
+   * `handler` comes from the pod's RuntimeClass, and is empty if it has none. A handler that names no runtime selects
+   * the default runtime.
+   */
   choose(pod: Pod, handler: string): ContainerRuntime {
     if (this.all.length === 1) return this.usual
     if (handler !== '') return this.all.find(({ name }) => name === handler) ?? this.usual
@@ -26,7 +29,10 @@ export class Runtimes {
     return (hasAdded ? this.all.find(({ capabilities }) => !capabilities.registries) : undefined) ?? this.usual
   }
 
-  /** The one in which an earlier life of the kubelet has left something of that pod; else the usual one. */
+  /**
+   * Returns the runtime that still has containers or a sandbox of the pod from before a kubelet restart, or else the
+   * default runtime.
+   */
   holding(pod: Pod): ContainerRuntime {
     if (this.all.length === 1) return this.usual
     return (
@@ -36,7 +42,7 @@ export class Runtimes {
     )
   }
 
-  /** Removes the files, containers and sandboxes of pods that are not among these uids. */
+  /** Removes the files, containers and sandboxes of all pods whose UID is not in `known`. */
   removeOrphans(known: ReadonlySet<string>): void {
     for (const uid of this.usual.podsOnDisk?.() ?? []) if (!known.has(uid)) this.usual.removePodFiles?.(uid)
     for (const runtime of this.all) {
@@ -45,7 +51,7 @@ export class Runtimes {
     }
   }
 
-  /** Asks each runtime about its own pods, and joins the answers. `namesOf` gives a pod's containers or volumes. */
+  /** Queries each runtime about its own pods and merges the results. `namesOf` returns a pod's containers or volumes. */
   *gather<P extends { readonly runtime: ContainerRuntime }, V>(
     pods: readonly P[],
     namesOf: (pod: P) => readonly string[],
@@ -59,7 +65,7 @@ export class Runtimes {
     return found
   }
 
-  /** How many bytes these volumes of the pods hold, by their names. */
+  /** Returns the size in bytes of the pods' volumes, keyed by volume name. */
   *measure<P extends { readonly runtime: ContainerRuntime }>(
     pods: readonly P[],
     volumesOf: (pod: P) => readonly string[]

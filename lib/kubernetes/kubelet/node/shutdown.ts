@@ -1,4 +1,5 @@
-// NodeShutdown: ends the pods of a node that is about to be turned off, those of low priority first (upstream's pkg/kubelet/nodeshutdown).
+// Graceful node shutdown terminates the pods of a node that is about to be turned off, lowest priority first
+// (upstream's pkg/kubelet/nodeshutdown).
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import type { ClientContext, Recorder } from '../../client/index.js'
@@ -21,7 +22,7 @@ const message = 'Pod was terminated in response to imminent node shutdown.'
 const graceSecondsDefault = 30
 const lookMs = 100
 
-/** In the order of their end. Who is below the lowest priority goes with the first. */
+/** Groups the pods in termination order. Pods below the lowest listed priority join the first group. */
 export function shutdownGroups(graces: readonly ShutdownGrace[], pods: readonly Pod[]): readonly ShutdownGroup[] {
   const sorted = [...graces].sort((a, b) => a.priority - b.priority)
   const groupOf = ({ spec }: Pod): number =>
@@ -40,7 +41,7 @@ export interface ShutdownHost {
   readonly node: string
   readonly pressure: NodePressure
   readonly workers: () => readonly PodWorker[]
-  /** The node's status has something new to say. */
+  /** Called when the node's status needs to be updated. */
   readonly changed: () => void
 }
 
@@ -52,7 +53,7 @@ export class NodeShutdown {
     this.#host = host
   }
 
-  /** Begins it, if it has not begun. True: every pod has ended, or had its time. */
+  /** Starts the shutdown if it has not started yet. Returns true once every pod has terminated or used up its grace period. */
   prepare(graces: readonly ShutdownGrace[]): boolean {
     if (!this.#host.pressure.isLeaving) {
       this.#setLeaving(true)
@@ -61,7 +62,7 @@ export class NodeShutdown {
     return this.#running?.done === true
   }
 
-  /** It is not turned off after all. Pods that have ended stay so. */
+  /** Cancels the shutdown. Pods that have already terminated are not restarted. */
   cancel(): void {
     if (!this.#host.pressure.isLeaving) return
     this.#running?.cancel()

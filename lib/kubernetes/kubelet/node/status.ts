@@ -1,4 +1,4 @@
-// NodeStatus: what a kubelet says of its node: the Node it registers, its status, its Lease. Pure.
+// Pure functions that build the Node object that a kubelet registers, its status and its Lease.
 
 import type { Lease, Node, NodeStatus, ResourceList } from '../../kinds/index.js'
 import { providedAddress, uninitializedTaint } from '../../names/index.js'
@@ -11,29 +11,29 @@ import { shownHandlers } from './runtime-handlers.js'
 
 export interface NodeFacts {
   readonly name: string
-  readonly hostIp: string // The first of its addresses.
-  readonly twinPrefix?: string | undefined // What the second addresses of the node and its pods begin with.
-  readonly clusterDns: string // The nameserver of its pods.
+  readonly hostIp: string // The node's primary address.
+  readonly twinPrefix?: string | undefined // The address prefix of the node and its pods in the second IP family.
+  readonly clusterDns: string // The nameserver of the node's pods.
   readonly nodeDns?: string | undefined
-  readonly hasHostAlias?: boolean // Whether their /etc/hosts names the host.
-  readonly podCidrs: readonly string[] // One of each family: `127.9.2.0/24`.
-  readonly version: string // v1.34.0-kabuki
+  readonly hasHostAlias?: boolean // Whether each pod's /etc/hosts has an entry for the host machine.
+  readonly podCidrs: readonly string[] // One CIDR per IP family, such as `127.9.2.0/24`.
+  readonly version: string // For example `v1.34.0-kabuki`.
   readonly port?: number // The port of the kubelet's HTTPS server.
   readonly capacity: ResourceList
   readonly labels: Readonly<Record<string, string>>
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[]
-  readonly runtime: string // kabuki-stand-in://0.1.0
-  readonly hasRunc?: boolean // It runs real containers, and stand-ins beside them.
-  /** The one that real containers run on. Absent: it is made up. */
+  readonly runtime: string // For example `kabuki-stand-in://0.1.0`.
+  readonly hasRunc?: boolean // Whether the node runs real containers in addition to stand-ins.
+  /** The machine that real containers run on. If absent, the node reports placeholder values. */
   readonly machine?: { readonly architecture: string; readonly kernelVersion: string } | undefined
   readonly mounts?: readonly HostMount[]
-  readonly isOfCloud?: boolean // A cloud says where it is: --cloud-provider=external.
+  readonly isOfCloud?: boolean // Whether a cloud provider initializes the node, as with --cloud-provider=external.
   readonly declaredFeatures?: readonly string[]
   readonly isInUserNamespace?: boolean
   readonly ids: { readonly machine: string; readonly system: string; readonly boot: string }
 }
 
-/** What a worker machine claims to have, unless told otherwise. */
+/** The capacity that a worker node reports by default. */
 export const capacityDefault: ResourceList = {
   cpu: '8',
   memory: '16Gi',
@@ -47,7 +47,7 @@ export const leaseDurationSeconds = 40
 export const leaseNamespace = 'kube-node-lease'
 
 const annotations = {
-  // What the controller would write a moment later for every node of a small cluster.
+  // The TTL controller would set this value moments later on every node of a small cluster.
   'node.alpha.kubernetes.io/ttl': '0',
   'volumes.kubernetes.io/controller-managed-attach-detach': 'true'
 }
@@ -115,10 +115,10 @@ export function nodeStatus(
   }
 }
 
-/** What drivers of the host say of the node. */
+/** The part of the node's status that comes from CSI drivers and device plugins. */
 export interface PluginStatus {
   readonly volumesInUse: readonly string[]
-  /** By resource: how many devices there are, and how many are well. */
+  /** The total and the healthy number of devices, keyed by resource name. */
   readonly devices: ReadonlyMap<string, { readonly capacity: number; readonly allocatable: number }>
 }
 
@@ -138,7 +138,7 @@ export function withRuntime(status: NodeStatus, runtime: RuntimeStatus | undefin
   return { ...status, images, nodeInfo: { ...status.nodeInfo, containerRuntimeVersion: runtime.version } }
 }
 
-/** What somebody else says that the node has, such as `example.com/dongle`. */
+/** Returns the extended resources that other clients have advertised for the node, such as `example.com/dongle`. */
 const extendedOf = (capacity: ResourceList = {}): ResourceList =>
   Object.fromEntries(Object.entries(capacity).filter(([name]) => name.includes('/')))
 
@@ -146,7 +146,7 @@ interface Wording {
   readonly status: string
   readonly reason: string
   readonly message: string
-  /** The reason of the event that tells of it. */
+  /** The reason of the event that is recorded when the condition enters this state. */
   readonly event: string
 }
 
@@ -157,7 +157,7 @@ const wording = (status: string, reason: string, message: string, event = `Node$
   event
 })
 
-/** Each condition as it is in a healthy node, and in one that ails of something. */
+/** Lists each node condition with the problem that affects it, and its healthy and unhealthy states. */
 const conditionFacts: readonly (readonly [type: string, ailment: Ailment, well: Wording, ill: Wording])[] = [
   [
     'MemoryPressure',
@@ -185,7 +185,7 @@ const conditionFacts: readonly (readonly [type: string, ailment: Ailment, well: 
   ]
 ]
 
-/** Reasons of the events that tell what has changed of a node's conditions. */
+/** Returns the event reason for each node condition that changed. */
 export const conditionEvents = (before: readonly Ailment[], now: readonly Ailment[]): readonly string[] =>
   conditionFacts.flatMap(([, ailment, well, ill]) =>
     before.includes(ailment) === now.includes(ailment) ? [] : [now.includes(ailment) ? ill.event : well.event]
@@ -201,10 +201,10 @@ function nodeConditions(old: readonly Condition[], nowMs: number, ailments: read
   })
 }
 
-/** Whether the status says something new, heartbeats apart. */
+/** Returns whether the status changed, ignoring heartbeat times. */
 export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus): boolean {
   const bare = (status: NodeStatus | undefined): string => {
-    // Others may say more of a node.
+    // Conditions that other components add to the node are ignored.
     const own = (status?.conditions ?? []).filter(({ type }) => conditionFacts.some(([known]) => known === type))
     const conditions = own.map(({ type, status: value, reason, message }) => [type, value, reason, message])
     const { addresses, allocatable, capacity, daemonEndpoints, nodeInfo, volumesInUse = [], runtimeHandlers = [] } = status ?? {}
@@ -227,7 +227,7 @@ export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus)
   return bare(old) !== bare(next)
 }
 
-/** A Lease that says the node lived at that time; `uid` is the Node's, its owner. */
+/** Builds a node's Lease, renewed at `nowMs`. `uid` identifies the Node that owns it. */
 export function nodeLease(node: string, uid: string, nowMs: number): Omit<Lease, 'apiVersion' | 'kind'> {
   return {
     metadata: { name: node, namespace: leaseNamespace, ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: node, uid }] },

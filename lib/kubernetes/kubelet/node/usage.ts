@@ -1,6 +1,7 @@
-// Usage: what containers use of their node. Of a simulated process nobody can measure it, so it is made up, and steady: some of what the container
-// asks for, or little. To that comes the work it is seen to do. A real container is measured, and a program that says what it takes is believed. Annotations of the pod
-// say otherwise.
+// Computes the resource usage of containers. A simulated process cannot be measured, so it gets a constant synthetic
+// baseline: a fraction of its request, or a small amount if it has none. The work that it is observed to do is added to
+// that. Real containers are measured, and a program that reports its own usage is trusted. Pod annotations override all
+// of these.
 
 import { type ContainerUsage, type NodeUsage, type PodUsage, type Usage, usageWindowMs, type Written } from '../../client/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
@@ -8,17 +9,20 @@ import { parseQuantity } from '../../object/index.js'
 import type { ContainerView } from '../container-view.js'
 import type { Work } from '../runtime.js'
 
-/** `250m` for every container of the pod, or `app=250m,proxy=10m`. It may change while the pod runs. */
+/**
+ * Overrides CPU usage: `250m` for every container of the pod, or `app=250m,proxy=10m` per container. It may change
+ * while the pod runs.
+ */
 export const cpuAnnotation = 'kabuki.dev/cpu-usage'
 export const memoryAnnotation = 'kabuki.dev/memory-usage'
 
 export const pageBytes = 4_096
 const noWork: Work = { cpuCores: 0, memoryBytes: 0 }
-const idle = { cpuCores: 0.001, memoryBytes: 8 << 20 } // And up to ten times that.
+const idle = { cpuCores: 0.001, memoryBytes: 8 << 20 } // A container without requests uses between one and ten times these amounts.
 /** The node's CPU usage outside its pods. */
 const ownCores = 0.05
 const ownBytes = 256 << 20
-/** What a container takes that has written nothing: directories, and a file for its log. */
+/** The disk usage of a container that has written nothing, which consists of its directories and its log file. */
 const unwritten: Written = { rootBytes: 28_672, logBytes: 4_096 }
 
 export class UsageMeter {
@@ -26,7 +30,7 @@ export class UsageMeter {
   #ownSeconds = 0
   #atMs: number | undefined
 
-  /** `works`: by the id of a run. */
+  /** Returns the node's current usage. `works` is keyed by the ID of a container run. */
   look(
     pods: readonly { readonly pod: Pod; view(name: string): ContainerView | undefined }[],
     works: ReadonlyMap<string, Work>,
@@ -113,7 +117,7 @@ function amountOf(text: string | undefined): number | undefined {
   return parsed?.ok === true ? Number(parsed.quantity.nano) / 1e9 : undefined
 }
 
-/** From 0 to 1, always the same for one container. */
+/** Hashes the text to a number between 0 and 1, so that a container's baseline stays constant. */
 function shareOf(text: string): number {
   let hash = 0
   for (let i = 0; i < text.length; i++) hash = (Math.imul(hash, 31) + text.charCodeAt(i)) | 0

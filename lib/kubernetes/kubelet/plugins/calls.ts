@@ -1,4 +1,4 @@
-// PluginCalls: asks programs of the host by gRPC, in messages of a codec.
+// A gRPC client for kubelet plugins that run on the host. It encodes and decodes messages with a given codec.
 
 import type { LocalGrpcProtocol } from '../../../io/local-grpc/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../../../runtime/actor/index.js'
@@ -6,7 +6,7 @@ import type { Codec } from '../../../runtime/protobuf/index.js'
 
 export interface PluginMethod {
   readonly path: string
-  readonly request: string // Their messages.
+  readonly request: string // The request and the response are given as message names in the codec.
   readonly answer: string
 }
 
@@ -21,7 +21,7 @@ export class PluginCalls {
     this.#codec = codec
   }
 
-  /** The detail of a refusal is what Go's client says. */
+  /** Makes a unary call. If it fails, the error detail has the same text as in Go's gRPC client. */
   *ask<T>(socket: string, { path, request, answer }: PluginMethod, body: object, timeoutMs: number): Flow<Outcome<T>> {
     const call = { socket, method: path, message: this.#codec.encode(request, body), timeoutMs }
     const outcome = yield* ask(this.#local, timeoutMs + graceMs, 'call', call)

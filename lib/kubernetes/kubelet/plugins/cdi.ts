@@ -1,6 +1,8 @@
-// CDI: what the container device interface says of devices, in files that drivers write: https://github.com/cncf-tags/container-device-interface. Pure.
+// Interprets the Container Device Interface (CDI) spec files that drivers write:
+// https://github.com/cncf-tags/container-device-interface. The function is pure.
 //
-// A stand-in takes the variables. Device nodes, mounts and hooks would need a process of the host.
+// Only environment variables are applied to a stand-in. Device nodes, mounts and hooks would require a real process on
+// the host.
 
 import { setOwn } from '../../../runtime/std/index.js'
 
@@ -9,19 +11,22 @@ interface Edits {
 }
 
 interface Specification {
-  readonly kind?: string // vendor.com/class
+  readonly kind?: string // For example `vendor.com/class`.
   readonly containerEdits?: Edits
   readonly devices?: readonly { readonly name?: string; readonly containerEdits?: Edits }[]
 }
 
-/** The variables of devices such as `k8s.gpu.example.com/gpu=common`; a text: what nobody has described. */
+/**
+ * Returns the variables of devices such as `k8s.gpu.example.com/gpu=common`, or an error message if no spec file
+ * describes one of them.
+ */
 export function cdiEnvironment(ids: readonly string[], files: readonly unknown[]): Record<string, string> | string {
   const env: Record<string, string> = {}
   for (const id of ids) {
     const at = id.indexOf('=')
     const own = (files as readonly Specification[]).filter(({ kind }) => kind === id.slice(0, at))
     const found = own.flatMap(file => (file.devices ?? []).filter(({ name }) => name === id.slice(at + 1)).map(device => [file, device]))
-    const last = found.at(-1) // As upstream, a file that is read later counts more.
+    const last = found.at(-1) // As in upstream, a file that is read later takes precedence.
     if (last === undefined) return `unresolvable CDI devices ${id}`
     for (const { containerEdits } of last)
       for (const variable of containerEdits?.env ?? []) {

@@ -1,5 +1,5 @@
-// KubeletPlugins: all programs of the host that one kubelet asks: for devices that pods claim, for volumes, and for devices that containers ask for by a
-// resource's name.
+// Bundles the plugins on the host that one kubelet uses: DRA drivers for claimed devices, CSI drivers for volumes, and
+// device plugins for extended resources.
 
 import type { GrpcCall } from '../../../io/grpc/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -14,7 +14,7 @@ import { PluginRegistry } from './registry.js'
 const retryMs = 5_000
 
 export interface KubeletPluginsOptions extends DraDriversOptions, CsiDriversOptions, DevicePluginsOptions {
-  /** Those of the node. */
+  /** Returns the pods of this node. */
   readonly pods: () => readonly Pod[]
 }
 
@@ -24,7 +24,7 @@ export class KubeletPlugins {
   readonly devicePlugins: DevicePlugins
   readonly #options: KubeletPluginsOptions
   readonly #resources: PodResources
-  #holding: ReadonlySet<string> = new Set() // Pods that had volumes when it began.
+  #holding: ReadonlySet<string> = new Set() // The UIDs of the pods that had CSI volumes when the kubelet started.
 
   constructor(options: KubeletPluginsOptions) {
     this.#options = options
@@ -34,7 +34,7 @@ export class KubeletPlugins {
     this.#resources = new PodResources({ ...options, devices: this.devicePlugins, claims: this.draDrivers })
   }
 
-  /** Reads what the life before has noted: to be through before any pod is looked at. */
+  /** Loads the state that the previous kubelet incarnation saved. This must finish before any pod is synced. */
   *start(): Flow<void> {
     const { ctx, local, root } = this.#options
     this.#holding = yield* this.csiDrivers.pods()
@@ -49,7 +49,7 @@ export class KubeletPlugins {
     if (!this.#resources.called(call)) this.devicePlugins.called(call)
   }
 
-  /** Pods that went while no kubelet was there give back what they had. */
+  /** Releases the devices and volumes of pods that were deleted while the kubelet was down. */
   keep(pods: ReadonlySet<string>): void {
     this.devicePlugins.keep(pods)
     for (const pod of this.#holding) if (!pods.has(pod)) this.#options.ctx.run(this.#giveBack(pod))

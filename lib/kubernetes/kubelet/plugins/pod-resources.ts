@@ -1,5 +1,6 @@
-// PodResources: tells programs of the host, such as exporters of metrics, which devices the containers of a node have (podresources/v1, at
-// `pod-resources/kubelet.sock`). Processors and memory are nobody's own here, as with upstream's default policies.
+// Serves the podresources/v1 API at `pod-resources/kubelet.sock`. Programs on the host, such as metrics exporters, use
+// it to find the devices of a node's containers. No container has exclusive CPUs or memory, as under upstream's default
+// policies.
 
 import type { FoldersProtocol } from '../../../io/folders/index.js'
 import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../io/grpc/index.js'
@@ -45,7 +46,7 @@ const messages: Messages = {
 export const podResourcesCodec = new Codec({ messages }, { isKey: () => false })
 
 const service = '/v1.PodResourcesLister'
-/** By path: what is sent, and what comes back. */
+/** The path, request message and response message of each method. */
 export const podResourcesMethods = {
   list: { path: `${service}/List`, request: 'Empty', answer: 'Pods' },
   allocatable: { path: `${service}/GetAllocatableResources`, request: 'Empty', answer: 'Allocatable' },
@@ -62,19 +63,19 @@ export class PodResources {
     this.#options = options
   }
 
-  /** Why nobody can ask; undefined: it listens. */
+  /** Starts listening. Returns an error message if that fails. */
   *start(): Flow<string | undefined> {
     const { server, folders, root } = this.#options
     const directory = `${root}/pod-resources`
     const address = `${directory}/kubelet.sock`
     yield* ask(folders, portTimeoutMs, 'make', { path: directory })
-    yield* ask(folders, portTimeoutMs, 'remove', { path: address }) // Left over from the previous run.
+    yield* ask(folders, portTimeoutMs, 'remove', { path: address }) // The socket may be left over from the previous run.
     const methods = Object.fromEntries(Object.values(podResourcesMethods).map(({ path }) => [path, { requestStream: false }]))
     const listened = yield* ask(server, portTimeoutMs, 'listen', { address, port: 0, methods, messageBytesMax })
     return listened.ok ? undefined : listened.error.detail
   }
 
-  /** False: it is no call of this service. */
+  /** Returns false if the call is not for this service. */
   called(call: GrpcCall): boolean {
     const { id, method, message } = call
     const { ctx, server, pods, devices } = this.#options

@@ -1,8 +1,8 @@
-// PluginRegistry: finds programs of the host that put a socket in a kubelet's `plugins_registry`, and gives them to whoever asks such programs
-// (upstream's pluginmanager).
+// Discovers plugins that create a socket in the kubelet's `plugins_registry`, and passes each one to the handler for
+// its type (upstream's pluginmanager).
 //
-// Guarantee: each socket file is registered once, also one that takes the place of another between two looks. A program that does not
-// answer holds up no other.
+// Each socket file is registered once, even if it replaces another file between two polls. A plugin that does not
+// respond does not block the others.
 
 import type { LocalGrpcProtocol } from '../../../io/local-grpc/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
@@ -12,13 +12,13 @@ import { driverCodec, driverMethods, type PluginInfo } from './dra/messages.js'
 
 export interface Plugin {
   readonly name: string
-  readonly endpoint: string // Its socket.
+  readonly endpoint: string // The path of the plugin's socket.
 }
 
-/** What one type of plugins is to a kubelet. */
+/** Handles the registration of one type of plugin. */
 export interface PluginHandler {
-  readonly type: string // DRAPlugin, CSIPlugin
-  /** Why it cannot be used; '': it can, from now on. */
+  readonly type: string // For example `DRAPlugin` or `CSIPlugin`.
+  /** Returns an error message, or an empty string if the plugin was registered. */
   register(plugin: Plugin, versions: readonly string[]): Flow<string> | string
   gone(plugin: Plugin): Flow<void> | undefined
 }
@@ -39,8 +39,8 @@ export class PluginRegistry {
   readonly #local: Ref<LocalGrpcProtocol>
   readonly #calls: PluginCalls
   readonly #handlers: readonly PluginHandler[]
-  readonly #known = new Map<string, Known>() // By the socket of their registration.
-  readonly #answered = new Map<string, string>() // The file that was registered or refused, by its path.
+  readonly #known = new Map<string, Known>() // Keyed by the path of the registration socket.
+  readonly #answered = new Map<string, string>() // The identity of each socket file that was registered or rejected, keyed by path.
   readonly #busySockets = new Set<string>()
   readonly #busyNames = new Set<string>()
 
@@ -51,7 +51,7 @@ export class PluginRegistry {
     this.#handlers = handlers
   }
 
-  /** Looks for those that come and go. */
+  /** Polls the directory for sockets that appear, disappear or are replaced. */
   *follow(directory: string): Flow<void> {
     for (; ; yield* sleep('real', lookMs)) {
       const found = yield* ask(this.#local, readTimeoutMs, 'sockets', { directory })
@@ -65,7 +65,7 @@ export class PluginRegistry {
     }
   }
 
-  /** `file`: the one that is there now. */
+  /** `file` identifies the file that is now at the socket's path. It is undefined if the socket was removed. */
   *#changed(socket: string, file: string | undefined): Flow<void> {
     const known = this.#known.get(socket)
     if (known !== undefined) yield* this.#alone(known.plugin.name, this.#gone(socket, known))
@@ -74,7 +74,10 @@ export class PluginRegistry {
     this.#busySockets.delete(socket)
   }
 
-  /** Programs of one name come and go one after the other, so that the end of one does not undo the registration of the next. */
+  /**
+   * Serializes work on plugins with the same name, so that deregistering an old instance does not undo the registration
+   * of its successor.
+   */
   *#alone<T>(name: string, work: Flow<T>): Flow<T> {
     while (this.#busyNames.has(name)) yield* sleep('real', busyLookMs)
     this.#busyNames.add(name)
@@ -85,7 +88,7 @@ export class PluginRegistry {
     }
   }
 
-  /** Another of its name may still be there, as in a rolling update. */
+  /** Deregisters a plugin. If another instance with the same name remains, as in a rolling update, that instance takes over. */
   *#gone(socket: string, { handler, plugin }: Known): Flow<void> {
     this.#known.delete(socket)
     this.#ctx.log('driver gone', { name: plugin.name, socket })
@@ -94,7 +97,7 @@ export class PluginRegistry {
     else yield* registered(handler, other.plugin, other.versions)
   }
 
-  /** False: it does not answer. It may not listen yet. */
+  /** Returns false if the plugin does not respond, which may mean that it is not listening yet. */
   *#register(socket: string): Flow<boolean> {
     const info = yield* this.#calls.ask<PluginInfo>(socket, driverMethods.info, {}, registrationTimeoutMs)
     if (!info.ok) return false
@@ -105,7 +108,7 @@ export class PluginRegistry {
     return true
   }
 
-  /** Why it cannot be used; '': it can. */
+  /** Returns an error message, or an empty string if the handler accepted the plugin. */
   *#accept(socket: string, { type, name, endpoint, supportedVersions: versions }: PluginInfo): Flow<string> {
     const handler = this.#handlers.find(one => one.type === type)
     if (handler === undefined) return `RegisterPlugin error -- no handler registered for plugin type: ${type} at socket ${socket}`

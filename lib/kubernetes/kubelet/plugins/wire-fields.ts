@@ -1,8 +1,8 @@
-// Wire fields: the members that most messages of drivers have, as `text(1, 'name')`.
+// Shorthands for declaring the most common protobuf fields in the messages of plugins.
 
 import type { WireField } from '../../../runtime/protobuf/index.js'
 
-/** The fields of each message, by its name. */
+/** The fields of each message, keyed by message name. */
 export type Messages = Readonly<Record<string, readonly WireField[]>>
 
 export const text = (number: number, name: string, repeated: 0 | 1 = 0): WireField => [number, name, 'string', repeated]

@@ -1,6 +1,8 @@
-// PodAddresses: the addresses of one node's pods: those that begin as its own, less its network, its node and its broadcast.
+// Allocates the addresses of one node's pods from the node's prefix, excluding the network, node and broadcast
+// addresses.
 //
-// An address that was given back is used again only when all others have been, so that nobody reaches a new pod by an old address.
+// A released address is reused only after all others have been, so that clients do not reach a new pod through a stale
+// address.
 
 import { addressIn, placeOf, prefixOf } from '../../network/index.js'
 
@@ -9,10 +11,10 @@ const last = 254
 
 export class PodAddresses {
   readonly #prefix: string
-  readonly #used = new Map<number, string>() // By whom.
+  readonly #used = new Map<number, string>() // Maps the index of each allocated address to its owner.
   #next = first
 
-  /** `prefix`: `127.9.2`, `fd00:10:244:2::`. */
+  /** `prefix` has the form `127.9.2` or `fd00:10:244:2::`. */
   constructor(prefix: string) {
     this.#prefix = prefix
   }
@@ -21,7 +23,7 @@ export class PodAddresses {
     return this.#used.size
   }
 
-  /** Undefined: all are taken. */
+  /** Returns undefined if all addresses are in use. */
   allocate(owner: string): string | undefined {
     for (let tries = first; tries <= last; tries++) {
       const at = this.#next
@@ -33,7 +35,10 @@ export class PodAddresses {
     return undefined
   }
 
-  /** Takes an address that is already in use, by a pod of an earlier life. False: another owner has it, or it is none of ours. */
+  /**
+   * Reserves the address that a pod had before a kubelet restart. Returns false if it has another owner or is outside
+   * the node's range.
+   */
   adopt(address: string, owner: string): boolean {
     const at = this.#index(address)
     if (at === undefined || (this.#used.get(at) ?? owner) !== owner) return false

@@ -1,7 +1,7 @@
-// PodContainers: the runs of one pod's containers: each is started, probed and stopped here, and its exit is recorded with its back-off.
-// The pod's worker decides what is to run.
+// Starts, probes and stops the containers of one pod, and records their exits and back-offs. The pod worker decides
+// which containers should run.
 //
-// Guarantee: a container is started only when the run before it is known to have ended.
+// A container is started only after its previous run is known to have exited.
 
 import type { Delay, Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
@@ -30,9 +30,9 @@ import type { ContainerExit, ContainerReport, VolumeFiles } from '../runtime.js'
 
 export interface PodContainersOwner extends PodProbesOwner, ContainerStopsOwner {
   readonly ending: PodEnding | undefined
-  /** Something that the pod's status shows has changed. */
+  /** Called when something that appears in the pod's status has changed. */
   changed(): void
-  /** A container that was stopped starts again soon: the status is not to show the gap. */
+  /** Delays status writes, so that the status does not show the gap before a stopped container restarts. */
   holdStatus(): void
 }
 
@@ -45,9 +45,9 @@ export class PodContainers {
   readonly #stops: ContainerStops
   readonly #records = new Map<string, ContainerRecord>()
   readonly views: Map<string, ContainerView>
-  #early: Map<string, ContainerReport> | undefined // Exits heard of before their start was answered.
+  #early: Map<string, ContainerReport> | undefined // Exits that were reported before the runtime replied to the start request.
   #keptIds: string[] = []
-  #pauses: ContainerPauses | undefined // It is created at the first fault.
+  #pauses: ContainerPauses | undefined // This is created when the first fault is injected.
 
   constructor(host: PodHost, owner: PodContainersOwner, reports: readonly ContainerReport[]) {
     this.#host = host
@@ -71,7 +71,7 @@ export class PodContainers {
     this.#owner.changed()
   }
 
-  /** The user has added or changed an image: containers that could not start try again at once. */
+  /** Called when the user adds or changes an image. Containers that could not start are retried immediately. */
   imagesChanged(): void {
     for (const [name, record] of this.#records) {
       record.pullBackOff = undefined
@@ -86,7 +86,7 @@ export class PodContainers {
     return this.#keptIds.length > 0
   }
 
-  /** Takes over the runs that an earlier life of the kubelet left. */
+  /** Adopts the containers that were started before a kubelet restart. */
   adopt(reports: readonly ContainerReport[]): void {
     for (const { config, phase, startedAtMs, isPaused } of reports) {
       this.#keptIds.push(config.id)
@@ -98,14 +98,14 @@ export class PodContainers {
     }
   }
 
-  /** The pod's spec has changed. */
+  /** Applies a change of the pod's spec. */
   update(): void {
     addRecords(this.#records, this.#pod)
     for (const record of this.#records.values())
       if (renewed(record, this.#pod)) this.set(record.container.name, { retryAtMs: 0, waiting: undefined })
   }
 
-  /** Sends the signals and runs the probes that are due. Answers when to look again. */
+  /** Sends the signals and runs the probes that are due. Returns the time of the next check. */
   run(view: PodView, nowMs: number): number {
     const records = [...this.#records.values()]
     if (!this.#host.faults.isEmpty) for (const { container } of records) this.#crash(container)
@@ -119,13 +119,16 @@ export class PodContainers {
     return this.#pauses
   }
 
-  /** Whether the runtime has paused the running container of that name, or else all except the ephemeral ones. */
+  /**
+   * Returns whether the named container, or all containers if none is named, are paused or not running. Ephemeral
+   * containers are ignored.
+   */
   arePaused(only: string | undefined): boolean {
     const named = [...this.views].filter(([name]) => (only ?? name) === name && !isEphemeral(this.#pod, name))
     return named.every(([, { run }]) => run?.phase !== 'running' || this.#pauses?.isPaused(run.id) === true)
   }
 
-  /** What the pod waits for on its way up, or down. */
+  /** Returns the delays that the pod is waiting for: probes during startup, or grace periods during termination. */
   delays(): Delay[] {
     return (this.#owner.ending === undefined ? this.#probes : this.#stops).delays(this.#records.values(), this.#nowMs)
   }
@@ -202,7 +205,7 @@ export class PodContainers {
     this.#owner.sync()
   }
 
-  // Ending ---------------------------------------------------------------------------------------------
+  // Stopping -------------------------------------------------------------------------------------------
 
   stop({ container, why }: Stop): void {
     const { name } = container
@@ -212,7 +215,7 @@ export class PodContainers {
     this.#stops.begin(this.#records.get(name) as ContainerRecord, why, id, this.#owner.ending)
   }
 
-  /** Sends SIGKILL to those that run, or to the one of that name, as somebody on the node would. Answers their names. */
+  /** Sends SIGKILL to all running containers, or to the named one, as a user on the node could. Returns their names. */
   kill(only: string | undefined): string[] {
     const running = [...this.views].flatMap(([name, { run }]) =>
       run?.phase === 'running' && (only ?? name) === name ? [{ name, id: run.id }] : []
@@ -221,7 +224,10 @@ export class PodContainers {
     return running.map(({ name }) => name)
   }
 
-  /** Ends a run that began before its fault did. Later runs are told in their config. */
+  /**
+   * Crashes a container that was already running when a crash fault was injected. Later runs receive the fault through
+   * their config.
+   */
   #crash(container: Container): void {
     const run = this.views.get(container.name)?.run
     if (run?.phase !== 'running') return
@@ -249,7 +255,7 @@ export class PodContainers {
     const why = this.#owner.ending === undefined ? stopped : 'pod'
     if (why !== undefined && why !== 'pod' && why !== 'all') this.#owner.holdStatus()
     this.set(name, { run, busy: undefined, started: false, ready: false, unhealthy: undefined })
-    // It starts anew whatever the restart policy says, and at once.
+    // After an image change or a resize, the container restarts immediately, regardless of the restart policy.
     if (why === 'image' || why === 'resize') this.set(name, { run: undefined, last: run, restartCount: view.restartCount + 1 })
     else if (why !== 'pod' && isFollowed(this.#pod, record.container, run.exitCode ?? 0))
       this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
@@ -266,17 +272,23 @@ export class PodContainers {
     this.#host.recorder.event(subjectOf({ pod: this.#pod, ...record }), 'Warning', 'BackOff', event)
   }
 
-  /** The containers' thread died: what ran there is over. */
+  /** Marks all running containers as exited after the runtime's thread has died. */
   lost(reason: string): void {
     for (const [name, { run }] of [...this.views]) if (run?.phase === 'running') this.#vanished(name, `its thread ended: ${reason}`)
   }
 
-  /** The sandbox is gone, and with it what init containers did: they run again, as upstream's do. */
+  /**
+   * Resets the containers after the sandbox was lost. As in upstream, init containers run again, because their effects
+   * were lost with it.
+   */
   startOver(): void {
     for (const [name, view] of inNewSandbox(this.#pod, this.views)) this.set(name, view)
   }
 
-  /** All have ended for a restart: they run again as in a new pod. The runtime keeps them until then, and with them the pod's volumes. */
+  /**
+   * Resets the containers once all have exited for a pod-wide restart, so that they start as in a new pod. The runtime
+   * keeps the old containers until then, which preserves the pod's volumes.
+   */
   reset(): void {
     for (const [name, { run, restartCount }] of [...this.views]) {
       if (run === undefined || isEphemeral(this.#pod, name)) continue
@@ -286,7 +298,7 @@ export class PodContainers {
     this.#owner.sync()
   }
 
-  /** Compares with what the runtime says was there at `asOfMs`: exits nobody told of are taken note of. */
+  /** Compares the containers with the runtime's list as of `asOfMs`, and records any exits that were not reported. */
   reconcile(reports: readonly ContainerReport[], asOfMs: number): void {
     for (const report of reports) if (report.phase === 'exited') this.exited(report)
     const known = new Set(reports.map(({ config }) => config.id))

@@ -1,7 +1,8 @@
-// Resize: what the containers of a pod have of their node, while it is what the pod's spec asks for and while it is not yet. Pure.
+// Tracks the resources that are allocated to a pod's containers, which differ from the spec while an in-place resize is
+// pending.
 //
-// As upstream's allocation manager: the spec says what is wanted. The node gives it once it has room; until then the containers keep what
-// they had, and a condition says why.
+// As in upstream's allocation manager, the spec holds the desired resources, and the node allocates them once it has
+// the capacity. Until then the containers keep their previous resources, and a pod condition gives the reason.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod, PodSpec, ResourceRequirements } from '../../kinds/index.js'
@@ -11,7 +12,8 @@ import { resourcesOf } from '../containers/resources.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 
 type Amounts = ResourceRequirements | undefined
-type Allocation = readonly { readonly name: string; readonly resources?: ResourceRequirements | undefined }[] // Per container.
+/** There is one entry per container. */
+type Allocation = readonly { readonly name: string; readonly resources?: ResourceRequirements | undefined }[]
 
 const resourcesIn = (allocation: Allocation, container: string): ResourceRequirements | undefined =>
   allocation.find(({ name }) => name === container)?.resources
@@ -21,7 +23,7 @@ export interface ResizeRefusal {
   readonly message: string
 }
 
-/** What an earlier life of the kubelet gave them stands in the status. */
+/** Returns the containers' initial allocation. After a kubelet restart, it is recovered from the pod's status. */
 function allocationOf({ spec, status }: Pod): Allocation {
   const known = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
   const containers = spec.initContainers?.concat(spec.containers) ?? spec.containers
@@ -30,7 +32,10 @@ function allocationOf({ spec, status }: Pod): Allocation {
     : containers.map(({ name, resources }) => ({ name, resources: resourcesIn(known, name) ?? resources }))
 }
 
-/** The same of the pod's own resources. With an overhead the status has other amounts, and the spec counts. */
+/**
+ * Recovers the pod-level allocation from the status. If the pod has an overhead, the status has different amounts, so
+ * the spec is used.
+ */
 function wholeOf({ spec: { resources, overhead }, status }: Pod): Amounts {
   const known = status?.resources
   if (resources === undefined || known === undefined || overhead !== undefined) return resources
@@ -42,11 +47,11 @@ function wholeOf({ spec: { resources, overhead }, status }: Pod): Amounts {
 const isSame = (a: Amounts, b: Amounts): boolean =>
   a === b || (sameQuantities(a?.requests, b?.requests) && sameQuantities(a?.limits, b?.limits))
 
-/** A limit of the pod counts for a container that has none. */
+/** A pod-level limit applies to a container that has no limit of its own. */
 const within = (whole: Amounts, own: Amounts): Amounts =>
   whole?.limits === undefined ? own : { ...own, limits: { ...whole.limits, ...own?.limits } }
 
-/** Whether the container has to start anew for that. */
+/** Returns whether the container's resize policy requires a restart for this change. */
 function isRestartedFor({ resizePolicy = [] }: Container, resources: Amounts, before: Amounts): boolean {
   return resizePolicy.some(({ resourceName, restartPolicy }) => {
     const isOther = (['requests', 'limits'] as const).some(
@@ -64,16 +69,16 @@ function summaryOf({ spec: { initContainers, containers } }: Pod, more?: object)
 type Host = Pick<PodHost, 'ctx' | 'gates' | 'resize' | 'recorder' | 'runtime'>
 
 export class PodAllocation {
-  /** Why it has not what it asks for. */
+  /** The reason why the desired resources have not been allocated, if any. */
   refusal: ResizeRefusal | undefined
   #given: Allocation
   #whole: Amounts // The pod-level resources.
-  /** What runs have that still have to end for it, or whose runtime has not changed it yet; by container. */
+  /** The old resources of runs that must still be restarted or resized by the runtime, keyed by container name. */
   #kept: Map<string, { readonly run: string; readonly resources: ResourceRequirements | undefined }> | undefined
   readonly #host: Host
   readonly #changed: () => void
 
-  /** `changed`: a runtime has finished a resize. */
+  /** `changed` is called when the runtime has finished a resize. */
   constructor(host: Host, pod: Pod, changed: () => void) {
     this.#changed = changed
     this.#host = host
@@ -85,20 +90,20 @@ export class PodAllocation {
     return resourcesIn(this.#given, container)
   }
 
-  /** Returns the spec with the resources that were given. */
+  /** Returns the spec with the allocated resources in place of the desired ones. */
   givenSpec(spec: PodSpec): PodSpec {
     if (this.refusal === undefined) return spec
     const of = (list: readonly Container[] = []) => list.map(one => ({ ...one, resources: this.given(one.name) ?? {} }))
     return { ...spec, resources: this.#whole ?? {}, containers: of(spec.containers), initContainers: of(spec.initContainers) }
   }
 
-  /** What that run of a container has, if that is not what its container is given. */
+  /** Returns the resources that a container run still has if the new allocation has not been applied to it yet. */
   keptBy(container: string, run: string | undefined): { readonly resources: ResourceRequirements | undefined } | undefined {
     const kept = this.#kept?.get(container)
     return run !== undefined && kept?.run === run ? kept : undefined
   }
 
-  /** Gives what the spec asks for, if the node has it. Answers those that run and have to start anew for that. */
+  /** Allocates the resources in the spec if the node has the capacity. Returns the running containers that must restart as a result. */
   settle(pod: Pod, { containers, ending }: Pick<PodView, 'containers' | 'ending'>): readonly Container[] {
     if (ending !== undefined) return []
     const [old, oldWhole, whole] = [this.#given, this.#whole, pod.spec.resources]
@@ -127,7 +132,7 @@ export class PodAllocation {
     return restarted.filter(({ name }) => containers.get(name)?.busy === undefined)
   }
 
-  /** A run that cannot be resized keeps what it had, until the next resize or its end. */
+  /** Resizes containers in place. If that fails, a run keeps its old resources until the next resize or until it exits. */
   *#apply(pod: Pod, containers: readonly Container[]): Flow<void> {
     const { runtime } = this.#host
     for (const container of containers) {

@@ -1,7 +1,7 @@
-// PodSandbox: what one pod has before any of its containers starts, and until all have ended: its runtime, its volumes,
-// its address, and the runtime's own sandbox.
+// Manages what a pod needs from before its first container starts until its last one exits: its runtime, its volumes,
+// its address and the runtime's sandbox.
 //
-// Guarantee: its address is given to no other pod until the runtime has stopped its sandbox.
+// The pod's address is not reused for another pod until the runtime has stopped the sandbox.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { podClaimsOf } from '../../devices/index.js'
@@ -19,16 +19,20 @@ const addressRetryMs = 2_000
 export const attachLookMs = 250
 const assignMs = 30_000
 const deviceRetryMs = 5_000
-const runtimeRetryMs = 12_000 // As upstream's workers look again.
+const runtimeRetryMs = 12_000 // Upstream's pod workers retry after a similar delay.
 const stopRetryMs = 2_000
 const driverLookMs = 1_000
-const mountRetryMs = { least: 500, most: 122_000 } // As upstream backs off; what a volume waits for is watched as well.
+/**
+ * These bounds match upstream's mount back-off. The objects that a volume waits for are also watched, which can trigger
+ * an earlier retry.
+ */
+const mountRetryMs = { least: 500, most: 122_000 }
 
 export interface PodSandboxOwner {
   readonly uid: string
   readonly pod: Pod
   readonly containers: { readonly hasRuns: boolean }
-  /** What failed can be tried again at once. */
+  /** Called when a failed step can be retried immediately. */
   retry(): void
   admit(rejection: Rejection): void
 }
@@ -36,12 +40,12 @@ export interface PodSandboxOwner {
 export class PodSandbox {
   readonly #host: PodHost
   readonly #owner: PodSandboxOwner
-  readonly #volumes: PodVolumes | undefined // Simulated containers see no files.
+  readonly #volumes: PodVolumes | undefined // This is usually undefined for simulated containers, which have no files.
   #ip: string | undefined
-  #handler: string | undefined // From the RuntimeClass, once that is known.
+  #handler: string | undefined // The handler of the pod's RuntimeClass, once it has been resolved.
   #report: SandboxReport | undefined
-  #isMade = false // The runtime may have a sandbox that is not stopped.
-  #assignedLabels: string | undefined // The labels that the network knows for its address, as JSON.
+  #isMade = false // True while the runtime may have a sandbox that has not been stopped.
+  #assignedLabels: string | undefined // The pod labels that were last registered with the network for this address, as JSON.
   #mountTries = 0
   #holdsDevices = false
 
@@ -50,7 +54,7 @@ export class PodSandbox {
     this.#owner = owner
     if (host.runtime.capabilities.volumes) this.#volumes = new PodVolumes(host, this)
     else if (hasCertificates(owner.pod)) {
-      // A signer can be tested with simulated pods: they ask for their certificates, and wait for them.
+      // Simulated pods still request their certificates and wait for them, so that they can be used to test a signer.
       this.#volumes = new PodVolumes(host, { pod: withOnlyCertificates(owner.pod), podIp: '', mountable: () => this.mountable() })
     }
     this.#report = host.runtime.sandboxes().find(({ pod }) => pod.uid === owner.uid)
@@ -65,7 +69,7 @@ export class PodSandbox {
     return this.#ip ?? ''
   }
 
-  /** Undefined: it has none of its own. */
+  /** This is undefined if the pod has no network namespace of its own. */
   get networkNamespace(): string | undefined {
     return this.#report?.networkNamespace
   }
@@ -78,11 +82,11 @@ export class PodSandbox {
     return this.#volumes?.isWaiting === true
   }
 
-  /** Answers after which time to try again; undefined: all is there. */
+  /** Sets up the sandbox. Returns the delay before the next attempt, or undefined if the sandbox is ready. */
   *prepare(): Flow<number | undefined> {
     const { facts, addresses } = this.#host
     if (!this.#owner.containers.hasRuns && !(yield* this.#chooseRuntime())) return runtimeRetryMs
-    // As upstream, volumes come first: a pod that waits for them has no sandbox and no address yet.
+    // As in upstream, volumes are mounted first, so a pod that waits for them has no sandbox or address yet.
     if (this.#volumes !== undefined && !(yield* this.#volumes.mount())) {
       const { rejection } = this.#volumes
       if (rejection !== undefined) this.#owner.admit(rejection)
@@ -96,7 +100,7 @@ export class PodSandbox {
     return this.#host.runtime.capabilities.programs ? yield* this.#run(this.#ip) : undefined
   }
 
-  /** It chooses again at each try: the user may have added the image that the pod waits for. */
+  /** The runtime is chosen again on each attempt, because the user may have added the image that the pod is waiting for. */
   *#chooseRuntime(): Flow<boolean> {
     const handler = this.#handler ?? (yield* findHandler(this.#host, this.pod.spec.runtimeClassName))
     if (typeof handler !== 'string') {
@@ -128,7 +132,10 @@ export class PodSandbox {
     return undefined
   }
 
-  /** Tells the network whose address this is, so that a link fault on the pod's name or labels hits its very first packet. */
+  /**
+   * Registers the pod as the owner of its address, so that a link fault that selects the pod by name or label affects
+   * its very first packet.
+   */
   *#assignAddress(): Flow<void> {
     const { namespace = '', name = '', labels = {} } = this.pod.metadata
     const text = JSON.stringify(labels)
@@ -149,7 +156,7 @@ export class PodSandbox {
     this.#report = undefined
   }
 
-  /** The runtime no longer has anything of the pod. */
+  /** Called when the runtime has lost all state of the pod. */
   lost(): void {
     this.#report = undefined
     this.#volumes?.unmount()
@@ -175,7 +182,7 @@ export class PodSandbox {
     return fault === undefined
   }
 
-  /** Its devices and volumes may be given to others: until then its object stays. */
+  /** Whether the sandbox is stopped and its devices and volumes are released. The Pod object is not deleted before then. */
   get isFree(): boolean {
     return !this.#isMade && !this.#holdsDevices && this.#host.csiDrivers?.holds(this.#owner.uid) !== true
   }
@@ -192,31 +199,31 @@ export class PodSandbox {
     this.#owner.retry()
   }
 
-  /** The pod's object has changed. */
+  /** Called when the Pod object has changed. */
   changed(): void {
     const isRelabelled = this.#assignedLabels !== undefined && this.#assignedLabels !== JSON.stringify(this.pod.metadata.labels ?? {})
     if (isRelabelled) this.#host.ctx.run(this.#assignAddress())
     if (this.#volumes !== undefined && showsItself(this.pod)) this.#volumes.changed()
   }
 
-  /** Takes the address that its sandbox or these containers got in an earlier life of the kubelet. */
+  /** Reserves the address that the sandbox or the containers had before a kubelet restart. */
   adopt(reports: readonly ContainerReport[]): void {
     for (const ip of [this.#report?.pod.ip ?? '', ...reports.map(({ config }) => config.pod.ip)])
       if (ip !== '' && this.#host.addresses.adopt(ip, this.#owner.uid)) this.#ip = ip
   }
 
-  /** Containers of an earlier life of the kubelet have its volumes. */
+  /** Resumes managing the address, volumes and devices of containers that were started before a kubelet restart. */
   *resume(): Flow<void> {
     if (this.#host.runtime.capabilities.programs) this.#host.ctx.run(this.#assignAddress())
     if (this.#volumes !== undefined) yield* this.#volumes.resume()
-    // A driver that has done it knows it; it may have to find the kubelet first.
+    // Preparing a claim again is harmless. The call is retried, because the driver may not have registered with the new kubelet yet.
     const { draDrivers } = this.#host
     if (draDrivers === undefined || podClaimsOf(this.pod).length === 0) return
     this.#holdsDevices = true
     while ((yield* draDrivers.prepare(this.pod, true)) !== undefined) yield* sleep('real', driverLookMs)
   }
 
-  /** What is over does not need its address; the status keeps showing it. */
+  /** Releases the volumes, devices and address of a terminated pod. The status continues to show the address. */
   release(): void {
     this.#volumes?.release()
     this.#host.devicePlugins?.release(this.#owner.uid)

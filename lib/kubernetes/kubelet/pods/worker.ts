@@ -1,8 +1,8 @@
-// PodWorker: one pod on its node, from the moment it is bound until nothing of it is left.
+// A pod worker manages one pod on its node, from the moment the pod is bound until it has been fully cleaned up.
 //
-// Level-triggered: whatever happens (the pod changed, a container exited, a probe answered, a time has come) leads to `sync`,
-// which looks at the whole pod, does what `planPod` says, and has the status written if it changed.
-// Guarantee: a deleted pod's object is removed only when none of its containers runs.
+// The worker is level-triggered. Every event (a pod update, a container exit, a probe result or a timer) leads to
+// `sync`, which examines the whole pod, carries out the result of `planPod`, and writes the status if it changed. A
+// deleted pod's object is removed only when none of its containers is running.
 
 import { type Delay, delay, type Flow, type Running } from '../../../runtime/actor/index.js'
 import type { Container, Pod, PodStatus } from '../../kinds/index.js'
@@ -33,15 +33,15 @@ export class PodWorker {
   #runs: Set<Running> | undefined
   #pod: Pod
   #startedAtMs: number
-  #startDelayMs: number // Before its first container only.
+  #startDelayMs: number // This delay applies only before the pod's first container.
   #ending: PodEnding | undefined
   #starting: Running | undefined
   #finishing: Running | undefined
   #over = false
-  #terminal: boolean // Its final phase is in the API: the status is not touched any more.
-  #gone = false // The object is no longer in the API.
+  #terminal: boolean // True once the API has the pod's final phase. The status is not written after that.
+  #gone = false // True once the Pod object has been removed from the API.
   #admitted: boolean
-  #stale = true // Something that its status tells of has changed.
+  #stale = true // True if the status must be recomputed.
   #syncing = false
   #again = false
 
@@ -56,7 +56,7 @@ export class PodWorker {
     this.#writer = new StatusWriter(host, pod, () => this.#status())
     this.#sandbox = new PodSandbox(host, this)
     this.#allocation = new PodAllocation(host, pod, () => this.#resized())
-    // A pod that is over has given its address back, and another may have it now.
+    // A terminated pod has released its address, which may belong to another pod by now.
     if (!this.#terminal || reports.some(({ phase }) => phase === 'running')) this.#sandbox.adopt(reports)
     this.containers.adopt(reports)
     if ([...this.containers.views.values()].some(({ run }) => run?.phase === 'running')) this.track(host.ctx.run(this.#sandbox.resume()))
@@ -64,7 +64,7 @@ export class PodWorker {
     if (this.#admitted && !this.#terminal) host.load.add(pod)
   }
 
-  /** It waits to be admitted. */
+  /** Whether the pod has not been through admission yet. */
   get isNew(): boolean {
     return !this.#admitted
   }
@@ -103,14 +103,17 @@ export class PodWorker {
     return this.#sandbox.networkNamespace
   }
 
-  /** What its containers waited for is there, perhaps. */
+  /** Retries containers that have not started, because what they were waiting for may have become available. */
   retry(): void {
     for (const [name, { run, retryAtMs }] of [...this.containers.views])
       if (run === undefined && retryAtMs > 0) this.containers.set(name, { retryAtMs: 0 })
     this.sync()
   }
 
-  /** Nobody can see what becomes of a pod whose object is gone. */
+  /**
+   * Returns the delays that the pod is waiting for. A pod that is gone from the API has none, because no client can
+   * observe its progress.
+   */
   delays(): Delay[] {
     if (this.#gone) return []
     return this.#sandbox.isAttaching && this.#ending === undefined
@@ -127,7 +130,7 @@ export class PodWorker {
     this.sync()
   }
 
-  // What happens to it -------------------------------------------------------------------------------
+  // Events -------------------------------------------------------------------------------------------
 
   update(pod: Pod): void {
     this.#pod = pod
@@ -139,7 +142,7 @@ export class PodWorker {
     this.sync()
   }
 
-  /** It may run here, or never does. */
+  /** Applies the result of admission. A rejected pod fails and never runs. */
   admit(rejection?: Rejection): void {
     this.#admitted = true
     if (rejection !== undefined) {
@@ -149,7 +152,7 @@ export class PodWorker {
     this.sync()
   }
 
-  /** It has to go, for its node's sake or a critical pod's. False: it ends already. */
+  /** Terminates the pod because of node pressure, shutdown or preemption. Returns false if it is already terminating. */
   evict(ending: Eviction, isTold = true): boolean {
     if (this.#ending !== undefined) return false
     this.#end({ why: 'failed', ...ending })
@@ -158,18 +161,18 @@ export class PodWorker {
     return true
   }
 
-  /** The object is gone from the API: what still runs is ended, in a hurry. */
+  /** Called when the Pod object has been removed from the API. Containers that are still running are stopped promptly. */
   deleted(last: Pod): void {
     this.#pod = last
     this.#gone = true
-    this.#host.load.remove(this.uid) // For the scheduler its place is free.
+    this.#host.load.remove(this.uid) // The scheduler already considers the pod's resources free.
     this.#writer.stop()
     this.sync()
   }
 
-  /** Its runtime's thread has ended, and with it all that ran there. */
+  /** Called when the runtime's thread has died, together with all containers in it. */
   lost(reason: string): void {
-    this.#syncing = true // No container is to start before the init containers have run again.
+    this.#syncing = true // Syncs are suppressed here, so that no container starts before the init containers have run again.
     this.containers.lost(reason)
     this.#sandbox.lost()
     if (this.#ending === undefined && !this.#over) this.containers.startOver()
@@ -182,7 +185,7 @@ export class PodWorker {
     if (!this.#syncing) this.sync()
   }
 
-  // Looking at the whole -----------------------------------------------------------------------------
+  // Sync ---------------------------------------------------------------------------------------------
 
   sync(): void {
     this.#again = true
@@ -194,7 +197,7 @@ export class PodWorker {
     }
     this.#syncing = false
     if (this.#again) this.#host.wakeAt(this.uid, this.#nowMs)
-    // Most looks are for a probe that is due: working out the same status again would be what they cost.
+    // Most syncs only run a probe that is due. Recomputing an unchanged status would dominate their cost.
     if (this.#gone || !this.#stale) return
     this.#stale = false
     this.#writer.changed()
@@ -260,7 +263,7 @@ export class PodWorker {
     this.#writer.goOn()
   }
 
-  // Ending ---------------------------------------------------------------------------------------------
+  // Termination ----------------------------------------------------------------------------------------
 
   #tearDown(): void {
     if (!this.#over) {

@@ -1,4 +1,4 @@
-// PodWorkers: all pods of one node: a worker each, by uid, and the times at which they want to be looked at.
+// Holds one worker for each pod of a node, keyed by UID, and schedules their syncs.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ClientContext, WorkQueue } from '../../client/index.js'
@@ -24,7 +24,7 @@ export class PodWorkers {
   readonly #arm: (delayMs: number) => void
   #armedForMs = Number.POSITIVE_INFINITY
 
-  /** `arm`: has `wake` called after that much time of the cluster's clock, in place of what was armed before. */
+  /** `arm` must schedule a call of `wake` after the given delay in cluster time, replacing any earlier timer. */
   constructor(
     ctx: ClientContext,
     host: Omit<PodHost, 'runtime' | 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
@@ -63,7 +63,7 @@ export class PodWorkers {
     return this.#workers.values()
   }
 
-  /** By namespace and name; of two, the one whose object is in the API. */
+  /** Finds a worker by namespace and name. If two match, it returns the newer one, whose pod is still in the API. */
   find(namespace: string, name: string): PodWorker | undefined {
     let found: PodWorker | undefined
     for (const worker of this.#workers.values()) {
@@ -72,7 +72,10 @@ export class PodWorkers {
     return found
   }
 
-  /** The pods that were here before this life: what any of them has is taken over before another is given anything new. */
+  /**
+   * Adopts the pods that existed before the kubelet started. All of them reclaim their existing resources before any
+   * pod is allocated new ones.
+   */
   takeOver(pods: readonly Pod[]): void {
     const workers = [...pods].sort(byAge).map(pod => this.#newWorker(pod))
     for (const worker of workers) this.#begin(worker)
@@ -86,7 +89,7 @@ export class PodWorkers {
 
   #newWorker(pod: Pod): PodWorker {
     const runtime = this.#host.runtimes.holding(pod)
-    // Where there is a choice, a pod's sandbox may change the runtime of its host.
+    // With several runtimes, each pod gets its own copy of the host, because its sandbox may change `host.runtime`.
     const host = this.#host.runtimes.all.length === 1 ? this.#host : { ...this.#host, runtime }
     const worker = new PodWorker(host, pod, runtime.reports(pod))
     this.#workers.set(worker.uid, worker)
@@ -141,7 +144,7 @@ export class PodWorkers {
     for (const worker of [...this.#workers.values()]) worker.sync()
   }
 
-  /** Every container of that runtime is over. */
+  /** Called when a runtime has died, together with all its containers. */
   lost(runtime: ContainerRuntime, reason: string): void {
     for (const worker of this.#of(runtime)) worker.lost(reason)
   }
@@ -164,7 +167,7 @@ export class PodWorkers {
   }
 
   #wakeAt(uid: string, atMs: number): void {
-    // Never at once: a pod that always has something due must not keep the thread from everything else.
+    // The delay is at least 1 ms, so that a pod that always has work due cannot starve the rest of the thread.
     this.#queue.addAfter(uid, Math.max(1, atMs - this.#ctx.clusterMs), 'cluster')
     this.#rearm()
   }

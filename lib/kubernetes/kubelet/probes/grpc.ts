@@ -1,4 +1,4 @@
-// GrpcProbe: what a gRPC health check comes to, in upstream's words (pkg/probe/grpc).
+// Runs a gRPC health check and reports its outcome with upstream's messages (pkg/probe/grpc).
 
 import type { GrpcHealthAnswer } from '../../../io/grpc-health/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -15,7 +15,7 @@ export interface GrpcTarget {
   readonly timeoutMs: number
 }
 
-/** gRPC's codes as Go spells them, by number. */
+/** The names that Go uses for gRPC status codes, indexed by code. */
 const codes =
   'OK Canceled Unknown InvalidArgument DeadlineExceeded NotFound AlreadyExists PermissionDenied ResourceExhausted FailedPrecondition Aborted OutOfRange Unimplemented Internal Unavailable DataLoss Unauthenticated'.split(
     ' '
@@ -32,7 +32,7 @@ export function* probeGrpc(host: PodHost, target: GrpcTarget): Flow<HandlerOutco
   })
   if (outcome.ok) return healthOutcome(outcome.value)
   const within = goDuration(timeoutMs)
-  // Upstream dials until the time is over, and then says this, whatever kept it from a connection.
+  // Upstream keeps dialing until the timeout and then reports this message, whatever prevented the connection.
   if (outcome.error.code === 'unreachable') {
     return failure(`timeout: failed to connect service "${joinHostPort(address, port)}" within ${within}: context deadline exceeded`)
   }

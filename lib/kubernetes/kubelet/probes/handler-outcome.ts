@@ -1,17 +1,20 @@
-// HandlerOutcome: what a probe or a lifecycle hook has come to, and how a connection that failed is told.
+// Defines the outcome of a probe or a lifecycle hook, and formats connection errors.
 
 import { joinHostPort } from '../../../runtime/std/index.js'
 
-/** `warning` is a success with something to say; `error`: it could not be carried out, and says nothing of the container. */
+/**
+ * A `warning` is a success with a message. An `error` means that the handler could not be run, so the container's
+ * health is unknown.
+ */
 export interface HandlerOutcome {
   readonly result: 'success' | 'warning' | 'failure' | 'error'
   readonly output: string
 }
 
-/** For an answer that says it timed out. */
+/** Extra time to wait beyond an operation's timeout, so that the reply that reports the timeout can arrive. */
 export const answerGraceMs = 500
 
-// In the words of Go's net package, which people grep for.
+// Uses the messages of Go's net package, which users search for.
 export function failureText(code: string, detail: string, address: string, port: number): string {
   switch (code) {
     case 'ECONNREFUSED':

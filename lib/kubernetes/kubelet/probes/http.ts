@@ -1,7 +1,7 @@
-// HttpProbe: one GET as kubelet makes it: its headers, the redirects it follows, and what the answer means (upstream's pkg/probe/http).
+// Sends an HTTP GET probe with the same headers, redirect handling and result as upstream (pkg/probe/http).
 //
-// Redirects within the host are followed. One to another host is not: the container has answered, so it is a success, with a warning.
-// A lifecycle hook asks in the same way, and takes any answer for a success.
+// Redirects to the same host are followed. A redirect to another host is not, and counts as a success with a warning,
+// because the container did respond. A lifecycle hook sends the same request, but treats any response as a success.
 
 import type { FetchResponse } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -13,12 +13,12 @@ import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outco
 
 export interface ProbeUrl {
   readonly scheme: string
-  readonly host: string // Without its port.
+  readonly host: string // The host name or address, without the port.
   readonly port: number
-  readonly path: string // With its query.
+  readonly path: string // The path, including the query string.
 }
 
-const bodyBytesMax = 10 << 10 // As upstream's maxRespBodyLength.
+const bodyBytesMax = 10 << 10 // This matches upstream's maxRespBodyLength.
 export const redirectsMax = 10
 export const redirects = new Set([301, 302, 303, 307, 308])
 const portsDefault: Readonly<Record<string, number>> = { http: 80, https: 443 }
@@ -53,7 +53,7 @@ export function* probeHttp(
     })
     if (!outcome.ok) {
       const { code, detail } = outcome.error
-      // Only the answer can be late: on this network a connection is made at once or never.
+      // A timeout always concerns the response, because on this network a connection is established immediately or not at all.
       const late = code === 'ETIMEDOUT' || code === 'timeout'
       return failed(
         late ? 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)' : failureText(code, detail, url.host, url.port)
@@ -62,7 +62,7 @@ export function* probeHttp(
     const next = redirects.has(outcome.value.status) ? redirected(url, outcome.value.headers.location) : undefined
     if (next === undefined || next.host !== first.host)
       return purpose === 'probe' ? judged(outcome.value) : { result: 'success', output: '' }
-    // A Host header goes along with paths, not with whole URLs, as Go's client has it.
+    // Like Go's client, we keep a Host header for relative redirects and drop it for absolute ones.
     if (/^([a-z][a-z0-9+.-]*:)?\/\//i.test(outcome.value.headers.location ?? '')) delete headers.host
     url = next
   }
@@ -83,17 +83,17 @@ export function probeHeaders(
   for (const { name, value } of given) {
     const key = name.toLowerCase()
     if (!Object.hasOwn(headers, key)) setOwn(headers, key, value)
-    // Go's client sends each value as a field of its own, but only the first of these two.
+    // Go's client sends each repeated value as a separate header, but sends only the first Host and User-Agent.
     else if (key !== 'host' && key !== 'user-agent') setOwn(headers, key, [getOwn(headers, key) ?? [], value].flat())
   }
   headers['user-agent'] ??= `kube-${purpose}/${version}`
   headers.accept ??= '*/*'
-  // Who gives one of these empty wants none.
+  // Setting one of these headers to an empty value removes it.
   for (const key of ['user-agent', 'accept', 'host']) if (headers[key] === '') delete headers[key]
   return headers
 }
 
-/** Where a Location leads from there; undefined: nowhere. */
+/** Resolves a Location header against the URL of the request. Returns undefined if there is no usable location. */
 export function redirected(from: ProbeUrl, location: string | undefined): ProbeUrl | undefined {
   const text = location?.replace(/#.*$/s, '')
   if (text === undefined || (text === '' && location !== '')) return undefined
@@ -110,7 +110,7 @@ export function redirected(from: ProbeUrl, location: string | undefined): ProbeU
   }
 }
 
-/** A relative reference, without scheme and host, from a path (RFC 3986, 5.2). */
+/** Resolves a relative reference that has no scheme or host against a base path (RFC 3986, 5.2). */
 function resolved(base: string, reference: string): string {
   const path = base.replace(/\?.*$/s, '')
   if (reference === '') return base
@@ -126,7 +126,7 @@ function resolved(base: string, reference: string): string {
   return `/${parts.join('/')}${query}`
 }
 
-/** What may stand in a request line: the rest is percent-encoded. */
+/** Percent-encodes the characters that are not allowed in a request line. */
 function plainPath(path: string): string {
   const rooted = path.startsWith('/') ? path : `/${path}`
   return rooted.replace(/#.*$/s, '').replace(/[^\x21-\x7e]+/g, percentEncoded)

@@ -1,4 +1,4 @@
-// PodProbes: the probes of one pod's containers: run when they are due, and what they have come to.
+// Runs the probes of one pod's containers when they are due, and tracks their results.
 
 import type { Delay, Flow, Running } from '../../../runtime/actor/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
@@ -29,7 +29,7 @@ export interface PodProbesOwner {
   readonly podIp: string
   view(name: string): ContainerView | undefined
   track(run: Running): void
-  /** A probe has answered. */
+  /** Called when a probe result changes the health of a container. */
   health(name: string, health: Health): void
   sync(): void
 }
@@ -40,13 +40,16 @@ const words = {
   error: 'probe errored and resulted in unknown state'
 } as const
 
-/** A real server nearly always fails its first probe. This covers two more at the default period, and is less than `settled()` waits. */
+/**
+ * A real server nearly always fails its first probe. This time covers two more probes at the default period, and is
+ * shorter than the timeout of `settled()`.
+ */
 const startingMsMax = 22_000
 
 export class PodProbes {
   readonly #host: PodHost
   readonly #owner: PodProbesOwner
-  #probes: Map<string, Probes> | undefined // Only for running containers that have probes.
+  #probes: Map<string, Probes> | undefined // The map has entries only for running containers that have probes.
   #lastMs = 0
 
   constructor(host: PodHost, owner: PodProbesOwner) {
@@ -54,14 +57,14 @@ export class PodProbes {
     this.#owner = owner
   }
 
-  /** A run began. */
+  /** Starts probing a new run of a container, and returns its initial health. */
   begin({ container }: Probed, startedAtMs: number): Health {
     const probes = newProbes(container, startedAtMs)
     this.#keep(container.name, probes)
     return healthOf(probes)
   }
 
-  /** A run of an earlier life goes on: started and ready stay what they were until a probe says otherwise. */
+  /** Resumes probing after a kubelet restart. `started` and `ready` keep their values until a probe changes them. */
   adopt({ container }: Probed, startedAtMs: number, { started, ready }: Pick<ContainerView, 'started' | 'ready'>): Health {
     const fresh = newProbes(container, startedAtMs)
     const startup = fresh.startup === undefined || !started ? fresh.startup : { ...fresh.startup, verdict: 'success' as const }
@@ -79,9 +82,9 @@ export class PodProbes {
     this.#probes?.delete(name)
   }
 
-  /** Runs what is due. `ending`: the pod is. Answers when to look again. */
+  /** Runs the probes that are due, and returns the time of the next one. `ending` is true if the pod is terminating. */
   run(records: Iterable<Probed>, nowMs: number, ending: boolean): number {
-    // The clock was set back. Probes keep their pace, as upstream's do, which count on a monotonic clock.
+    // If the clock was set back, the due times move with it. This keeps the probe period, as upstream's monotonic clock does.
     if (nowMs < this.#lastMs) for (const name of this.#probes?.keys() ?? []) this.#hasten(name, this.#lastMs - nowMs)
     this.#lastMs = nowMs
     let wakeAtMs = Number.POSITIVE_INFINITY
@@ -102,7 +105,10 @@ export class PodProbes {
     return wakeAtMs
   }
 
-  /** A simulated container passes its probes whenever they come. Another may need the time. */
+  /**
+   * Returns the delays until the probes that containers need in order to become ready. Only a simulated container's
+   * delay can be skipped, because it passes probes at any time, while other containers may need the time to start.
+   */
   delays(records: Iterable<Probed>, nowMs: number): Delay[] {
     return [...records].flatMap(({ container }) => {
       const probes = this.#probes?.get(container.name)
@@ -142,14 +148,14 @@ export class PodProbes {
         `${title} ${words[result]}: ${output}`
       )
     }
-    if (result === 'error') return // It counts for nothing, as upstream throws it away.
+    if (result === 'error') return // Upstream also discards the result of a probe that could not be run.
     const known = this.#probes?.get(container.name)
     if (known === undefined) return
     const before = healthOf(known)
     const probes = probed(known, kind, probe, result !== 'failure')
     this.#probes?.set(container.name, probes)
     const health = healthOf(probes)
-    // Most answers say what the last one did: nobody need look at the pod for them. When to probe next is known already.
+    // Most results do not change the container's health, so the pod needs no sync. The next probe is already scheduled.
     const same = health.started === before.started && health.ready === before.ready && health.unhealthy === before.unhealthy
     if (!same) this.#owner.health(container.name, health)
   }

@@ -1,8 +1,11 @@
-// Probe: what a container's probe has come to, run after run. Pure: when the next is due, and what its outcome changes.
+// The pure state machine of a container's probes. It computes when each probe is due and how a result changes the
+// container's health. All times are cluster time.
 //
-// As upstream's prober worker: nothing before initialDelaySeconds, and nothing but the startup probe before that has passed;
-// a state changes after `failureThreshold` failures or `successThreshold` successes in a row; a startup or liveness probe that
-// gave up holds still until the container runs anew; readiness goes on until it has ended. Times are the cluster's.
+// The rules follow upstream's prober worker:
+// - No probe runs before `initialDelaySeconds`, and only the startup probe runs until it has passed.
+// - A verdict changes after `failureThreshold` consecutive failures or `successThreshold` consecutive successes.
+// - A startup or liveness probe that has reached its failure threshold stops until the container restarts.
+// - The readiness probe continues until the container has exited.
 
 import type { Container, Probe } from '../../kinds/index.js'
 
@@ -11,7 +14,7 @@ export type ProbeKind = 'startup' | 'readiness' | 'liveness'
 export interface ProbeState {
   readonly kind: ProbeKind
   readonly verdict: 'unknown' | 'success' | 'failure'
-  readonly inARow: number // Results alike, the newest ones.
+  readonly inARow: number // The number of consecutive results that equal the latest one.
   readonly lastOk: boolean
   readonly dueAtMs: number
 }
@@ -53,7 +56,7 @@ export function healthOf(probes: Probes): Health {
   }
 }
 
-/** The probes to be run by now, and when to look again. Of a container that is to end, only readiness still counts. */
+/** Returns the probes that are due now, and the time of the next one. Only the readiness probe runs for a terminating container. */
 export function dueProbes(
   probes: Probes,
   nowMs: number,
@@ -70,14 +73,17 @@ export function dueProbes(
   return { due, wakeAtMs }
 }
 
-/** The probe that a container waits for on its way to being ready. One that has failed may never pass: it counts only if it is due by `untilMs`. */
+/**
+ * Returns the probe that a container must pass next to become ready. A probe that has failed may never pass, so it is
+ * returned only if it is due by `untilMs`.
+ */
 export function awaitedProbe(probes: Probes, untilMs = 0): ProbeState | undefined {
   const state = healthOf(probes).started ? probes.readiness : probes.startup
   if (state === undefined || state.verdict === 'success') return undefined
   return state.inARow === 0 || state.lastOk || state.dueAtMs <= untilMs ? state : undefined
 }
 
-/** The same probes, each due that much earlier. */
+/** Returns the probes with each due time moved earlier by `byMs`. */
 export function earlier({ startup, readiness, liveness }: Probes, byMs: number): Probes {
   const moved = (state: ProbeState | undefined): ProbeState | undefined => state && { ...state, dueAtMs: state.dueAtMs - byMs }
   return { startup: moved(startup), readiness: moved(readiness), liveness: moved(liveness) }
@@ -90,7 +96,7 @@ function isActive(probes: Probes, kind: ProbeKind): boolean {
   return kind === 'readiness' || liveness?.verdict !== 'failure'
 }
 
-/** The probe is on its way: it is not due again before a period has passed. */
+/** Records that a probe has started, so that it is not due again for one period. */
 export function probing(probes: Probes, kind: ProbeKind, probe: Probe, nowMs: number): Probes {
   const state = probes[kind]
   return state === undefined ? probes : { ...probes, [kind]: { ...state, dueAtMs: nowMs + (probe.periodSeconds ?? 10) * 1000 } }
@@ -101,7 +107,7 @@ export function probed(probes: Probes, kind: ProbeKind, probe: Probe, success: b
   if (state === undefined) return probes
   const inARow = state.inARow > 0 && state.lastOk === success ? state.inARow + 1 : 1
   const threshold = success ? (probe.successThreshold ?? 1) : (probe.failureThreshold ?? 3)
-  // Before it has a verdict, readiness and startup count as failed already, liveness as fine.
+  // Until there is a verdict, readiness and startup probes count as failed, and a liveness probe counts as passed.
   const verdict = inARow < threshold ? state.verdict : success ? 'success' : 'failure'
   return { ...probes, [kind]: { ...state, verdict, inARow, lastOk: success } }
 }

@@ -1,4 +1,4 @@
-// Prober: performs one probe or one lifecycle hook. Flows: it goes through the sockets of the node, or into the container.
+// Flows that perform one probe or lifecycle hook, either through the node's sockets or by running a command in the container.
 
 import { ask, delay, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { utf8Text } from '../../../runtime/std/index.js'
@@ -17,7 +17,7 @@ import { simulatedOutcome } from './simulated.js'
 export interface HandlerTarget {
   readonly pod: Pod
   readonly container: Container
-  readonly id: string // The run's ID.
+  readonly id: string // The ID of the container run.
   readonly podIp: string
 }
 
@@ -51,7 +51,7 @@ export function* runHandler(
     yield* delay(handler.sleep.seconds * 1000)
     return fine
   }
-  if (isSimulated(host, target.container)) return fine // There is nothing to ask.
+  if (isSimulated(host, target.container)) return fine // A simulated container has no process that could run the handler.
   if (handler.exec !== undefined) return yield* exec(host, target, handler.exec.command ?? [], timeoutMs)
   const socket = handler.httpGet ?? handler.tcpSocket
   if (socket === undefined)
@@ -73,7 +73,7 @@ function* exec(host: PodHost, { id }: HandlerTarget, argv: readonly string[], ti
     const text = `command timed out: ${JSON.stringify(argv.join(' '))} timed out after ${goDuration(timeoutMs)}`
     return { result: 'failure', output: text }
   }
-  // Nothing ran that could have judged the container.
+  // The command never ran, so this is a probe error and not a failure of the container.
   if (code === notFoundCode && /^exec: .*: executable file not found in \$PATH\n$/.test(output)) {
     return { result: 'error', output: `rpc error: code = Unknown desc = failed to exec in container: ${output.trimEnd()}` }
   }
@@ -91,7 +91,7 @@ function* tcp(host: PodHost, { address, port, timeoutMs }: Dialled): Flow<Handle
   return outcome.ok ? fine : { result: 'failure', output: failureText(outcome.error.code, outcome.error.detail, address, port) }
 }
 
-/** The number, or why there is none, in the words of Go, which people grep for. */
+/** Resolves a named or numeric port. On failure it returns Go's error message, which users search for. */
 function portNumber({ ports = [] }: Container, port: IntOrString): number | string {
   const found = typeof port === 'number' ? port : ports.find(({ name }) => name === port)?.containerPort
   if (found === undefined && !/^\d+$/.test(String(port))) return `strconv.Atoi: parsing ${JSON.stringify(port)}: invalid syntax`

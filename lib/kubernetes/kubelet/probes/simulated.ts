@@ -1,11 +1,15 @@
-// SimulatedProbe: how a container answers its probes of which there is nothing but a name: an unknown image that is simulated, and
-// every container of a simulated node. All succeed, on whatever port, but for those that an annotation of the pod names.
+// Decides the probe results of simulated containers, which run no program. These are containers with an unknown image
+// that is simulated, and all containers of a simulated node. Every probe succeeds on any port, unless a pod annotation
+// lists it as failing.
 
 import type { Pod } from '../../kinds/index.js'
 import type { HandlerOutcome } from './handler-outcome.js'
 import type { ProbeKind } from './probe.js'
 
-/** `readiness`, or `startup,app/liveness`: kinds of probes that fail, of all containers or of one. It counts from the next probe on. */
+/**
+ * Lists the kinds of probes that fail, for all containers or for one, such as `readiness` or `startup,app/liveness`. It
+ * takes effect at the next probe.
+ */
 export const failingProbesAnnotation = 'kabuki.dev/failing-probes'
 
 const success: HandlerOutcome = { result: 'success', output: '' }

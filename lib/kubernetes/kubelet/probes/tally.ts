@@ -1,4 +1,4 @@
-// ProbeTally: how often probes of the containers of a node have said what, and how long they took: what /metrics/probes tells.
+// Counts the results and durations of a node's probes for /metrics/probes.
 
 import { Durations, type Family, type Labels, type Sample } from '../../../runtime/std/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
@@ -14,12 +14,12 @@ const results: Readonly<Record<HandlerOutcome['result'], string>> = {
 
 interface Row {
   readonly labels: Labels
-  readonly counts: Map<string, number> // By result.
+  readonly counts: Map<string, number> // Keyed by the `result` label.
   readonly took: Durations
 }
 
 export class ProbeTally {
-  readonly #rows = new Map<string, Map<string, Row>>() // By pod, then by container and kind.
+  readonly #rows = new Map<string, Map<string, Row>>() // Keyed by pod UID, and then by container name and probe kind.
 
   add({ metadata }: Pod, { name }: Container, kind: ProbeKind, result: HandlerOutcome['result'], tookMs: number): void {
     const { namespace = '', name: pod = '', uid = '' } = metadata

@@ -1,5 +1,6 @@
-// Access: who asks a kubelet, and whether he may: it asks the API, as upstream's kubelet with webhooks (pkg/kubelet/server/auth.go). Answers are
-// remembered for a while; who shows nothing is nobody.
+// Authenticates and authorizes requests to the kubelet by asking the API server, like upstream's kubelet in webhook
+// mode (pkg/kubelet/server/auth.go). Results are cached for a limited time. Requests without credentials are not
+// authenticated.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -18,7 +19,7 @@ interface Remembered<V> {
   readonly untilMs: number
 }
 
-const tokenMs = 120_000 // As upstream's defaults.
+const tokenMs = 120_000 // These cache lifetimes are upstream's defaults.
 const allowedMs = 300_000
 const deniedMs = 30_000
 const rememberedMax = 1_024
@@ -33,7 +34,7 @@ const verbs: Readonly<Record<string, string>> = {
   DELETE: 'delete'
 }
 
-/** Subresources of the node of which one is enough. */
+/** Maps the first path segment to node subresources. Permission for any one of them grants access. */
 const finer: Readonly<Record<string, readonly string[]>> = {
   pods: ['pods', 'proxy'],
   runningpods: ['pods', 'proxy'],
@@ -59,7 +60,7 @@ export class Access {
     this.#node = node
   }
 
-  /** Undefined: nobody that the cluster knows. */
+  /** Returns undefined if the request cannot be authenticated. */
   *personOf({ client, headers }: HttpRequest): Flow<Person | undefined> {
     if (client !== null) return { username: client.commonName, groups: [...client.organizations, 'system:authenticated'] }
     const token = /^\s*bearer +(\S+)/i.exec(headers.authorization ?? '')?.[1]
@@ -80,7 +81,7 @@ export class Access {
     return person
   }
 
-  /** Undefined: he may. Otherwise in upstream's words why not. */
+  /** Returns upstream's Forbidden message if the user may not make the request, and undefined otherwise. */
   *refusal(person: Person, method: string, path: string): Flow<string | undefined> {
     const verb = getOwn(verbs, method) ?? ''
     const subresources = subresourcesOf(path)

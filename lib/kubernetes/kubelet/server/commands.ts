@@ -1,6 +1,8 @@
-// Commands: /exec and /attach: a conversation of a client with a command in a container (pkg/kubelet/server, cri/streaming/remotecommand).
+// The /exec and /attach routes, which connect a client to a command in a container (pkg/kubelet/server,
+// cri/streaming/remotecommand).
 //
-// The kubelet says who speaks with whom, and how it ended. What they say does not pass through it: the container's shell asks the http port itself.
+// The kubelet sets up the session and reports how it ended. The stream data does not pass through the kubelet, because
+// the container's shell uses the HTTP port directly.
 
 import { conclusionOf } from '../../../io/http/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
@@ -23,11 +25,11 @@ const converse = (name: 'exec' | 'attach'): Route => ({
     if (request.headers.upgrade === undefined) return refused(400, 'Upgrade request required')
     const argv = query.get('command') ?? []
     const begun = yield* ask(http, openTimeoutMs, 'converse', wanted)
-    if (!begun.ok) return undefined // It was told, or is gone.
+    if (!begun.ok) return undefined // The client has already received an error or has disconnected.
     const { stdin, stdout, stderr } = wanted
     const how = { tty, stdin, stdout, stderr, with: { port: http, id: request.id }, ...(name === 'exec' && { argv }) }
     const ended = yield* found.runtime.converse(found.id, how)
-    // How a container's own program ended is told by the pod's status.
+    // An attach session reports exit code 0, because the exit code of the container's main process appears in the pod's status.
     const end = !ended.ok ? ended.error.detail : name === 'attach' ? 0 : ended.value.code
     surroundings.ctx.tell(http, 'conclude', { id: request.id, ...conclusionOf(end) })
     return undefined
@@ -39,7 +41,7 @@ export const attach = converse('attach')
 
 type Found = { readonly id: string } & Pick<PodWorker, 'runtime'>
 
-/** `NAMESPACE/POD[/UID]/CONTAINER` */
+/** Finds a running container from the path segments `NAMESPACE/POD[/UID]/CONTAINER`. */
 function findContainer({ workers }: Pick<KubeletSurroundings, 'workers'>, rest: Asked['rest']): Found | KubeletAnswer {
   const container = rest.at(-1) ?? ''
   const worker = findPod({ workers }, rest.slice(0, -1))

@@ -1,4 +1,4 @@
-// DiskUsage: what pods have on their node's disk, in the form of /stats/summary.
+// Computes the disk usage of a node's pods in the format of /stats/summary.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { NodeUsage, PodUsage } from '../../client/index.js'
@@ -11,7 +11,7 @@ export interface DiskUsage {
   readonly node: object
   /** Builds the filesystem stats for this usage. */
   of(usedBytes: number): object
-  /** A pod's emptyDirs, by the names that it has for them. */
+  /** Returns the stats of a pod's emptyDir volumes, named as in the pod spec. */
   volumes(uid: string): readonly object[]
   pod(pod: PodUsage): object
 }

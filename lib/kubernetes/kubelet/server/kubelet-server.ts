@@ -1,6 +1,8 @@
-// KubeletServer: a kubelet's own HTTPS server: the apiserver asks it for what happens in containers, and Prometheus for what they use.
+// The kubelet's HTTPS server. The API server uses it to reach containers, and Prometheus uses it to scrape their
+// resource usage.
 //
-// Every request is a flow: who asks, whether he may, the route, the answer. Whoever is gone has its flow ended.
+// Each request runs as a flow that authenticates, authorizes, routes and responds. The flow is cancelled if the client
+// disconnects.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow, Running } from '../../../runtime/actor/index.js'
@@ -66,7 +68,7 @@ export class KubeletServer {
   }
 }
 
-/** The route with the longest name that the path begins with. */
+/** Returns the route whose name is the longest prefix of the path. */
 function routeOf(path: string): { readonly route: Route; readonly rest: readonly string[] } | undefined {
   const parts = path.split('/').slice(1).map(decoded)
   if (parts.at(-1) === '') parts.pop()

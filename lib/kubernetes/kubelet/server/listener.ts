@@ -1,5 +1,5 @@
-// Listener: where a kubelet's HTTPS server is: port 10250 of its node's address, as upstream's. Programs of the host find it there, too, unless one of
-// theirs has that port on all addresses; the cluster always does.
+// Binds the kubelet's HTTPS server to port 10250 of the node's address, as in upstream. The cluster can always reach it
+// there. Programs on the host can too, unless one of them listens on that port on all addresses.
 
 import { type HttpListenOptions, httpPort } from '../../../io/http/index.js'
 import { socketsPort } from '../../../io/sockets/index.js'
@@ -8,7 +8,7 @@ import { ask, type Context, type Flow, sleep } from '../../../runtime/actor/inde
 export const kubeletPort = 10_250
 const bodyBytesMax = 1 << 20
 const listenTimeoutMs = 5_000
-const retryMs = 100 // The last life's socket may be a moment behind.
+const retryMs = 100 // The socket of the previous kubelet incarnation may take a moment to close.
 
 export function* listenAsKubelet(
   ctx: Pick<Context<unknown>, 'port' | 'tell' | 'log'>,

@@ -1,22 +1,24 @@
-// NodeLogs: /logs: what a node keeps in /var/log: the logs of its containers, by the names and in the form that container runtimes give them.
+// The /logs route serves a node's /var/log. It contains the container logs, with the names and format that container
+// runtimes use.
 //
-// They are listed when somebody looks: no file is written for it. What pods write there by a hostPath is not among them.
+// The listing is generated on request, and no files are written for it. Files that pods write to /var/log through a
+// hostPath are not included.
 
 import type { Pod } from '../../kinds/index.js'
 import { type ContainerView, containersOf } from '../container-view.js'
 import { sendLog } from './pod-routes.js'
 import { type Route, refused } from './route.js'
 
-/** A pod, and what its kubelet knows of its containers. */
+/** A pod together with the kubelet's view of its containers. */
 interface Logged {
   readonly pod: Pod
   view(container: string): ContainerView | undefined
 }
 
-const directories = ['containers/', 'pods/'] // There whatever runs.
+const directories = ['containers/', 'pods/'] // These directories exist even if no pod is running.
 const idPrefix = 'kabuki://'
 
-/** The path of each file below /var/log, and the run of a container whose log it is. */
+/** Maps the path of each log file below /var/log to the ID of its container run. */
 export function logFiles(pods: Iterable<Logged>): ReadonlyMap<string, string> {
   const files = new Map<string, string>()
   for (const logged of pods) {
@@ -33,7 +35,7 @@ export function logFiles(pods: Iterable<Logged>): ReadonlyMap<string, string> {
   return files
 }
 
-/** What is in a directory, whose path is empty or ends in a slash. Undefined: there is none. */
+/** Lists a directory, whose path must be empty or end in a slash. Returns undefined if it does not exist. */
 export function namesIn(files: ReadonlyMap<string, string>, directory: string): readonly string[] | undefined {
   const below = [...directories, ...files.keys()].filter(path => path.startsWith(directory))
   if (below.length === 0) return undefined
@@ -41,7 +43,7 @@ export function namesIn(files: ReadonlyMap<string, string>, directory: string): 
   return [...new Set(names)].filter(name => name !== '').sort()
 }
 
-/** As Go's file server writes it. The names of pods and containers need no escaping. */
+/** Renders a directory listing like Go's file server. The names of pods and containers need no escaping. */
 const pageOf = (names: readonly string[]): string =>
   `<!doctype html>\n<meta name="viewport" content="width=device-width">\n<pre>\n${names.map(name => `<a href="${name}">${name}</a>\n`).join('')}</pre>\n`
 
@@ -50,7 +52,8 @@ export const logs: Route = {
   methods: ['GET'],
   serve(surroundings, { request, rest }) {
     const { workers, runtimes } = surroundings
-    const runtime = runtimes.usual // All runtimes of a node give their containers addresses of one form.
+    // Any runtime can open the log, because all runtimes of a node address their containers in the same way.
+    const runtime = runtimes.usual
     const files = logFiles(runtime.openLog === undefined ? [] : workers.values())
     const path = rest.join('/')
     const run = files.get(path)
@@ -58,7 +61,7 @@ export const logs: Route = {
     if (log !== undefined) return sendLog(surroundings, request.id, log)
     const names = namesIn(files, path === '' ? '' : `${path}/`)
     if (names === undefined) return refused(404, '404 page not found\n')
-    // Its links lead on from the directory itself.
+    // The links in a listing are relative, so a directory's URL must end in a slash.
     if (!/^[^?]*\/(\?|$)/.test(request.path)) return { status: 301, headers: { location: `${rest.at(-1) ?? 'logs'}/` }, body: '' }
     return { status: 200, type: 'text/html; charset=utf-8', body: pageOf(names) }
   }

@@ -1,4 +1,5 @@
-// Node routes: the configuration of a kubelet, what its probes have come to, and what it cannot do, in upstream's words.
+// The routes for the kubelet's configuration, its probe metrics and container checkpoints. Checkpoints are not
+// supported, and fail with an error in upstream's format.
 
 import { expositionType, formatFamilies } from '../../../runtime/std/index.js'
 import { containersOf } from '../container-view.js'
@@ -12,7 +13,7 @@ import { type Route, refused } from './route.js'
 
 const duration = (ms: number): string => (ms < 60_000 ? `${ms / 1000}s` : `${ms / 60_000}m0s`)
 
-/** A KubeletConfiguration, of which only what holds here is said. */
+/** Serves a KubeletConfiguration with only the fields that apply to kabuki. */
 export const configz: Route = {
   name: 'configz',
   methods: ['GET'],
@@ -48,7 +49,7 @@ export const probeMetrics: Route = {
   serve: ({ workers }) => ({ status: 200, type: expositionType, body: formatFamilies(workers.probed.families()) })
 }
 
-/** A stand-in's program has no memory that could be written down. */
+/** Checkpointing always fails, because a stand-in has no process memory that could be saved. */
 export const checkpoint: Route = {
   name: 'checkpoint',
   methods: ['POST'],

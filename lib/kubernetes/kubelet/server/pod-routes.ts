@@ -1,4 +1,4 @@
-// Pod routes: the pods of the node as their kubelet has them, and the logs of their containers.
+// The routes that serve the kubelet's list of pods and the logs of their containers.
 
 import { ask, type Flow, type Outcome, type Source } from '../../../runtime/actor/index.js'
 import { logRun } from '../containers/log-run.js'
@@ -35,7 +35,7 @@ export const containerLogs: Route = {
   }
 }
 
-/** Answers a request with the log of one run of a container. */
+/** Responds to a request by streaming the log of one container run. */
 export function* sendLog(
   { ctx, http }: KubeletSurroundings,
   id: number,

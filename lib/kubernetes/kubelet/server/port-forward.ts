@@ -1,4 +1,4 @@
-// PortForward: /portForward: connects a client to ports of a pod, as programs in it see them.
+// The /portForward route connects a client to a pod's ports, as they are seen from inside the pod.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { findPod } from './commands.js'

@@ -21,6 +21,6 @@ export interface ExecQuery {
 export interface PodQuery {
   readonly namespace: string
   readonly name: string
-  /** Default: all containers. */
+  /** If absent, the query applies to all containers. */
   readonly container?: string
 }

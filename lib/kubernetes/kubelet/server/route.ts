@@ -1,4 +1,4 @@
-// Route: one path of a kubelet's HTTPS server, and what answers there. A new one is a file and a line in `routes.ts`.
+// Defines a route of the kubelet's HTTPS server. To add a route, write its handler and list it in `routes.ts`.
 
 import type { HttpProtocol, HttpRequest } from '../../../io/http/index.js'
 import type { Context, Flow, Ref } from '../../../runtime/actor/index.js'
@@ -9,7 +9,7 @@ import type { NodeFacts } from '../node/status.js'
 import type { CsiDrivers } from '../plugins/csi/csi-drivers.js'
 import type { PodWorkers } from '../pods/workers.js'
 
-/** What an answer is made of. */
+/** The kubelet state that routes use to build their responses. */
 export interface KubeletSurroundings {
   readonly ctx: Pick<Context<unknown>, 'nowMs' | 'clusterMs' | 'run' | 'tell' | 'log' | 'self'>
   readonly http: Ref<HttpProtocol>
@@ -22,22 +22,22 @@ export interface KubeletSurroundings {
 
 export interface Asked {
   readonly request: HttpRequest
-  /** What follows the route's own name in the path. */
+  /** The path segments after the route's name. */
   readonly rest: readonly string[]
   readonly query: ReadonlyMap<string, readonly string[]>
 }
 
 export interface KubeletAnswer {
   readonly status: number
-  readonly type?: string // Default: text.
+  readonly type?: string // The content type, which defaults to plain text.
   readonly headers?: Readonly<Record<string, string>>
   readonly body: string | Uint8Array
 }
 
 export interface Route {
-  readonly name: string // `metrics/cadvisor`
+  readonly name: string // The path prefix, such as `metrics/cadvisor`.
   readonly methods: readonly string[]
-  /** Undefined: it has answered by itself. */
+  /** Returns undefined if the route has already sent the response itself. */
   serve(surroundings: KubeletSurroundings, asked: Asked): KubeletAnswer | Flow<KubeletAnswer | undefined>
 }
 

@@ -1,4 +1,4 @@
-// Routes: all paths that a kubelet's HTTPS server answers.
+// Lists all routes of the kubelet's HTTPS server.
 
 import { attach, exec } from './commands.js'
 import { logs } from './node-logs.js'

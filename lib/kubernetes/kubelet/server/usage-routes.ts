@@ -1,5 +1,5 @@
-// Usage routes: what the node and its containers use, in the forms that upstream's kubelet has: /stats/summary, /metrics/resource and
-// /metrics/cadvisor. Only what is known here is said.
+// Serves the resource usage of the node and its containers in upstream's formats: /stats/summary, /metrics/resource and
+// /metrics/cadvisor. Values that kabuki does not know are omitted.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { expositionType, type Family, formatFamilies, type Labels, type Sample } from '../../../runtime/std/index.js'
@@ -54,7 +54,7 @@ export const summary: Route = {
   }
 }
 
-// Exposition -----------------------------------------------------------------------------------------------
+// Prometheus metrics ---------------------------------------------------------------------------------------
 
 const family = (type: Family['type'], name: string, help: string, samples: readonly Sample[]): Family => ({ name, type, help, samples })
 const whole: Labels = {}

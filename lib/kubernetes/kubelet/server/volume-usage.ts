@@ -1,4 +1,4 @@
-// VolumeUsage: how full the volumes of pods are, as far as their drivers say it.
+// Collects the usage of pod volumes from the CSI drivers that report it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Family, Sample } from '../../../runtime/std/index.js'
@@ -12,7 +12,7 @@ type Amounts = Omit<VolumeStats['usage'][number], 'unit'>
 export interface VolumeUse {
   readonly uid: string // The pod's UID.
   readonly namespace: string
-  readonly name: string // What the pod calls it.
+  readonly name: string // The volume's name in the pod spec.
   readonly claim: string | undefined
   readonly bytes: Amounts | undefined
   readonly inodes: Amounts | undefined
@@ -34,7 +34,7 @@ export function* volumeUses({ workers, csiDrivers }: KubeletSurroundings): Flow<
   return uses
 }
 
-/** As /stats/summary has it. */
+/** Formats a volume's usage for /stats/summary. */
 export const summaryOf = ({ name, namespace, claim, bytes, inodes }: VolumeUse, atMs: number): object => ({
   time: formatTime(atMs),
   name,
@@ -52,7 +52,7 @@ const told: readonly (readonly [name: string, help: string, of: 'bytes' | 'inode
   ['inodes_used', 'Number of used inodes in the volume', 'inodes', 'used']
 ]
 
-/** One sample a claim, however many pods have it. */
+/** Returns the volume metrics, with one sample per claim even if several pods use it. */
 export function volumeFamilies(uses: readonly VolumeUse[]): Family[] {
   const claimed = [
     ...new Map(uses.flatMap(use => (use.claim === undefined ? [] : [[`${use.namespace}/${use.claim}`, use] as const]))).values()

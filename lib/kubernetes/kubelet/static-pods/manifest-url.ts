@@ -1,4 +1,4 @@
-// ManifestUrl: a URL that says which static pods run, asked as upstream's kubelet asks it (pkg/kubelet/config/http.go).
+// Fetches static pod manifests from a URL, like upstream's kubelet (pkg/kubelet/config/http.go).
 
 import type { FetchResponse, SentHeaders, SocketsProtocol } from '../../../io/sockets/index.js'
 import type { TextFile } from '../../../io/text-files/index.js'
@@ -9,17 +9,17 @@ import { type ProbeUrl, redirected, redirects, redirectsMax, urlText } from '../
 
 export interface ManifestUrl {
   readonly url: string
-  /** As `name:value`. */
+  /** Request headers in the form `name:value`. */
   readonly headers: readonly string[]
 }
 
 const timeoutMs = 10_000
 const bodyBytesMax = 10 << 20
-/** Go's client shows these to no other host than the first. */
+/** Go's client does not send these headers when it is redirected to another host. */
 const secretHeaders = ['authorization', 'cookie', 'www-authenticate']
 const nowhere: ProbeUrl = { scheme: 'http', host: '', port: 80, path: '/' }
 
-/** What it answers now; its `fault` says why that is not known. */
+/** Fetches the current manifest. If that fails, the result carries the error message. */
 export function* fetchManifest(sockets: Ref<SocketsProtocol>, { url: file, headers: given }: ManifestUrl): Flow<TextFile> {
   const failed = (fault: string): TextFile => ({ file, text: '', fault })
   const first = redirected(nowhere, file)
@@ -29,7 +29,7 @@ export function* fetchManifest(sockets: Ref<SocketsProtocol>, { url: file, heade
     const { host, port, path, scheme } = url
     const answer = yield* ask(sockets, timeoutMs + answerGraceMs, 'fetch', {
       address: host,
-      allowsHost: true, // The administrator named it.
+      allowsHost: true, // Access to the host machine is allowed, because the administrator configured this URL.
       port,
       scheme,
       method: 'GET',

@@ -1,9 +1,9 @@
-// Manifests: the objects in a file of the user's, or in what a URL answers.
+// Parses the objects in a manifest that comes from a user's file or from a URL.
 
 import type { TextFile } from '../../../io/text-files/index.js'
 import { readDocuments } from '../../yaml/index.js'
 
-/** A text: why it cannot be read. */
+/** Returns the manifest's objects, or an error message if it cannot be read or parsed. */
 export function objectsIn({ text, fault }: TextFile): readonly object[] | string {
   if (fault !== undefined) return fault
   try {

@@ -1,4 +1,5 @@
-// MirrorPod: the pod by which the API shows a static pod (pkg/kubelet/config/common.go). Its hash says whether it is still what its manifest says.
+// Builds the mirror pod that represents a static pod in the API (pkg/kubelet/config/common.go). A hash annotation shows
+// whether it still matches its manifest.
 
 import type { TextFile } from '../../../io/text-files/index.js'
 import { hexOf, sha256 } from '../../../runtime/std/index.js'
@@ -11,7 +12,7 @@ export type Mirror = Omit<Pod, 'apiVersion' | 'kind'>
 
 export interface Mirrors {
   readonly mirrors: readonly Mirror[]
-  /** Why there are none, or not all. */
+  /** The reason why some or all pods of the manifest were skipped. */
   readonly fault?: string
 }
 
@@ -24,7 +25,7 @@ export const isMirror = ({ metadata }: Pod): boolean => metadata.annotations?.[m
 export const hashOf = ({ metadata }: Mirror): string | undefined => metadata.annotations?.[hashAnnotation]
 export const sourceOf = ({ metadata }: Mirror): PodSource => (metadata.annotations?.[sourceAnnotation] === 'http' ? 'http' : 'file')
 
-/** A file holds a pod; a URL a pod, a PodList, or nothing. As upstream, only the first document counts. */
+/** A file must contain a Pod. A URL may return a Pod, a PodList or nothing. As in upstream, only the first document is used. */
 export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): Mirrors {
   const objects = objectsIn(manifest)
   if (typeof objects === 'string') return { mirrors: [], fault: objects }
@@ -35,14 +36,14 @@ export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): 
   if (!Array.isArray(pods) || !pods.every(isPod) || !(isList || first?.kind === 'Pod'))
     return { mirrors: [], fault: `it is no Pod with a name and a spec${source === 'http' ? ', nor a PodList of such' : ''}` }
   const mirrors = pods.map(pod => {
-    // A change of one pod of a list leaves the others running.
+    // Each pod of a list is hashed separately, so that changing one leaves the others running.
     const hash = digestOf(`${node}\n${manifest.file}\n${source === 'file' ? manifest.text : writeJson(pod)}`)
     return mirrorOf(pod, source, hash, node)
   })
   return others.length === 0 ? { mirrors } : { mirrors, fault: 'only its first document counts' }
 }
 
-/** As it is created. */
+/** Prepares a mirror pod for creation by adding the Node as its owner and the time at which it was seen. */
 export const ownedBy = ({ metadata, spec }: Mirror, { metadata: { name = '', uid = '' } }: Node, nowMs: number): Mirror => ({
   metadata: {
     ...metadata,

@@ -1,8 +1,9 @@
-// StaticPods: pods that files of the user's or a URL say, not the API (pkg/kubelet/config). Each has a mirror in the API, so that people see it; the
-// kubelet runs it as it runs any pod that is bound to its node.
+// Static pods are defined by the user's files or by a URL instead of the API (pkg/kubelet/config). Each has a mirror
+// pod in the API, which makes it visible and which the kubelet runs like any other pod on its node.
 //
-// Level-triggered: a manifest that is new, changed or gone makes, replaces or removes the mirror, and so does a mirror that somebody deleted. While a
-// source cannot be read, its pods stay as they are. What keeps a pod from running is an event of the node.
+// The sync is level-triggered. A new, changed or removed manifest creates, replaces or deletes the mirror pod, and a
+// deleted mirror pod is recreated. While a source cannot be read, its pods are left unchanged. Errors are reported as
+// events of the node.
 
 import { socketsPort } from '../../../io/sockets/index.js'
 import { type TextFile, textFilesPort } from '../../../io/text-files/index.js'
@@ -14,9 +15,9 @@ import { hashOf, type Mirror, type Mirrors, mirrorsOf, ownedBy, type PodSource, 
 
 export interface StaticPodsOptions {
   readonly node: string
-  /** Where files say which pods run here, whatever the API says. */
+  /** The directory that contains the static pod manifests. */
   readonly manifests?: string
-  /** A URL that says the same. */
+  /** A URL that serves static pod manifests. */
   readonly manifestUrl?: ManifestUrl
 }
 
@@ -24,7 +25,7 @@ export interface StaticPodsHost {
   readonly ctx: ClientContext & Pick<Context<unknown>, 'port'>
   readonly client: ApiClient
   readonly recorder: Recorder
-  /** The pods of the node that are mirrors. */
+  /** Returns the node's mirror pods. */
   readonly mirrors: () => readonly Pod[]
 }
 
@@ -35,9 +36,9 @@ const readTimeoutMs = 10_000
 export class StaticPods {
   readonly #host: StaticPodsHost
   readonly #options: StaticPodsOptions
-  /** By source, once it was read: what its manifests said, by their files. */
+  /** The parsed manifests of each source, keyed by file. A source is absent until it has been read. */
   readonly #read: { [source in PodSource]?: ReadonlyMap<string, Mirrors & { readonly text: string }> } = {}
-  /** The last fault of each manifest and pod, which is told once. */
+  /** The last error of each manifest and pod, so that each error is reported only once. */
   readonly #told = new Map<string, string>()
 
   constructor(host: StaticPodsHost, options: StaticPodsOptions) {
@@ -103,7 +104,7 @@ export class StaticPods {
     else if (created.error.reason !== 'AlreadyExists') this.#tell(keyOf(mirror), created.error.message)
   }
 
-  /** A text that was read before is not read again. */
+  /** Parses a manifest, reusing the previous result if its text is unchanged. */
   #mirrorsOf(manifest: TextFile, source: PodSource): Mirrors & { readonly text: string } {
     const before = this.#read[source]?.get(manifest.file)
     const isSame = before?.text === manifest.text && manifest.fault === undefined

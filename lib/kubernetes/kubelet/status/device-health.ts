@@ -1,4 +1,5 @@
-// Device health: `allocatedResourcesStatus` of containers, from what device plugins and DRA drivers report. Simulated devices have none.
+// Fills in `allocatedResourcesStatus` of containers from the health that device plugins and DRA drivers report.
+// Simulated devices have no health status.
 
 import { claimOf } from '../../devices/index.js'
 import type { ContainerStatus, Pod, PodStatus } from '../../kinds/index.js'
@@ -22,7 +23,7 @@ export function withDeviceHealth({ gates, draDrivers, devicePlugins }: NodeHost,
       })
       if (byId.length > 0) found.push({ name: `claim:${name}${request ? `/${request}` : ''}`, resources: [...new Map(byId).values()] })
     }
-    // The devices of a pod that has ended are given back. Its status keeps their last health.
+    // A terminated pod has released its devices, so its status keeps their last known health.
     const last = pod.status?.containerStatuses?.find(one => one.name === container.name)?.allocatedResourcesStatus
     const allocatedResourcesStatus = found.length > 0 ? found : last
     return allocatedResourcesStatus === undefined ? container : { ...container, allocatedResourcesStatus }

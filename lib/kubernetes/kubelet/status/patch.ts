@@ -1,13 +1,14 @@
-// StatusPatch: the strategic merge patch that takes a pod's status from one state to another. Pure.
+// A pure function that computes the strategic merge patch between two pod statuses.
 //
-// Only what changed is in it, so that what others write meanwhile (their conditions, nominatedNodeName) stays.
+// The patch contains only the changes, so it preserves concurrent writes by other components, such as their conditions
+// and nominatedNodeName.
 
 import type { PodStatus } from '../../kinds/index.js'
 import { type Condition, deepEqual } from '../../object/index.js'
 
 const mergedByIp = new Set(['podIPs', 'hostIPs'])
 
-/** Undefined: nothing to change. */
+/** Returns undefined if nothing changed. */
 export function statusPatch(old: PodStatus, next: PodStatus): Record<string, unknown> | undefined {
   const patch: Record<string, unknown> = {}
   const before = old as Record<string, unknown>
@@ -15,7 +16,7 @@ export function statusPatch(old: PodStatus, next: PodStatus): Record<string, unk
   for (const name in before) if (name !== 'conditions' && before[name] !== undefined && after[name] === undefined) patch[name] = null
   for (const name in after) {
     if (name === 'conditions' || after[name] === undefined || deepEqual(before[name], after[name])) continue
-    // These lists merge by key: replaced whole, an address of before does not stay.
+    // These lists merge by key, so they must be replaced explicitly to remove old addresses.
     if (mergedByIp.has(name) && before[name] !== undefined) patch[name] = [{ $patch: 'replace' }, ...(after[name] as unknown[])]
     else if (name === 'resources' || name === 'allocatedResources') patch[name] = withNulls(after[name] as object, before[name] ?? {})
     else patch[name] = after[name]
@@ -25,10 +26,13 @@ export function statusPatch(old: PodStatus, next: PodStatus): Record<string, unk
   return Object.keys(patch).length === 0 ? undefined : patch
 }
 
-/** Conditions that go when they are over. Those of others are left alone, though what is written may not know them yet. */
+/**
+ * These conditions are deleted when they no longer apply. Other missing conditions are left alone, because another
+ * component may have just added them.
+ */
 const passes = (type: string): boolean => type === 'PodResizePending' || type === 'PodResizeInProgress'
 
-// Merged by type: a field that is gone has to be said to be.
+// Conditions merge by type, so a removed field must be set to null explicitly.
 function changedConditions(old: readonly Condition[], next: readonly Condition[]): object[] {
   const changed: object[] = []
   for (const condition of next) {

@@ -1,12 +1,12 @@
-// PodResources: what the status says that a whole pod has of its node. Pure.
+// Computes the pod-level resources in a pod's status. It does no I/O.
 
 import type { PodSpec, PodStatus, ResourceList } from '../../kinds/index.js'
 import { formatQuantity } from '../../object/index.js'
 import { podTotals } from '../../usage/index.js'
 
 /**
- * `spec`: with the amounts that were allocated. Of a pod that runs upstream reads the cgroup, which has only CPU and memory, and no limit
- * unless the pod or each of its containers has one.
+ * `spec` must contain the allocated resources. For a running pod, upstream reads the values from the cgroup. The cgroup
+ * has only CPU and memory, and has a limit only if the pod or each of its containers sets one.
  */
 export function setPodResources(status: PodStatus, spec: PodSpec): void {
   const isLimited = (name: string): boolean =>

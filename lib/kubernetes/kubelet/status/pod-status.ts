@@ -1,7 +1,8 @@
-// PodStatus: what a kubelet reports of a pod: container states, phase, conditions. Pure, and the same input gives the same status.
+// Computes the status that a kubelet reports for a pod: its container states, phase and conditions. The functions are
+// pure and deterministic.
 //
-// Conditions, reasons and texts are upstream's (kubelet_pods.go getPhase, status/generate.go). What others wrote into the status
-// (readiness gates, the scheduler's condition, nominatedNodeName) is kept.
+// The conditions, reasons and messages follow upstream (getPhase in kubelet_pods.go, status/generate.go). Fields that
+// other components wrote, such as readiness gates, the scheduler's condition and nominatedNodeName, are preserved.
 
 import { utf8Text } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
@@ -16,7 +17,7 @@ export interface StatusFacts {
   readonly hostIp: string
   readonly twinPrefix?: string | undefined
   readonly nowMs: number
-  /** Nothing of it will run again: what stopped decides between Succeeded and Failed. */
+  /** True if no container will run again. The exit codes then decide between Succeeded and Failed. */
   readonly over: boolean
   readonly gates?: Gates
 }
@@ -30,7 +31,7 @@ export function podStatus(pod: Pod, view: PodView, facts: StatusFacts): PodStatu
   const init = initContainers.map(one => containerStatus(one, view, { waitingReason: 'PodInitializing', runsOnce: !isSidecar(one), count }))
   const shared = { waitingReason, runsOnce: false, count }
   const main = containers.map(one => containerStatus(one, view, shared))
-  // As upstream's status manager: no final phase, and no reason for it, while a container may still run.
+  // As in upstream's status manager, a terminal phase and its reason are withheld while a container may still be running.
   const failed = view.ending?.why === 'failed' && facts.over ? view.ending : undefined
   const phase = failed !== undefined ? 'Failed' : phaseOf(pod, init, main, facts.over)
   const podIp = pod.spec.hostNetwork === true ? facts.hostIp : view.podIp
@@ -59,14 +60,14 @@ export function podStatus(pod: Pod, view: PodView, facts: StatusFacts): PodStatu
   return status
 }
 
-/** A copy without the reason and the message, which do not outlast their cause. */
+/** Copies the status without `reason` and `message`, which are set again only if they still apply. */
 function keptOf(old: PodStatus): PodStatus {
   const kept: Record<string, unknown> = {}
   for (const name in old) if (name !== 'reason' && name !== 'message') kept[name] = old[name as keyof PodStatus]
   return kept
 }
 
-/** As upstream's rejectPod: the reason, and nothing of containers. */
+/** Like upstream's rejectPod, this reports the reason and adds no container statuses. */
 function rejectedStatus({ metadata, status }: Pod, { reason = '', message = '' }: PodEnding, nowMs: number): PodStatus {
   const { generation } = metadata
   const observed = generation === undefined ? {} : { observedGeneration: generation }
@@ -145,7 +146,7 @@ function phaseOf(pod: Pod, init: readonly ContainerStatus[], main: readonly Cont
   if (count.waiting > 0) return over && count.stopped > 0 ? 'Failed' : 'Pending'
   if (count.running > 0) return 'Running'
   if (count.stopped === 0) return 'Pending'
-  if (!over) return 'Running' // Something is about to be restarted, or a sidecar has not ended yet: no phase is final before.
+  if (!over) return 'Running' // The phase is not terminal while a container is about to restart or a sidecar is still running.
   return count.stopped === count.succeeded ? 'Succeeded' : 'Failed'
 }
 
@@ -179,7 +180,10 @@ type Judgement = Pick<Condition, 'status'> & { readonly reason?: string; readonl
 const yes: Judgement = { status: 'True' }
 const no: Judgement = { status: 'False' }
 
-/** Ours come first. Those of a resize go when it is over. */
+/**
+ * Returns the kubelet's conditions, followed by those of other components. Resize conditions are dropped when the
+ * resize has finished.
+ */
 function podConditions(pod: Pod, view: PodView, facts: ConditionFacts): Condition[] {
   const { nowMs } = facts
   const containersReady = judgeReady(pod, facts)
@@ -205,7 +209,7 @@ function isBeingResized({ allocation, containers }: PodView): boolean {
   return false
 }
 
-// The whole condition is ours: a reason of before does not stay.
+// The kubelet owns the whole condition, so an earlier reason or message is not carried over.
 function judged(pod: Pod, type: string, { status, reason, message }: Judgement, nowMs: number): Condition {
   const { generation } = pod.metadata
   const old = findCondition(pod.status?.conditions, type)
@@ -275,9 +279,9 @@ function judgeGates(pod: Pod, containersReady: Judgement): Judgement {
 
 export const isTerminal = (pod: Pod): boolean => pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
 
-const messagesBytesMax = 12 << 10 // All termination messages of a pod have equal shares of this, as in upstream's normalizeStatus.
+const messagesBytesMax = 12 << 10 // The termination messages of a pod share this limit equally, as in upstream's normalizeStatus.
 
-/** The beginning of a message, as much of it as the status of a pod of so many containers has room for. */
+/** Truncates a termination message to one container's share of `messagesBytesMax`. */
 export function cutMessage(message: string, containers: number): string {
   const bytesMax = Math.floor(messagesBytesMax / Math.max(1, containers))
   if (message.length * 3 <= bytesMax) return message

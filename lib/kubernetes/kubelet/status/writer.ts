@@ -1,6 +1,7 @@
-// StatusWriter: brings a pod's status to the API: one write at a time, only what changed, until it is there.
+// Writes a pod's status to the API. It sends one patch at a time, includes only the changes, and retries until the
+// write succeeds.
 //
-// Level-triggered: it asks for the status when it writes, so that states in between cost nothing.
+// The writer is level-triggered. It computes the status just before each write, so intermediate states cost nothing.
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -8,7 +9,7 @@ import type { Pod, PodStatus } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
 import { statusPatch } from './patch.js'
 
-const retryMs = 1_000 // Real: the API may be away.
+const retryMs = 1_000 // This delay is in real time, because it waits for the API server to become reachable.
 const replacementMs = 1_000
 
 export class StatusWriter {
@@ -17,18 +18,18 @@ export class StatusWriter {
   #pod: Pod
   #running: Running | undefined
   #gone = false
-  #stale = false // The status may have changed since it was last asked for.
+  #stale = false // True if the status may have changed since it was last computed.
   #held: Running | undefined
   writes = 0
 
-  /** `status`: what it should be now; undefined: leave it as it is. */
+  /** `status` returns the desired status, or undefined if the status should be left unchanged. */
   constructor(host: PodHost, pod: Pod, status: () => PodStatus | undefined) {
     this.#host = host
     this.#pod = pod
     this.#status = status
   }
 
-  /** The newest state of the object: what was watched, or what was written since. */
+  /** The newest known version of the pod, from the watch or from this writer's last write. */
   get pod(): Pod {
     return this.#pod
   }
@@ -42,7 +43,7 @@ export class StatusWriter {
     return this.#held === undefined && (this.#running === undefined || this.#running.done)
   }
 
-  /** The status may have changed. */
+  /** Writes the status if it has changed. */
   changed(): void {
     this.#stale = true
     if (!this.idle || this.#gone) return
@@ -50,7 +51,10 @@ export class StatusWriter {
     this.#running = run.done ? undefined : run
   }
 
-  /** A container was stopped to start anew. It is told as missing only if that takes a second: upstream's kubelet looks for changes that often. */
+  /**
+   * Pauses writes while a stopped container restarts. The gap is reported only if it lasts a second, which is how often
+   * upstream's kubelet polls for container changes.
+   */
   hold(): void {
     this.#held?.cancel()
     this.#held = this.#host.ctx.run(this.#wait())
@@ -94,18 +98,21 @@ export class StatusWriter {
         continue
       }
       const { reason, code, message } = result.error
-      // The pod is gone, or another of its name has taken its place.
+      // The pod was deleted, or was replaced by another pod with the same name.
       if (reason === 'NotFound' || reason === 'Conflict') return
       if (!result.error.retryable) {
         this.#host.ctx.log('status refused', { pod: `${namespace}/${name}`, code, message })
-        continue // A newer status may be valid, as when an init container that ran again has completed.
+        continue // A later status may be valid again, for example once a rerun init container has completed.
       }
       this.#stale = true
       yield* sleep('real', retryMs)
     }
   }
 
-  /** Until the watch shows that revision, with what others wrote meanwhile, the status is taken to be what was written. */
+  /**
+   * Assumes that the pod has the written status until the watch delivers that revision, which also includes changes by
+   * other writers.
+   */
   #wrote(resourceVersion = '0', status: PodStatus): void {
     const { apiVersion, kind, metadata, spec } = this.#pod
     if (Number(resourceVersion) <= Number(metadata.resourceVersion ?? 0)) return

@@ -1,4 +1,4 @@
-// CertificateSources: the `clusterTrustBundle` and `podCertificate` sources of one pod's projected volumes, and the files that they give.
+// Produces the files for the `clusterTrustBundle` and `podCertificate` sources of one pod's projected volumes.
 
 import { formatPem, readPem } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
@@ -16,14 +16,14 @@ const sourcesOf = ({ projected }: Volume): readonly ProjectedSource[] => project
 
 export const hasCertificates = ({ spec }: Pod): boolean => spec.volumes?.some(volume => sourcesOf(volume).some(isCertificate)) === true
 
-/** Returns the pod with nothing else in its volumes. */
+/** Returns a copy of the pod whose volumes contain only trust bundle and certificate sources. */
 export function withOnlyCertificates(pod: Pod): Pod {
   const volumes = pod.spec.volumes?.map(volume => ({ name: volume.name, projected: { sources: sourcesOf(volume).filter(isCertificate) } }))
   return { ...pod, spec: { ...pod.spec, volumes: volumes ?? [] } }
 }
 
 export class CertificateSources {
-  readonly #certificates = new Map<string, PodCertificate>() // By the volume's name and the source's index.
+  readonly #certificates = new Map<string, PodCertificate>() // Keyed by volume name and source index.
   readonly #bundles: SharedWatch<ClusterTrustBundle> | undefined
   readonly #requests: SharedWatch<PodCertificateRequest> | undefined
 
@@ -52,12 +52,12 @@ export class CertificateSources {
     }
   }
 
-  /** The API server or a signer has not answered yet. */
+  /** Whether the trust bundles have not synced yet, or a signer has not issued a certificate yet. */
   get isWaiting(): boolean {
     return this.#bundles?.informer.synced === false || [...this.#certificates.values()].some(one => one.projection === notIssued)
   }
 
-  /** Returns undefined for a source of another type. */
+  /** Returns undefined if the source is neither a trust bundle nor a certificate. */
   projectionOf(volume: Volume, index: number): Projection | undefined {
     const { clusterTrustBundle, podCertificate } = sourcesOf(volume)[index] ?? {}
     if (clusterTrustBundle !== undefined) return this.#anchors(clusterTrustBundle)
@@ -86,7 +86,7 @@ export class CertificateSources {
 const isNamed = ({ metadata, spec }: ClusterTrustBundle, { name, signerName }: BundleSource): boolean =>
   name === undefined ? spec.signerName === signerName : metadata.name === name
 
-/** A bundle is read once for all pods that mount it. */
+/** Each bundle is parsed only once for all pods that mount it. */
 const anchors = new WeakMap<ClusterTrustBundle, readonly string[]>()
 
 function anchorsOf(bundle: ClusterTrustBundle): readonly string[] {

@@ -1,4 +1,5 @@
-// ClaimedVolume: the directory or device of this node that a claim of a pod leads to. Pure; the reasons are upstream's (desired_state_of_world_populator.go).
+// Pure functions that resolve a pod's claim to a directory or device on this node. The error messages follow upstream
+// (desired_state_of_world_populator.go).
 
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../kinds/index.js'
 import { quantity, unitValue } from '../../object/index.js'
@@ -7,29 +8,29 @@ import { isClaimedBy, isFullyBound } from '../../volumes/index.js'
 export interface ClaimedVolume {
   readonly claim: PersistentVolumeClaim
   readonly volume: PersistentVolume | undefined
-  /** Where the filesystem of its device is mounted. */
+  /** The path at which the file system of the volume's block device is mounted. */
   readonly mountedAt?: string
 }
 
-/** What a volume's spec says beside its source. */
+/** The fields of a PersistentVolume's spec that are not volume sources. */
 const common = new Set([
   ...['accessModes', 'capacity', 'claimRef', 'mountOptions', 'nodeAffinity', 'persistentVolumeReclaimPolicy'],
   ...['storageClassName', 'volumeAttributesClassName', 'volumeMode']
 ])
 
-/** `isUnfit`: the pod cannot have what it claims, before anything is mounted. */
+/** `isUnfit` marks an error that is detected while the claim is processed, before any mount is attempted. */
 type Fault = { readonly fault: string; readonly isUnfit?: true }
 
 export interface ClaimedPlace {
   readonly path: string
   readonly capacityBytes: number
-  /** Otherwise it is a directory. */
+  /** Whether the volume is a block device instead of a directory. */
   readonly isBlock: boolean
-  /** Its files are given to the pod's group, as upstream's plugin does it; those of a hostPath are not. */
+  /** True for a local volume, to which the pod's `fsGroup` applies as in upstream. It does not apply to a hostPath. */
   readonly isLocal: boolean
 }
 
-/** Where on the node it is; volumes that drivers have are nowhere. */
+/** Returns the location of a hostPath or local volume on the node. Any other kind of volume, including CSI, yields an error. */
 export function claimedPlace(pod: Pod, volume: Volume, name: string, found: ClaimedVolume | undefined): ClaimedPlace | Fault {
   const claimed = claimedVolume(pod, volume, name, found)
   if ('fault' in claimed) return claimed
@@ -50,14 +51,14 @@ export function claimedPlace(pod: Pod, volume: Volume, name: string, found: Clai
 
 export const localPath = ({ spec }: PersistentVolume): string | undefined => (spec.local as { readonly path?: string } | undefined)?.path
 
-/** Containers mount directories and are given devices: why the volume is not what they take it for. */
+/** Returns an error message if a container lists a block volume in `volumeMounts`, or a file system volume in `volumeDevices`. */
 function modeFault({ spec }: Pod, { name }: Volume, { spec: { volumeMode = 'Filesystem' } }: PersistentVolume): string | undefined {
   const field = volumeMode === 'Block' ? 'volumeMounts' : 'volumeDevices'
   const isWrong = [...(spec.initContainers ?? []), ...spec.containers].some(container => container[field]?.some(one => one.name === name))
   return isWrong ? `volume ${name} has volumeMode ${volumeMode}, but is specified in ${field}` : undefined
 }
 
-/** What the claim is bound to, if the pod may have it. */
+/** Returns the PersistentVolume that the claim is bound to, or an error if the pod cannot use it. */
 export function claimedVolume(pod: Pod, its: Volume, name: string, found: ClaimedVolume | undefined): PersistentVolume | Fault {
   const failed = (why: string): Fault => ({ fault: `error processing PVC ${pod.metadata.namespace}/${name}: ${why}`, isUnfit: true })
   if (found === undefined) return failed('failed to fetch PVC from API server')

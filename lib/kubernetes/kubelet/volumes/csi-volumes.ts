@@ -1,4 +1,4 @@
-// CsiVolumes: the volumes of one pod that CSI drivers have, from before its first container starts until the last has ended.
+// Manages the CSI volumes of one pod, from before its first container starts until the last one has exited.
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
@@ -18,7 +18,7 @@ const retryMs = 1_000
 export class CsiVolumes {
   readonly #host: PodHost
   readonly #owner: { readonly pod: Pod }
-  readonly #published = new Map<string, PublishedVolume>() // By what the pod calls them.
+  readonly #published = new Map<string, PublishedVolume>() // Keyed by the volume's name in the pod spec.
   #tending: Running | undefined
 
   constructor(host: PodHost, owner: { readonly pod: Pod }) {
@@ -26,12 +26,12 @@ export class CsiVolumes {
     this.#owner = owner
   }
 
-  /** Some are not attached to the node yet. */
+  /** Whether some volume is not attached to the node yet. */
   get isWaiting(): boolean {
     return [...this.#published.values()].some(({ step }) => step === 'attach')
   }
 
-  /** Present: the pod fails, because the node has no room for one of its volumes. */
+  /** This is set if the pod must fail because the node has reached its volume attachment limit. */
   get rejection(): Rejection | undefined {
     const names = [...this.#published].flatMap(([name, { step }]) => (step === 'full' ? name : [])).join(' ')
     if (names === '') return undefined
@@ -40,12 +40,12 @@ export class CsiVolumes {
     return { reason: 'VolumeAttachmentLimitExceeded', message }
   }
 
-  /** Undefined: no driver has it. */
+  /** Returns undefined if the volume is not a CSI volume. */
   of(volume: string): PublishedVolume | undefined {
     return this.#published.get(volume)
   }
 
-  /** Asks for all that are not there yet. */
+  /** Publishes all volumes that are not published yet. */
   *publish(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
     for (const [volume, persistent] of this.#volumes(claims))
       if (this.#published.get(volume.name)?.step !== 'done') this.#published.set(volume.name, yield* this.#publish(volume, persistent))
@@ -53,14 +53,15 @@ export class CsiVolumes {
     if (isTended) this.#tending ??= this.#host.ctx.run(this.#tend(claims))
   }
 
-  /** What fails is tried again later. */
+  /** Periodically republishes and expands volumes. A failed operation is retried in a later round. */
   *#tend(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
     for (let passedMs = lookMs; ; passedMs += lookMs) {
       yield* sleep('real', lookMs)
       for (const [volume, persistent] of this.#volumes(claims)) {
         const known = this.#published.get(volume.name)
         if (known?.step !== 'done') continue
-        if (known.isPublishedAgain && passedMs % againMs === 0) yield* this.#publish(volume, persistent) // With new tokens.
+        // Republishing passes fresh tokens to the driver.
+        if (known.isPublishedAgain && passedMs % againMs === 0) yield* this.#publish(volume, persistent)
         const { csiDrivers } = this.#host
         if (!known.canGrow || persistent === undefined || csiDrivers === undefined) continue
         const { pod } = this.#owner
@@ -88,7 +89,7 @@ export class CsiVolumes {
     })
   }
 
-  /** Until drivers have all of them back. */
+  /** Unpublishes all volumes, and retries until every driver has succeeded. */
   *giveBack(): Flow<void> {
     this.#tending?.cancel()
     const { csiDrivers } = this.#host

@@ -1,4 +1,5 @@
-// VolumeExpansion: the filesystem of a volume follows once its PersistentVolume was made larger than its claim knows (upstream's node expander).
+// Expands a volume's file system once its PersistentVolume is larger than the capacity in its claim's status
+// (upstream's node expander).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
@@ -15,7 +16,10 @@ export interface Growing {
   readonly persistent: PersistentVolume
 }
 
-/** Until the claim knows it, or has to wait for another try. `expand` answers why its files do not have the room. */
+/**
+ * Makes one attempt to expand the volume, and updates the claim's status if it succeeds. `expand` returns an error
+ * message on failure.
+ */
 export function* growVolume(
   { client, recorder, facts }: Pick<PodHost, 'client' | 'recorder' | 'facts'>,
   { pod, volume, persistent }: Growing,

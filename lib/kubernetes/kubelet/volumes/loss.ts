@@ -1,11 +1,11 @@
-// VolumeLoss: what a pod is told of data that its volume no longer has. Pure.
+// A pure function that builds the warning for a pod whose volume has lost data.
 
 import type { PersistentVolume } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
 import type { OpenedVolume } from '../runtime.js'
 
 interface Mounted {
-  readonly name: string // What the pod calls it.
+  readonly name: string // The volume's name in the pod spec.
   readonly persistent: PersistentVolume | undefined
   readonly node: string
   readonly startedMs: number // When the kubelet started.
@@ -14,8 +14,9 @@ interface Mounted {
 const timestampStepMs = 1000
 
 /**
- * Undefined: nothing is known to be lost. After a backup was restored nothing on the node tells of a volume, but its
- * PersistentVolume does: one is made when its first pod comes, so one that is older than the kubelet has most likely been used.
+ * Returns undefined if no data is known to be lost. After a backup is restored, the node has no trace of a volume, but
+ * its PersistentVolume still exists. A PersistentVolume is created for its first pod, so one that is older than the
+ * kubelet has most likely been used.
  */
 export function volumeLoss(
   { was, missingCount, missing }: OpenedVolume,

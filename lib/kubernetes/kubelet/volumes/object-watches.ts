@@ -1,6 +1,7 @@
-// ObjectWatches: the ConfigMaps and Secrets that volumes of this node's pods show: each is watched once, by its name, for as long as
-// a pod uses it. As upstream's watch-based manager, an immutable one is not watched on: it cannot change.
-// Trust bundles and certificate requests are watched whole, also once and only while a pod needs them.
+// Watches the ConfigMaps and Secrets that are mounted by this node's pods. Each object has one watch by name for as
+// long as a pod uses it. As in upstream's watch-based manager, the watch stops if the object is immutable.
+//
+// Trust bundles and certificate requests are watched as whole collections, also once and only while a pod needs them.
 
 import { sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, Informer, type InformerOptions, resources } from '../../client/index.js'
@@ -10,7 +11,7 @@ import type { ApiObject } from '../../object/index.js'
 export type ShownObject = ConfigMap | Secret
 export type ShownKind = 'configMaps' | 'secrets'
 
-/** Told of each state from then on, the present one first; undefined: there is no such object. */
+/** Receives the current object and then every change. The argument is undefined if the object does not exist. */
 type Watcher = (object: ShownObject | undefined) => void
 
 interface Entry<T extends ApiObject = ShownObject> {
@@ -37,7 +38,7 @@ export class ObjectWatches {
     return this.#entries.size
   }
 
-  /** Answers what ends it. */
+  /** Returns a function that stops the watch. */
   watch(kind: ShownKind, namespace: string, name: string, watcher: Watcher): () => void {
     const key = `${kind}/${namespace}/${name}`
     const entry = this.#entries.get(key) ?? this.#begin(key, kind, namespace, name)
@@ -46,7 +47,7 @@ export class ObjectWatches {
     return this.#releaser(key, entry, watcher)
   }
 
-  /** `watcher` is told of each object that comes, changes or goes, and of undefined when all are known for the first time. */
+  /** Calls `watcher` for each object that is added, updated or deleted, and with undefined once the initial list has synced. */
   watchAll<T extends ApiObject>(options: InformerOptions<T>, watcher: (object: T | undefined) => void): SharedWatch<T> {
     const key = `${options.resource.plural}?${options.fieldSelector}`
     const known = this.#entries.get(key) as Entry<T> | undefined
@@ -89,7 +90,7 @@ export class ObjectWatches {
     return entry
   }
 
-  // In a turn of its own: an informer is not stopped by its handler.
+  // The informer is stopped in a separate turn, because it must not be stopped from within its own handler.
   #stop<T extends ApiObject>({ informer }: Entry<T>): void {
     this.#ctx.run(
       (function* () {

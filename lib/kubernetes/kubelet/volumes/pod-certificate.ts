@@ -1,6 +1,8 @@
-// PodCertificate: the key and certificate of one `podCertificate` source, requested of its signer and renewed when the signer says.
+// Holds the key and certificate of one `podCertificate` source. It requests the certificate from the signer and renews
+// it at the time that the signer specifies.
 //
-// Each certificate has a new key, which only this kubelet and the pod know. A kubelet that restarts asks anew. A denial or a failure is final.
+// Each certificate has a new key, which only this kubelet and the pod know. A restarted kubelet requests a new
+// certificate. A denied or failed request is final.
 
 import type { KeyOrder, StubRequest } from '../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -11,9 +13,9 @@ import { field, objectKey, parseTime } from '../../object/index.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 import type { Projection } from './volumes.js'
 
-// On the cluster's clock, as upstream has them.
+// The next four intervals match upstream and are in cluster time.
 const lookEveryMs = 60_000
-const abandonAfterMs = 600_000 // A request that is gone is made again once it would be this old.
+const abandonAfterMs = 600_000 // A request that was deleted is created again once this much time has passed since its creation.
 const overdueAfterMs = 600_000
 const jitterMsMax = 300_000
 
@@ -32,7 +34,7 @@ export class PodCertificate {
   projection: Projection = notIssued
   readonly #host: PodHost
   readonly #order: Order
-  #stub: StubRequest | undefined // Kept while the request cannot be created: an RSA key takes a second.
+  #stub: StubRequest | undefined // The key is reused until the request has been created, because generating an RSA key takes a second.
   #pending: { readonly key: string; readonly keyPem: string; readonly abandonAtMs: number } | undefined
   #refreshAtMs = Number.NEGATIVE_INFINITY
   #warnings: readonly (readonly [atMs: number, reason: string, message: string])[] = []
@@ -48,7 +50,7 @@ export class PodCertificate {
     this.#isOver = true
   }
 
-  /** Takes the signer's answer, if there is one. */
+  /** Processes the signer's response to the pending request, if there is one. */
   look(): void {
     if (this.#pending === undefined || this.#isOver) return
     const { key, keyPem, abandonAtMs } = this.#pending
@@ -103,7 +105,7 @@ export class PodCertificate {
     }
   }
 
-  /** Returns why no request was made. */
+  /** Creates a PodCertificateRequest. Returns an error message if that fails. */
   *#request(): Flow<string | undefined> {
     const { ctx, client, facts, crypto } = this.#host
     const { pod, source } = this.#order
@@ -150,7 +152,7 @@ export class PodCertificate {
   }
 }
 
-/** `RSA3072`, `ECDSAP256`, `ED25519` */
+/** Parses a key type such as `RSA3072`, `ECDSAP256` or `ED25519`. */
 function keyOrderOf(type = ''): KeyOrder {
   const [, algorithm = 'Ed25519', bits = 0] = /^(RSA|ECDSA)P?(\d+)$/.exec(type) ?? []
   return { algorithm: algorithm as KeyOrder['algorithm'], sizeBits: Number(bits) }

@@ -1,6 +1,8 @@
-// PodVolumes: the volumes of one pod, from their first mount to its end, kept up with the ConfigMaps, Secrets and labels they show.
+// Manages the volumes of one pod from their first mount until the pod terminates, and keeps them in sync with the
+// ConfigMaps, Secrets and labels that they project.
 //
-// What changes comes to running containers at once and all together; upstream's come with the next sync, up to minutes later.
+// Changes reach running containers immediately and all together. Upstream applies them at the next sync, which can be
+// minutes later.
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -34,25 +36,25 @@ import {
 const localMounts = '/var/lib/kubelet/plugins/kubernetes.io/local-volume/mounts'
 const rootCa = 'kube-root-ca.crt'
 const shareLookMs = 5
-const shareWaitMs = 500 // Then it is asked for.
+const shareWaitMs = 500 // If the shared watch has not delivered an object by then, it is fetched directly.
 const resumeRetryMs = { baseMs: 250, maxMs: 30_000 }
 const growthLookMs = 10_000
-const renewalRetryMs = 60_000 // As upstream's kubelet looks again.
+const renewalRetryMs = 60_000 // This matches the sync period of upstream's kubelet.
 
 const keyOf = ({ audience, seconds }: WantedToken): string => `${seconds} ${audience}`
 
 export interface PodVolumesOwner {
   readonly pod: Pod
   readonly podIp: string
-  /** What could not be mounted perhaps can be now. */
+  /** Called when a source has changed, so that a failed mount may now succeed. */
   mountable(): void
 }
 
 export class PodVolumes {
   readonly #host: PodHost
   readonly #owner: PodVolumesOwner
-  readonly #objects = new Map<string, ShownObject>() // By kind and name; what is not there is absent.
-  readonly #tokens = new Map<string, FetchedToken>() // By audience and life.
+  readonly #objects = new Map<string, ShownObject>() // Keyed by kind and name. Objects that do not exist have no entry.
+  readonly #tokens = new Map<string, FetchedToken>() // Keyed by audience and lifetime.
   #renewing: Running | undefined
   #growing: Running | undefined
   readonly #claims = new Map<string, ClaimedVolume>()
@@ -69,7 +71,7 @@ export class PodVolumes {
     this.#csi = new CsiVolumes(host, owner)
   }
 
-  /** Some are not attached to the node yet. */
+  /** Whether some volume is not attached to the node yet. */
   get isWaiting(): boolean {
     return this.#csi.isWaiting
   }
@@ -78,12 +80,12 @@ export class PodVolumes {
     return this.#csi.rejection
   }
 
-  /** Undefined: they are not mounted yet. */
+  /** This is undefined until the volumes are mounted. */
   get files(): readonly VolumeFiles[] | undefined {
     return this.#files
   }
 
-  /** False: not yet. It is told why by an event. */
+  /** Returns false if the volumes cannot be mounted yet. The reason is reported as an event. */
   *mount(): Flow<boolean> {
     if (this.#files !== undefined) return true
     yield* this.#fetch()
@@ -98,14 +100,14 @@ export class PodVolumes {
     return result.ok
   }
 
-  /** What the provisioner made goes with its PersistentVolume. */
+  /** Arranges for a volume of the local provisioner to be removed when its PersistentVolume is deleted. */
   #tendRemains(of: string | undefined, name: string): void {
     const made = this.#persistent(of)
     const path = made && (made.spec.hostPath?.path ?? localPath(made))
     if (made !== undefined && path?.startsWith(`${localVolumesPath}/`) === true) this.#host.remains.watch(this.#host, name, made)
   }
 
-  /** What the claim of that volume of the pod is bound to. */
+  /** Returns the PersistentVolume that backs the named volume of the pod. */
   #persistent(of: string | undefined): PersistentVolume | undefined {
     const { pod } = this.#owner
     const volume = pod.spec.volumes?.find(one => one.name === of)
@@ -113,7 +115,7 @@ export class PodVolumes {
     return claim === undefined ? undefined : this.#claims.get(claim)?.volume
   }
 
-  /** What is to be on the node, by the types of hostPaths. */
+  /** Checks or creates the paths that the volumes need on the node, according to their hostPath types. */
   *#provide(made: VolumesResult & { ok: true }): Flow<VolumesResult> {
     let volumes = made.volumes
     for (const volume of this.#owner.pod.spec.volumes ?? []) {
@@ -134,7 +136,10 @@ export class PodVolumes {
     return { ok: true, volumes }
   }
 
-  /** Why a volume on the node's disk cannot be used. What it has lost does not keep the pod from starting, and is told. */
+  /**
+   * Opens a volume on the node's disk, and returns an error message if it is unusable. Lost data is reported as an
+   * event, but does not prevent the pod from starting.
+   */
   *#open(files: VolumeFiles, persistent: PersistentVolume | undefined): Flow<string | undefined> {
     const { runtime, recorder, facts, startedMs } = this.#host
     const opened = yield* runtime.openVolume(files)
@@ -157,7 +162,7 @@ export class PodVolumes {
     return message === undefined ? undefined : { ok: false, volume: name, message }
   }
 
-  /** A local volume is there already, or it cannot be used; what the provisioner makes is made here. */
+  /** The path of a local volume must already exist. Volumes of the local provisioner are created here. */
   *#provideClaimed(files: VolumeFiles, volume: PersistentVolume, claim: string): Flow<Unmounted | undefined> {
     const { metadata, spec } = volume
     const name = metadata.name ?? ''
@@ -177,13 +182,13 @@ export class PodVolumes {
     return { ok: false, volume: name, message, step: isBlock ? 'EvalHostSymlinks' : 'NewMounter initialization' }
   }
 
-  /** Containers of an earlier life of the kubelet have them: what changed since comes to them now. */
+  /** Resumes after a kubelet restart, and gives the running containers any changes that happened in the meantime. */
   *resume(): Flow<void> {
     if (yield* this.mount()) this.#refreshAll()
     else if (this.#certificates !== undefined) this.#resuming = this.#host.ctx.run(this.#resumeLater())
   }
 
-  /** The certificates that these containers have will expire, and new ones wait for their signer. */
+  /** Retries the mount until the signer has issued new certificates, because those in the running containers will expire. */
   *#resumeLater(): Flow<void> {
     const backOff = new BackOff(resumeRetryMs, this.#host.ctx.random)
     do yield* sleep('real', backOff.nextMs())
@@ -195,17 +200,17 @@ export class PodVolumes {
     this.#host.runtime.refresh((this.#files ?? []).filter(({ kept }) => !kept))
   }
 
-  /** The runtime that had them is gone, or the pod gets another: the next `mount` provides them again. */
+  /** Called when the pod's runtime has died or is replaced. The next `mount` provides the volumes again. */
   unmount(): void {
     this.#files = undefined
   }
 
-  /** What they show may have changed. */
+  /** Rebuilds the volumes after a source may have changed, and updates the files in running containers. */
   changed(): void {
     const old = this.#files
     if (old === undefined) return
     const result = this.#make()
-    // As upstream, containers keep what they have until the volume can be made again.
+    // As in upstream, containers keep their current files until the volume can be built again.
     if (!result.ok && this.#mended) this.#failed(result)
     this.#mended = result.ok
     if (!result.ok) return
@@ -214,7 +219,7 @@ export class PodVolumes {
     if (news.length > 0) this.#host.runtime.refresh(news)
   }
 
-  /** Until nobody has anything of them any more. */
+  /** Unpublishes the pod's CSI volumes, and returns when all are released. */
   giveBack(): Flow<void> {
     return this.#csi.giveBack()
   }
@@ -227,10 +232,11 @@ export class PodVolumes {
     this.#resuming?.cancel()
     this.#certificates?.release()
     this.#certificates = undefined
-    for (const { name } of this.#files ?? []) this.#host.remains.look(this.#host, name) // Its claim can go now.
+    // The volume's claim can be deleted now that the pod has released it.
+    for (const { name } of this.#files ?? []) this.#host.remains.look(this.#host, name)
   }
 
-  /** Filesystems of the node that the pod has claimed, and that somebody may make larger. */
+  /** Returns the pod's local file system volumes that were not made by the local provisioner. A user may enlarge these. */
   #locals(): readonly Growing[] {
     const { pod } = this.#owner
     return (pod.spec.volumes ?? []).flatMap(volume => {
@@ -241,7 +247,7 @@ export class PodVolumes {
     })
   }
 
-  /** A directory has the room of its disk. */
+  /** Periodically expands local volumes. A plain directory needs no resize, because it can use its whole disk. */
   *#grow(): Flow<void> {
     for (;;) {
       yield* sleep('real', growthLookMs)
@@ -272,7 +278,7 @@ export class PodVolumes {
     yield* this.#csi.publish(this.#claims)
   }
 
-  /** It waits a moment, so that a prompt signer causes no FailedMount event. */
+  /** Waits briefly for the certificates, so that a fast signer causes no FailedMount event. */
   *#beginCertificates(): Flow<void> {
     const sources = new CertificateSources(this.#host, this.#owner.pod, () => this.#sourceChanged())
     this.#certificates = sources
@@ -288,14 +294,17 @@ export class PodVolumes {
     this.#claims.set(name, { claim: claim.value, volume: volume?.ok === true ? volume.value : undefined })
   }
 
-  /** What nearly every pod shows and hardly ever changes comes with one watch for all pods of a namespace here. */
+  /**
+   * Waits for an object that nearly every pod mounts and that rarely changes. One watch serves all pods of the
+   * namespace on this node.
+   */
   *#share(kind: ShownKind, name: string): Flow<void> {
     this.#watchOne(kind, name)
     for (let waitedMs = 0; waitedMs < shareWaitMs && !this.#objects.has(`${kind}/${name}`); waitedMs += shareLookMs)
       yield* sleep('real', shareLookMs)
   }
 
-  /** Those that are missing or old. */
+  /** Fetches the tokens that are missing or due for renewal. */
   *#fetchTokens(): Flow<void> {
     const { pod } = this.#owner
     for (const wanted of volumeSources(pod).tokens) {
@@ -343,7 +352,7 @@ export class PodVolumes {
     const key = `${kind}/${name}`
     if (this.#releases.has(key)) return
     const { namespace = '' } = this.#owner.pod.metadata
-    this.#releases.set(key, () => undefined) // It may be told at once.
+    this.#releases.set(key, () => undefined) // A placeholder is stored first, because the watcher may be called synchronously.
     this.#releases.set(
       key,
       this.#host.objects.watch(kind, namespace, name, object => this.#saw(kind, name, object))
@@ -364,7 +373,7 @@ export class PodVolumes {
   }
 
   #failed({ volume, message, step = 'SetUp' }: VolumesResult & { ok: false }): void {
-    if (message === '') return // It is not attached yet: who attaches it tells of that.
+    if (message === '') return // The volume is not attached yet, which the attaching controller reports.
     const { pod } = this.#owner
     if (step === unprocessed) {
       const text = `Unable to attach or mount volumes: unmounted volumes=[${volume}], unattached volumes=[], failed to process volumes=[${volume}]`

@@ -1,7 +1,8 @@
-// VolumeRemains: removes what the local provisioner made on this node, once its PersistentVolume is gone. In kind a pod of the provisioner does it.
+// Removes the files of a locally provisioned volume from this node once its PersistentVolume has been deleted. In kind,
+// a pod of the provisioner does this.
 //
-// The files of a volume whose reclaim policy was not `Delete` when it was last seen stay, for a new PersistentVolume of the same path.
-// A kubelet that restarts knows of those only that a pod of it uses: what is left otherwise stays until the cluster ends.
+// If the last observed reclaim policy was not `Delete`, the files are kept for a new PersistentVolume with the same
+// path. A restarted kubelet tracks only the volumes that its pods use, so other volumes remain until the cluster ends.
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import { isNotFound, resources } from '../../client/index.js'
@@ -11,7 +12,7 @@ import type { PodHost } from '../pod-host.js'
 type Host = Pick<PodHost, 'ctx' | 'client' | 'runtime'>
 
 interface Watched {
-  volume: PersistentVolume // As it was last seen.
+  volume: PersistentVolume // The last observed version of the PersistentVolume.
   run?: Running
 }
 
@@ -20,14 +21,14 @@ const lookMs = { least: 1_000, most: 60_000 }
 export class VolumeRemains {
   readonly #watched = new Map<string, Watched>()
 
-  /** `name`: of the volume on the node. */
+  /** `name` is the volume's name on the node. */
   watch(host: Host, name: string, volume: PersistentVolume): void {
     this.#watched.get(name)?.run?.cancel()
     this.#watched.set(name, { volume })
     this.look(host, name)
   }
 
-  /** Looks now at one that is watched, and then less and less often. */
+  /** Checks a watched volume immediately, and then with exponential back-off. */
   look(host: Host, name: string): void {
     const watched = this.#watched.get(name)
     if (watched === undefined) return

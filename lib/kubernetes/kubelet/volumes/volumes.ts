@@ -1,7 +1,9 @@
-// Volumes: the virtual files of a pod's volumes, with their permission bits. Pure: what they come from is fetched before and handed in.
+// Builds the virtual files of a pod's volumes, with their permission bits. The functions are pure: the caller fetches
+// the sources and passes them in.
 //
-// An emptyDir lives as long as the pod; a hostPath is a directory of the node, empty at first, and so is the volume of a claim that no driver has. Other
-// kinds of volume are refused by name: nothing claims to be mounted that is not.
+// An emptyDir lives as long as its pod. A hostPath is a directory of the node that starts out empty, and so is a
+// claimed volume without a CSI driver. Unsupported kinds of volume fail with an error that names the kind, so no volume
+// merely appears to be mounted.
 
 import { decodeBase64 } from '../../../runtime/std/index.js'
 import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../../kinds/index.js'
@@ -15,27 +17,33 @@ import type { VolumeFiles } from '../runtime.js'
 import { type ClaimedPlace, type ClaimedVolume, claimedPlace } from './claimed-volume.js'
 
 export interface VolumeSources extends Sources {
-  /** A service account's token; undefined: it could not be had. */
+  /** Returns a service account token, or undefined if it could not be fetched. */
   token(wanted: WantedToken): string | undefined
-  /** The files of an image, by absolute path; none if it cannot be had: who mounts them waits for that. */
+  /**
+   * Returns the files of an image by absolute path. The result is empty if the image is unavailable, and containers
+   * that mount it wait for the pull.
+   */
   image(reference: string): Data
-  /** A claim, and the volume that it is bound to. */
+  /** Returns a claim and the volume that it is bound to. */
   claim(name: string): ClaimedVolume | undefined
-  /** By the pod's name for it; undefined: no driver has it. */
+  /** Returns the state of a CSI volume by its name in the pod spec, or undefined for other volumes. */
   publishedOf(volume: string): PublishedVolume | undefined
   /** Returns the projection for the source at this index, if it is a trust bundle or a certificate. */
   projectionOf?(volume: Volume, index: number): Projection | undefined
 }
 
-/** The files of one source of a projected volume, or why it has none. */
+/** The files of one source of a projected volume, or an error message. */
 export type Projection = readonly (readonly [path: string, text: string])[] | string
 
 export interface WantedToken {
-  readonly audience: string // '': the API.
+  readonly audience: string // An empty audience means the API server.
   readonly seconds: number // The token's lifetime.
 }
 
-/** `message`: why; '' if it is only still to be attached. `step`: of upstream's that failed; default: SetUp. */
+/**
+ * A failed mount. `message` is empty if the volume is only waiting to be attached. `step` names the upstream step that
+ * failed, and defaults to SetUp.
+ */
 export interface Unmounted {
   readonly ok: false
   readonly volume: string
@@ -57,7 +65,7 @@ interface Draft {
 
 const nodeVolume = 'host'
 
-/** That manifests of daemons count on. */
+/** The directories that DaemonSet manifests expect to exist on a node. */
 const nodeDirectories = [
   ...['boot', 'dev/shm', 'home', 'lib/modules', 'mnt', 'opt/cni/bin', 'root', 'run/containerd', 'run/udev', 'srv', 'tmp'],
   ...['etc/cni/net.d', 'etc/kubernetes', 'etc/ssl/certs', 'usr/bin', 'usr/lib', 'usr/local/bin', 'usr/sbin', 'usr/share', 'usr/src'],
@@ -68,7 +76,7 @@ const nodeDirectories = [
 
 const nodeModes = { '/tmp/': 0o1777 }
 
-/** What a node has before anybody wrote there. */
+/** Returns the initial files of a node. */
 const nodeFiles = (name: string): Data => ({
   '/etc/hostname': `${name}\n`,
   '/etc/hosts': `127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n127.0.1.1\t${name}\n`,
@@ -82,7 +90,7 @@ const nodeFiles = (name: string): Data => ({
   ...Object.fromEntries(nodeDirectories.map(path => [`/${path}/`, '']))
 })
 
-/** All of it, for who may see that. */
+/** Returns the node's whole file system as a volume, for containers that are allowed to see it. */
 export const wholeNode = (name: string): VolumeFiles => ({
   name: nodeVolume,
   isNode: true,
@@ -102,15 +110,15 @@ class Unmountable extends Error {
   }
 }
 
-/** The step before any is mounted: upstream's volume manager finds out what there is to mount. */
+/** The step in which upstream's volume manager determines what to mount, before any volume is mounted. */
 export const unprocessed = 'process'
 const modeDefault = 0o644
 const tokenMode = 0o600
 const secondsDefault = 3600 // The API's default token lifetime.
 
 /**
- * Where it is on the node. What the local provisioner made is a filesystem of its own; any other directory of the node is in the one that
- * the node has.
+ * Returns a volume's location on the node. A volume of the local provisioner is a separate file system. Any other
+ * directory is part of the node's root file system.
  */
 function placeOf(pod: Pod, volume: Volume, { claim, publishedOf }: VolumeSources): Place {
   const own = { name: `${pod.metadata.uid}/${volume.name}`, nodePath: nodePathOf(pod, volume) }
@@ -134,7 +142,7 @@ const hostPlace = ({ hostPath }: Volume): ClaimedPlace => ({
   isLocal: false
 })
 
-/** As upstream's plugins call theirs. */
+/** The names of upstream's volume plugins, keyed by the field of the volume source. */
 const plugins: Readonly<Record<string, string>> = {
   configMap: 'configmap',
   downwardAPI: 'downward-api',
@@ -159,7 +167,7 @@ function placeOfDriven(published: PublishedVolume): Pick<Place, 'folder' | 'isNo
   throw new Unmountable(fault, { volume: name, step })
 }
 
-/** Containers write to it: its content is theirs, not that of an object. */
+/** Returns whether the volume holds data that containers write, as opposed to content projected from API objects. */
 export const isKept = (volume: Volume): boolean =>
   [volume.emptyDir, volume.hostPath, volume.persistentVolumeClaim, volume.ephemeral, volume.csi].some(source => source !== undefined)
 
@@ -178,7 +186,7 @@ export function podVolumes(pod: Pod, sources: VolumeSources, facts: DownwardFact
       return { ok: false, volume: volume.name, message: error.message, ...error.at }
     }
     const { files, modes, owners } = draft
-    // As upstream's plugins: what the node has is not given away.
+    // As in upstream's plugins, `fsGroup` is not applied to files that belong to the node.
     const { isNotGiven = place.lasts === true || volume.image !== undefined, ...at } = place
     const given = group !== undefined && !isNotGiven && { group, ...(groupPolicy !== undefined && { groupPolicy }) }
     const content = place.name === nodeVolume ? nodeFiles(facts.nodeName) : files
@@ -188,7 +196,7 @@ export function podVolumes(pod: Pod, sources: VolumeSources, facts: DownwardFact
       files: content,
       modes: place.name === nodeVolume ? nodeModes : modes,
       owners,
-      kept: isKept(volume) || volume.image !== undefined, // Nobody writes to an image, and it does not change.
+      kept: isKept(volume) || volume.image !== undefined, // An image volume is read-only and never changes, so it needs no refresh.
       ...given,
       ...(isInMemory(volume) && { filesystem: 'tmpfs', rootMode: 0o1777 }),
       ...(volume.emptyDir?.medium?.startsWith('HugePages') === true && { isHugePages: true }),
@@ -199,18 +207,18 @@ export function podVolumes(pod: Pod, sources: VolumeSources, facts: DownwardFact
   return { ok: true, volumes }
 }
 
-/** As upstream's plugins have them. */
+/** Returns whether upstream backs this kind of volume with a tmpfs. */
 const isInMemory = ({ emptyDir, secret, projected, downwardAPI }: Volume): boolean =>
   emptyDir?.medium === 'Memory' || (secret ?? projected ?? downwardAPI) !== undefined
 
-/** As upstream sizes a tmpfs; of a directory on disk the limit is only looked after, by evicting its pod. */
+/** As in upstream, `sizeLimit` sets the size of a tmpfs. For a directory on disk, the limit is enforced only by evicting the pod. */
 function limitOf({ emptyDir }: Volume): { readonly bytesMax?: number } {
   if (emptyDir?.medium !== 'Memory' || emptyDir.sizeLimit === undefined) return {}
   const bytesMax = unitValue(quantity(emptyDir.sizeLimit))
   return bytesMax > 0 ? { bytesMax } : {}
 }
 
-/** Which ConfigMaps, Secrets and tokens the volumes of a pod come from. */
+/** Returns the ConfigMaps, Secrets and tokens that a pod's volumes refer to. */
 export function volumeSources(pod: Pod): { configMaps: Set<string>; secrets: Set<string>; tokens: WantedToken[] } {
   const found = { configMaps: new Set<string>(), secrets: new Set<string>(), tokens: [] as WantedToken[] }
   const add = (to: Set<string>, name: string | undefined): void => {
@@ -236,7 +244,7 @@ const wantedToken = ({
   seconds: expirationSeconds
 })
 
-/** Whether files of the pod show its labels or annotations, which may change while it runs. */
+/** Returns whether the pod has downward API files. They can contain labels and annotations, which may change while the pod runs. */
 export const showsItself = ({ spec }: Pod): boolean =>
   (spec.volumes ?? []).some(
     ({ downwardAPI, projected }) => downwardAPI !== undefined || projected?.sources?.some(source => source.downwardAPI !== undefined)
@@ -327,7 +335,7 @@ function addProjected(draft: Draft, source: ProjectedSource, pod: Pod, sources: 
   putCredential(draft, pod, serviceAccountToken.path, token)
 }
 
-/** Only the pod's user or group may read it, if the pod names one. */
+/** Adds a credential file. If the pod specifies a user or an `fsGroup`, only they may read it. */
 function putCredential(draft: Draft, pod: Pod, path: string, text: string): void {
   const user = userOf(pod)
   const isOwned = user !== undefined || pod.spec.securityContext?.fsGroup !== undefined
@@ -335,7 +343,10 @@ function putCredential(draft: Draft, pod: Pod, path: string, text: string): void
   if (user !== undefined) setOwn(draft.owners, path, user)
 }
 
-/** The user of all its containers; undefined: they have several, or the images say (upstream's FsUserFrom). */
+/**
+ * Returns the user that all containers run as. Returns undefined if they differ or the user comes from the images
+ * (upstream's FsUserFrom).
+ */
 function userOf({ spec }: Pod): number | undefined {
   const users = new Set(
     [...(spec.initContainers ?? []), ...spec.containers].map(

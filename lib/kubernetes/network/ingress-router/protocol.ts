@@ -1,6 +1,7 @@
-// router: a port that takes HTTP requests in at one address and passes them on, by host and path, to whoever stands behind.
+// The router port accepts HTTP requests at one address and forwards them to backends by host and path.
 //
-// The owner gives it a table; the port chooses, pipes the bytes, also those of WebSockets, and sees to TLS. Nothing waits for the owner.
+// The owner provides a route table. The port selects the backend, terminates TLS and pipes the bytes, including those
+// of WebSockets. Requests never wait for the owner.
 
 import type { Destination, SocketAddress } from '../../../io/sockets/index.js'
 import type { PortKind } from '../../../runtime/actor/index.js'
@@ -9,45 +10,48 @@ import type { RouteOptions } from './route-options.js'
 export const routerPort: PortKind<RouterProtocol> = { name: 'router' }
 
 export interface RouterProtocol {
-  /** From now on. Without hosts nobody listens. Answers where the host finds it, if that is elsewhere; refused as `listen` of the sockets port. */
+  /**
+   * Replaces the route table. A table without hosts closes the listeners. The reply lists the ports that had to be
+   * bound elsewhere on the host. The request is rejected in the same cases as `listen` of the sockets port.
+   */
   route(table: RouteTable): { readonly moved: readonly { readonly from: number; readonly to: SocketAddress }[] }
 }
 
 export interface RouteTable {
-  readonly address: string // At its ports 80 and 443.
+  readonly address: string // The router listens on ports 80 and 443 of this address.
   readonly hosts: readonly RoutedHost[]
   readonly certificates: readonly RoutedCertificate[]
 }
 
 export interface RoutedHost {
-  readonly host: string // `shop.example`, `*.example` for one label more, or '' for any.
+  readonly host: string // An exact name such as `shop.example`, a wildcard for one label such as `*.example`, or empty for any host.
   readonly paths: readonly RoutedPath[]
-  readonly isSecure: boolean // Plain requests are sent to https.
+  readonly isSecure: boolean // Whether plain HTTP requests are redirected to HTTPS.
 }
 
 export interface RoutedPath {
   readonly path: string
   readonly isExact: boolean
-  /** The path is a regular expression, for whatever begins with it; case does not matter. */
+  /** If set, the path is a case-insensitive regular expression that is anchored at the start. */
   readonly isPattern?: true
   readonly endpoints: readonly Destination[]
-  readonly rewrite?: string // What is asked for instead of the path; `$1` is what its first group has matched.
+  readonly rewrite?: string // The path that is sent to the backend instead. `$1` refers to the pattern's first group.
   readonly options?: RouteOptions
 }
 
 export interface RoutedCertificate {
-  readonly host: string // As of a host.
+  readonly host: string // This has the same format as `RoutedHost.host`.
   readonly certPem: string
   readonly keyPem: string
 }
 
 const nameOf = (host: string): string => host.toLowerCase().replace(/:\d+$/, '')
 
-/** 3: that very name; 2: by its wildcard, which stands for one label; 1: any. */
+/** Returns 3 for an exact match, 2 for a wildcard that covers one label, 1 for the catch-all, and 0 for no match. */
 const closeness = (pattern: string, name: string): number =>
   pattern === '' ? 1 : pattern === name ? 3 : pattern.startsWith('*.') && name.slice(name.indexOf('.')) === pattern.slice(1) ? 2 : 0
 
-/** Whichever names the host best. */
+/** Returns the choices whose host pattern matches most specifically. */
 export function closest<T extends { readonly host: string }>(choices: readonly T[], host: string): readonly T[] {
   const name = nameOf(host)
   const best = Math.max(0, ...choices.map(choice => closeness(choice.host, name)))
@@ -55,8 +59,8 @@ export function closest<T extends { readonly host: string }>(choices: readonly T
 }
 
 /**
- * As upstream's Ingress has it: the host that is named best, then an exact path, then the longest prefix, by whole elements. What no path of
- * that host takes goes to the hosts that take any.
+ * Selects a route by the Ingress rules: the most specific host, then an exact path, then the longest prefix of whole
+ * segments. If no path of that host matches, the catch-all hosts are tried.
  */
 export function routeOf(
   hosts: readonly RoutedHost[],
@@ -75,8 +79,8 @@ export function routeOf(
 }
 
 /**
- * The path as a backend will read it, and as nginx matches it: else `/open/../admin` would get to `/admin` without its password. Only escapes
- * that need not be there are undone.
+ * Normalizes the path to the form that a backend will use and that nginx matches. Otherwise `/open/../admin` would
+ * reach `/admin` without its password. Only unnecessary percent-escapes are decoded.
  */
 function normalPath(url: string): string {
   const path = (url.split(/[?#]/)[0] as string).replace(/%[2-7][\da-f]/gi, escaped => {
@@ -92,7 +96,7 @@ function normalPath(url: string): string {
   return `/${segments.join('/')}${segments.length > 0 && /\/\.{0,2}$/.test(path) ? '/' : ''}`
 }
 
-/** What is asked of whoever stands behind: the same, or another path with the same query. */
+/** Returns the URL for the backend. A rewrite replaces the path and keeps the query. */
 export function askedOf(routed: RoutedPath, url: string): string {
   const { rewrite } = routed
   if (rewrite === undefined) return url
@@ -103,7 +107,7 @@ export function askedOf(routed: RoutedPath, url: string): string {
   return query < 0 ? path : path + url.slice(query)
 }
 
-/** What is no regular expression matches nothing. */
+/** An invalid regular expression matches nothing. */
 function matched({ path: wanted }: RoutedPath, path: string): RegExpExecArray | null {
   try {
     return new RegExp(`^${wanted}`, 'i').exec(path)

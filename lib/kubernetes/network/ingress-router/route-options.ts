@@ -1,33 +1,33 @@
-// RouteOptions: what a router does with the requests of a path besides passing them on, as annotations of Ingresses ask for it. Pure.
+// The per-path options that Ingress annotations configure, such as redirects, authentication and canaries. The functions are pure.
 
 import type { Destination } from '../../../io/sockets/index.js'
 import { contains } from '../../../io/sockets/index.js'
 import { binaryOfBase64, getOwn } from '../../../runtime/std/index.js'
 
 export interface RouteOptions {
-  /** Sent elsewhere, all of them. */
+  /** Redirects all requests to this location. */
   readonly redirect?: { readonly location: string; readonly status: number }
-  /** Whoever asks for `/` is sent to that path. */
+  /** Requests for `/` are redirected to this path. */
   readonly appRoot?: string
   readonly cors?: Cors
-  /** Ranges of addresses: only clients of `allowed`, and none of `denied`. */
+  /** A client's address must be in one of the `allowed` ranges and in none of the `denied` ranges. */
   readonly allowed?: readonly string[]
   readonly denied?: readonly string[]
-  /** Who has to say a name and a password; with no names, nobody gets in. */
-  readonly login?: { readonly realm: string; readonly hashes: Readonly<Record<string, string>> } // As htpasswd writes them.
-  /** A client's requests go to where its first one went. */
+  /** Requires HTTP basic authentication. If there are no users, every request is rejected. */
+  readonly login?: { readonly realm: string; readonly hashes: Readonly<Record<string, string>> } // The hashes are in htpasswd format.
+  /** A session affinity cookie, which sends all requests of a client to the same endpoint. */
   readonly cookie?: { readonly name: string; readonly path?: string; readonly maxAgeSeconds?: number }
   readonly canary?: Canary
-  readonly bodyBytesMax?: number // 0: no limit.
+  readonly bodyBytesMax?: number // A value of 0 means no limit.
   readonly answerMs?: number
-  readonly sentHost?: string // Instead of the host that was asked for.
-  readonly sentPrefix?: string // As `X-Forwarded-Prefix`.
-  /** Whoever stands behind speaks TLS, with any certificate. */
+  readonly sentHost?: string // Replaces the Host header that is sent to the backend.
+  readonly sentPrefix?: string // Sent to the backend as `X-Forwarded-Prefix`.
+  /** Whether the backend uses TLS. Its certificate is not verified. */
   readonly isTls?: true
 }
 
 export interface Cors {
-  readonly origins: readonly string[] // `*`, or as `https://*.example.com`.
+  readonly origins: readonly string[] // Each entry is `*` or a pattern such as `https://*.example.com`.
   readonly methods: string
   readonly headers: string
   readonly exposed?: string
@@ -35,17 +35,20 @@ export interface Cors {
   readonly maxAgeSeconds: number
 }
 
-/** Another version, which gets some of the requests. */
+/** A second version of the backend, which receives a share of the requests. */
 export interface Canary {
   readonly endpoints: readonly Destination[]
-  readonly weight: number // Out of `weightTotal`.
+  readonly weight: number // The canary receives `weight` out of every `weightTotal` requests.
   readonly weightTotal: number
-  /** Those who send `value`; without one `always` asks for it, and `never` against it. */
+  /**
+   * Requests whose header matches `value` or `pattern` go to the canary. If neither is set, the header value `always`
+   * selects the canary and `never` avoids it.
+   */
   readonly header?: { readonly name: string; readonly value?: string; readonly pattern?: string }
-  readonly cookie?: string // `always` or `never`.
+  readonly cookie?: string // The name of a cookie whose value, `always` or `never`, selects or avoids the canary.
 }
 
-/** A request as far as these options look at it; names of headers are small. */
+/** The fields of a request that the route options depend on. Header names are in lower case. */
 export interface Asked {
   readonly method: string
   readonly url: string
@@ -54,7 +57,7 @@ export interface Asked {
   readonly isSecure: boolean
 }
 
-/** What the router says by itself. */
+/** A response that the router sends itself, without contacting a backend. */
 export interface OwnAnswer {
   readonly status: number
   readonly headers?: Readonly<Record<string, string>>
@@ -63,7 +66,10 @@ export interface OwnAnswer {
 
 const textOf = (value: string | readonly string[] | undefined): string => (typeof value === 'string' ? value : (value?.join(', ') ?? ''))
 
-/** What is said instead of passing the request on, in the order in which nginx comes to it. `knows`: whether a password fits its hash. */
+/**
+ * Returns a response if the request must not be forwarded. The checks run in the same order as in nginx. `knows` checks
+ * a password against its hash.
+ */
 export function ownAnswer(options: RouteOptions, asked: Asked, knows: (password: string, hash: string) => boolean): OwnAnswer | undefined {
   const { redirect, appRoot, cors, allowed, denied, login, bodyBytesMax = 0 } = options
   const { headers, client } = asked
@@ -92,7 +98,7 @@ function isKnown(
   return Object.hasOwn(hashes, name) && knows(password, hashes[name] as string)
 }
 
-/** Undefined: not for that origin. */
+/** Returns undefined if the origin is not allowed. */
 export function corsHeaders(cors: Cors, origin: string): Record<string, string> | undefined {
   const isAny = cors.origins.includes('*')
   if (!isAny && !cors.origins.some(allowed => originPattern(allowed).test(origin))) return undefined
@@ -108,7 +114,7 @@ export function corsHeaders(cors: Cors, origin: string): Record<string, string> 
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
 
-/** A star stands for what is before the first dot. */
+/** A `*` in an origin matches one DNS label. */
 const originPattern = (allowed: string): RegExp => new RegExp(`^${escaped(allowed).replace('\\*', '[A-Za-z0-9-]+')}$`, 'i')
 
 export const cookieOf = ({ headers }: Pick<Asked, 'headers'>, name: string): string | undefined =>
@@ -117,7 +123,10 @@ export const cookieOf = ({ headers }: Pick<Asked, 'headers'>, name: string): str
     .find(pair => pair.startsWith(`${name}=`))
     ?.slice(name.length + 1)
 
-/** Header, cookie, weight: the first that says something counts. `turn`: how many asked before; a weight of 20 is each fifth. */
+/**
+ * Decides by header, then by cookie, then by weight. `turn` is the number of earlier requests, so a weight of 20%
+ * selects every fifth request.
+ */
 export function isForCanary({ header, cookie, weight, weightTotal }: Canary, asked: Pick<Asked, 'headers'>, turn: number): boolean {
   if (header !== undefined) {
     const said = textOf(getOwn(asked.headers, header.name.toLowerCase()))

@@ -1,4 +1,4 @@
-// patch: the three ways a client says what to change, but for server-side apply.
+// Exports JSON patch, JSON merge patch and strategic merge patch. Server-side apply is implemented elsewhere.
 
 export { applyJsonPatch } from './json-patch.js'
 export { applyMergePatch } from './merge-patch.js'

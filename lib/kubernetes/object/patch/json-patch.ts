@@ -1,8 +1,9 @@
-// JSON patch (RFC 6902), with the liberties that upstream's library takes (gopkg.in/evanphx/json-patch.v4): an index below zero counts from
-// the end, `replace` sets what a map has not, and a field that is not there is null to `test` and `copy`.
+// Implements JSON patch (RFC 6902) with the deviations of upstream's library (gopkg.in/evanphx/json-patch.v4). A
+// negative index counts from the end, `replace` can add a missing key, and `test` and `copy` treat a missing field as
+// null.
 //
-// The number of operations, the growth by copies and the nesting of the result are bounded.
-// Any name is a field like any other: `constructor`, `__proto__`.
+// The number of operations, the growth from copies and the depth of the result are bounded. Names such as `constructor`
+// and `__proto__` are ordinary fields.
 
 import type { Json } from '../api-object.js'
 import { writeJson } from '../exact-json.js'
@@ -34,13 +35,13 @@ export function applyJsonPatch(target: Json, patch: Json): PatchResult {
   return { ok: true, value: document.root }
 }
 
-/** Moves can nest it deeper than any body may be. */
+/** Move operations can nest a value deeper than a request body is allowed to be. */
 function requireSmall(value: Json): void {
   const fault = sizeFault(value)
   if (fault !== undefined) throw new PatchFault(`the patched object ${fault}`, 400)
 }
 
-/** Items that all operations together may push aside in their lists. */
+/** The maximum number of list items that all operations together may shift. */
 const shiftedItemsMax = 200_000_000
 
 type Container = JsonObject | Json[]
@@ -48,7 +49,7 @@ type Container = JsonObject | Json[]
 interface Place {
   readonly container: Container
   readonly key: string
-  /** What a fault at this place begins with. */
+  /** The prefix of error messages about this location. */
   readonly subject: string
 }
 
@@ -106,7 +107,10 @@ class Document {
     add(place, cloneJson(value))
   }
 
-  /** The map or list that holds what the path leads to, which need not be there itself. `missing`: what to say if there is none. */
+  /**
+   * Resolves a path to its parent container and last key. The target itself need not exist. `missing` is the error
+   * message if the parent does not.
+   */
   #place(path: string, missing: string, op: Json | undefined): Place {
     const tokens = path.split('/').map(token => token.replaceAll('~1', '/').replaceAll('~0', '~'))
     const key = tokens.pop() as string
@@ -159,7 +163,7 @@ function remove(place: Place): void {
   else delete container[key]
 }
 
-/** One of `count` places, or -1; below zero they are counted from the end. */
+/** Parses a list index, where a negative one counts from the end. Returns -1 if it is invalid or out of range. */
 function indexOf(key: string, count: number): number {
   const given = /^[+-]?[0-9]{1,9}$/.test(key) ? Number(key) : Number.NaN
   const index = given < 0 ? count + given : given

@@ -1,7 +1,8 @@
-// Merging lists of a strategic merge patch, and the order items end up in.
+// Merges and orders the lists of a strategic merge patch.
 //
-// Order (upstream's proposal "preserve order in strategic merge patch"): items the patch names keep the patch's order, the others
-// the server's; where both kinds stand is decided by the server's order if it knows both, else the patch's item comes first.
+// The order follows upstream's proposal "preserve order in strategic merge patch". Items in the patch keep the patch's
+// order, and the other items keep the server's. The two groups are interleaved in the server's order if it has both
+// items. Otherwise the patch's item comes first.
 
 import type { Json } from '../api-object.js'
 import { goText } from '../go-text.js'
@@ -43,7 +44,7 @@ export function mergeLists(
   return orderList(merged, plain, kept, key)
 }
 
-/** `list` in the patch's order and the server's. `key` undefined: values are compared themselves. */
+/** Sorts `list` by the patch's order and the server's. If `key` is undefined, the items themselves are compared. */
 export function orderList(
   list: readonly Json[],
   patchOrder: readonly Json[],
@@ -76,10 +77,13 @@ function places(items: readonly Json[], key: string | undefined): Map<Identity, 
   return found
 }
 
-/** Equal for equal keys. */
+/** A primitive value that is equal for items with equal merge keys. */
 type Identity = string | number | boolean
 
-/** A map or list is no key that any kind has: it is told from a text by half a character, which UTF-8 cannot hold. */
+/**
+ * No kind uses a map or list as a merge key. Such a key is prefixed with a lone surrogate, which UTF-8 cannot contain,
+ * so it never equals a string key.
+ */
 function identity(item: Json, key: string | undefined): Identity {
   const value = key === undefined ? item : requireKey(item as JsonObject, key)
   return typeof value === 'object' ? `\ud800${JSON.stringify(value)}` : value

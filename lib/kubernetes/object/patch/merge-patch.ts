@@ -13,7 +13,7 @@ export function applyMergePatch(target: Json, patch: Json): PatchResult {
   }
 }
 
-// RFC 7386 §2, MergePatch(Target, Patch), sharing what it does not change.
+// Implements MergePatch(Target, Patch) of RFC 7386, section 2. Unchanged values are shared with the target.
 function merge(target: Json | undefined, patch: Json, depth: number): Json {
   if (depth > patchDepthMax) throw new PatchFault(`patch is nested deeper than ${patchDepthMax}`, 400)
   // Unlike the RFC, upstream's library also removes the nulls inside a list's items, unless the list replaces an object.

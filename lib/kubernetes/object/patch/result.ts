@@ -1,24 +1,24 @@
-// What a patch comes to: a new object, or the error to answer with. The object patched is never changed.
+// The result of a patch is a new object or the error to respond with. The original object is never modified.
 
 import type { Json } from '../api-object.js'
 import { badRequest, requestEntityTooLarge, StatusError, unclassified } from '../status.js'
 
 export type PatchResult =
   | { readonly ok: true; readonly value: Json }
-  /** `why`: for who may be told more than the client is. */
+  /** `why` is the detailed cause, for callers that may report more than the client's error does. */
   | { readonly ok: false; readonly error: StatusError; readonly why?: string }
 
-export const patchOperationsMax = 10_000 // Operations in one JSON patch; upstream's limit.
-export const patchDepthMax = 128 // Levels of nesting a patch is followed to.
-export const patchCopyBytesMax = 3 * 1024 * 1024 // What all copy operations of one patch may add; upstream's limit.
+export const patchOperationsMax = 10_000 // Upstream's limit on the number of operations in one JSON patch.
+export const patchDepthMax = 128 // The maximum nesting depth of a patch.
+export const patchCopyBytesMax = 3 * 1024 * 1024 // Upstream's limit on the bytes that the copy operations of one patch may add.
 
 /**
- * What upstream answers a fault with: 400 if the patch is malformed, 422 if it does not fit the object, 500 where upstream's library gives
- * its error no class.
+ * Upstream's status code for a failed patch: 400 if it is malformed, 422 if it does not apply to the object, and 500 if
+ * upstream's library does not classify the error.
  */
 export type FaultCode = 400 | 422 | 500
 
-/** A fault of a patch, thrown inside this folder and never out of it. */
+/** An error in a patch. It is thrown and caught only within this folder. */
 export class PatchFault extends Error {
   readonly code: FaultCode
 
@@ -28,7 +28,7 @@ export class PatchFault extends Error {
   }
 }
 
-/** One that does not fit is refused without a word of why, as upstream. */
+/** As in upstream, a patch that does not apply is rejected without an explanation. */
 export function unprocessable(): StatusError {
   return new StatusError({
     kind: 'Status',

@@ -1,8 +1,9 @@
-// Strategic merge patch: merges lists by key as the API type's schema says, which a plain merge patch replaces.
+// A strategic merge patch merges lists by the key in the API type's schema, whereas a plain merge patch replaces them.
 //
-// Directives: `$patch: replace|delete` in a map or an item, `$retainKeys`, `$deleteFromPrimitiveList/<list>`,
-// `$setElementOrder/<list>`. Semantics and fault texts are k8s.io/apimachinery/pkg/util/strategicpatch's, merging a patch into an
-// object (never patches into patches). Neither the object nor the patch is changed; the result shares parts with both.
+// It supports the directives `$patch: replace|delete` in a map or list item, `$retainKeys`,
+// `$deleteFromPrimitiveList/<list>` and `$setElementOrder/<list>`. The semantics and error messages follow
+// k8s.io/apimachinery/pkg/util/strategicpatch, but patches are only merged into objects, never into other patches.
+// Neither input is modified, and the result shares values with both.
 
 import type { Json } from '../api-object.js'
 import { goText, goType } from '../go-text.js'
@@ -63,7 +64,7 @@ class Merger {
     else setOwn(result, name, withoutDirectives(value))
   }
 
-  /** Lists with a $setElementOrder: merged, then brought into that order. Returns the names it has dealt with. */
+  /** Merges and reorders the lists that have a $setElementOrder directive. Returns their names. */
   #orderedLists(result: JsonObject, patch: JsonObject, schema: Schema, depth: number): Set<string> | undefined {
     let done: Set<string> | undefined
     for (const name in patch) {
@@ -115,7 +116,7 @@ class Merger {
   }
 }
 
-/** `$patch` in a map: replace takes the patch as it is, delete leaves an empty map. */
+/** Handles `$patch` in a map. `replace` yields the patch itself, and `delete` yields an empty map. */
 function replacement(patch: JsonObject): JsonObject {
   const kind = patch[directive]
   if (kind === 'replace') {
@@ -126,7 +127,7 @@ function replacement(patch: JsonObject): JsonObject {
   throw unknownDirective(kind, patch)
 }
 
-/** `$retainKeys`: what it does not list is dropped, and the patch may set nothing else. */
+/** Removes the keys that `$retainKeys` does not list. The patch may set only listed keys. */
 function keepOnly(result: JsonObject, patch: JsonObject): void {
   if (!Object.hasOwn(patch, retainKeys)) return
   const list = patch[retainKeys]
@@ -140,7 +141,7 @@ function keepOnly(result: JsonObject, patch: JsonObject): void {
   for (const name of Object.keys(result)) if (!kept.has(name)) delete result[name]
 }
 
-/** The patch's items must come in the order the directive lists; items it deletes do not count. */
+/** Checks that the patch's items appear in the order of the directive. Items that the patch deletes are ignored. */
 function checkOrder(patch: Json[], order: Json[], key: string | undefined): void {
   if (order.length === 0 || patch.length === 0) return
   let place = 0
@@ -170,10 +171,13 @@ const notAList = (value: Json): PatchFault =>
 
 const malformedOrder = (): PatchFault => new PatchFault('invalid patch format of setElementOrder list', 400)
 
-/** A patch's value where there is nothing to merge with: directives and nulls go, they have no meaning here. */
+/** Strips directives and nulls from a patch value that has nothing to merge with, because they have no meaning there. */
 const withoutDirectives = (value: Json): Json => (hasDirectives(value) ? cleaned(value, false) : value)
 
-/** A value that replaces another, or a new list item. Upstream leaves its nulls to the decoder, which makes zero values of them. */
+/**
+ * Prepares a replacement value or a new list item. Nulls are kept, because upstream leaves them to the decoder, which
+ * turns them into zero values.
+ */
 const verbatim = (value: Json): Json => (hasDirectives(value) ? cleaned(value, true) : value)
 
 function hasDirectives(value: Json): boolean {
@@ -198,7 +202,7 @@ const isDirective = (name: string): boolean =>
 
 const dropDirectiveItems = (list: Json[]): Json[] => list.filter(item => !isDirected(item)).map(withoutDirectives)
 
-/** It says what to do with a map that is there. Where there is none, it says nothing. */
+/** A `$patch` directive applies to an existing map, so a value that has one is dropped if no such map exists. */
 const isDirected = (value: Json): boolean => isMap(value) && Object.hasOwn(value, directive)
 
 const fieldSchema = (schema: Schema, name: string): Schema =>

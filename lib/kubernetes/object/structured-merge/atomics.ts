@@ -1,10 +1,10 @@
-// Atomics: the values of a configuration that would replace what there is as a whole.
+// Finds the atomic values of a configuration, which replace the live value as a whole.
 
 import { isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
 import { fieldSchema, isAssociative, type JsonObject, resolve } from './typed.js'
 
-/** Their paths: `.spec.template.spec.containers[0].command`. */
+/** Returns paths such as `.spec.template.spec.containers[0].command`. */
 export function atomicPaths(value: JsonObject, schema: Schema, schemas: Schemas): readonly string[] {
   const found: string[] = []
   const visit = (part: unknown, given: Schema, path: string): void => {

@@ -1,7 +1,8 @@
-// Compare: which fields one state of an object has that another has not, or has otherwise.
+// Computes which fields were added, changed or removed between two states of an object.
 //
-// Absent and empty are one where Go has a struct: an object that says nothing of its strategy has an empty one. Every write comes through
-// here, so what is equal must cost little, and the set of what changed is built once, in the order in which it is stored.
+// Where Go has a struct, absent and empty are the same, so an object without a `strategy` has an empty one. Every write
+// is compared, so equal values must be cheap to skip, and the set of changes is built once, directly in its stored
+// order.
 
 import { addTo, getOwn } from '../../../runtime/std/index.js'
 import { deepEqual, isMap } from '../meta.js'
@@ -11,14 +12,14 @@ import { emptySet, type FieldSet, isMember, self, withOrderedSteps } from './fie
 import { type JsonObject, mapKeysOf, stepOf } from './typed.js'
 
 export interface Comparison {
-  /** Added, or set to another value. It is ordered. */
+  /** The fields that were added or set to another value, as an ordered set. */
   readonly changed: FieldSet
   readonly removed: FieldSet
 }
 
 /**
- * `skipped`: fields of structs and maps that are not looked at, with all below them.
- * `isLiteral`: the objects are plain JSON, as in an apply. A field that only one of them has is a change, even if it is null or empty.
+ * The struct and map fields in `skipped` are ignored, including their children. `isLiteral` treats the objects as plain
+ * JSON, as an apply does. A field that only one of them has is then a change, even if it is null or empty.
  */
 export function compare(
   old: JsonObject,
@@ -34,7 +35,7 @@ export function compare(
 
 const depthMax = 64
 
-/** All of one shape, since every write makes many. */
+/** Both properties are always present, so that the many deltas of each write share one object shape. */
 interface Delta {
   changed: FieldSet | undefined
   removed: FieldSet | undefined
@@ -56,12 +57,12 @@ class Comparer {
     this.#schemas = schemas
   }
 
-  /** Undefined: they are equal. */
+  /** Returns undefined if the values are equal. */
   compare(old: unknown, now: unknown, type: CompiledSchema, depth: number, skipped?: FieldSet): Delta | undefined {
     if (old === now) return undefined
     if (typeof old !== 'object' && typeof now !== 'object') return modified
     if (depth < depthMax && !(old === null && isEmpty(now)) && !(now === null && isEmpty(old))) {
-      // A null is an empty map or list where the other side has members.
+      // A null counts as an empty map or list if the other value has members.
       if (isMap(old) || isMap(now)) {
         const before = old ?? emptyMap
         const after = now ?? emptyMap
@@ -88,7 +89,7 @@ class Comparer {
     return found
   }
 
-  /** One of the two may be absent. */
+  /** Compares a field that may be absent from one of the two objects. */
   #field(old: unknown, now: unknown, field: CompiledField, depth: number, skipped: FieldSet | undefined): Delta | undefined {
     const { type } = field
     if (old !== undefined && now !== undefined) return this.compare(old, now, type, depth, skipped)
@@ -122,7 +123,7 @@ class Comparer {
     return found
   }
 
-  /** Items of one identity. Where there are several, they are one atomic thing. */
+  /** Compares the list items that have the same key. Duplicates are treated as one atomic value. */
   #items(old: readonly unknown[], now: readonly unknown[], type: CompiledSchema, depth: number): Delta | undefined {
     if (old.length > 1 && now.length > 1) return deepEqual(old, now) ? undefined : modified
     if (old.length === 1 && now.length === 1) return this.compare(old[0], now[0], type, depth)
@@ -140,7 +141,7 @@ class Comparer {
     return found
   }
 
-  /** Every part of a value that came or went whole is in the set, its maps and lists among them. */
+  /** Returns all fields of a value that was added or removed, including its maps and lists themselves. */
   #whole(value: unknown, type: CompiledSchema, depth: number, skipped?: FieldSet): FieldSet {
     if (typeof value !== 'object' || value === null || depth >= depthMax) return emptySet
     if (Array.isArray(value)) return type.isAssociative ? this.#wholeList(value, type, depth) : emptySet
@@ -160,7 +161,7 @@ class Comparer {
       const value = given === undefined ? field.zero : given
       const below = skipped?.[field.step]
       if (value === undefined || (below !== undefined && isMember(below))) continue
-      // Decoding keeps a few empty lists for validation, but Go omits them, so nobody owns them.
+      // Decoding keeps a few empty lists for validation. Go omits them, so they have no owner.
       if (field.omitEmpty && !this.#isLiteral && Array.isArray(value) && value.length === 0) continue
       set ??= withStep(undefined, self, emptySet)
       set[field.step] = this.#whole(value, field.type, depth + 1, below)
@@ -174,14 +175,14 @@ class Comparer {
       const step = stepOf(item, type.schema, this.#schemas)
       if (step === undefined) continue
       set ??= withStep(undefined, self, emptySet)
-      // Several items of one identity are one atomic thing.
+      // Items with the same key are treated as one atomic value.
       set[step] = list.length > 1 && step in set ? emptySet : this.#whole(item, type.item(this.#schemas), depth + 1)
     }
     return set === undefined ? emptySet : list.length === 1 ? set : withOrderedSteps(set)
   }
 }
 
-/** Sorted names of the fields that do not hold the very same value in both. Most do. */
+/** Returns the sorted names of the fields whose values are not identical by `===`. These are usually few. */
 function unlikeNames(old: JsonObject, now: JsonObject): readonly string[] {
   const names: string[] = []
   for (const name in now) if (now[name] !== getOwn(old, name)) names.push(name)
@@ -190,7 +191,7 @@ function unlikeNames(old: JsonObject, now: JsonObject): readonly string[] {
   return names
 }
 
-/** Up to so many, insertion is faster than Array.prototype.sort is to start. */
+/** Up to this length, an insertion sort takes less time than the overhead of `Array.prototype.sort`. */
 const insertedNamesMax = 24
 
 function sortNames(names: string[]): void {
@@ -205,12 +206,15 @@ function sortNames(names: string[]): void {
 
 const isEmpty = (value: unknown): boolean => typeof value === 'object' && value !== null && Object.keys(value).length === 0
 
-/** A value that the object, once decoded, does not hold. */
+/** Returns whether decoding would drop the value as empty. */
 function isNothing(value: unknown, { omitEmpty }: CompiledField): boolean {
   return omitEmpty && (isEmpty(value) || value === '' || value === 0 || value === false)
 }
 
-/** The same items in the same order: the usual case, told without a step for each. */
+/**
+ * Returns whether both lists have the same keys in the same order. This detects the usual case without building a path
+ * step for each item.
+ */
 function areSameItems(old: readonly unknown[], now: readonly unknown[], list: Schema): boolean {
   if (old.length !== now.length) return false
   const keys = mapKeysOf(list)
@@ -224,7 +228,7 @@ function areSameItems(old: readonly unknown[], now: readonly unknown[], list: Sc
   return true
 }
 
-/** Whether several items may have one identity. */
+/** Returns whether several items may have the same key. */
 function mayRepeat(items: readonly unknown[], list: Schema): boolean {
   const name = mapKeysOf(list)?.[0] ?? ''
   return items.length > 1 && new Set(items.map(item => (isMap(item) ? item[name] : item))).size < items.length

@@ -1,21 +1,21 @@
-// CompiledSchema: what a comparison asks of a schema, worked out once: references are resolved, and each field has its step.
+// Precomputes what a comparison needs from a schema: resolved references and the path step of each field.
 //
-// Every write is compared. To look these up in the schema for each field took longer than to compare it.
+// Every write is compared, and looking these up in the schema takes longer than comparing the field itself.
 
 import type { Schema, Schemas } from '../schema.js'
 import { fieldSchema, isAssociative, isDeclared, resolve } from './typed.js'
 
 export interface CompiledField {
-  /** `f:name` */
+  /** The field's step in a field set, in the form `f:name`. */
   readonly step: string
   readonly type: CompiledSchema
   readonly omitEmpty: boolean
-  /** What Go writes if nobody sets it; undefined: it leaves it out. */
+  /** The value that Go writes if the field is unset, or undefined if Go omits it. */
   readonly zero: unknown
 }
 
 const anything: Schema = {}
-const compiled = new WeakMap<Schema, CompiledSchema>() // Schemas never change.
+const compiled = new WeakMap<Schema, CompiledSchema>() // Caching is safe, because schemas never change.
 
 export function compiledSchema(given: Schema, schemas: Schemas): CompiledSchema {
   const schema = resolve(given, schemas)
@@ -27,14 +27,14 @@ export function compiledSchema(given: Schema, schemas: Schemas): CompiledSchema 
   return type
 }
 
-/** Its parts are compiled when they are first asked for, since types may contain themselves. */
+/** Fields and items are compiled on first use, because types can be recursive. */
 export class CompiledSchema {
   readonly schema: Schema
   readonly isAtomicMap: boolean
   readonly isAssociative: boolean
-  /** Names of the fields that have a zero. */
+  /** The names of the fields for which Go writes a zero value. */
   readonly zeros: readonly string[]
-  /** Declared ones only: the keys of a map are the user's, and have no bound. */
+  /** Only declared fields are cached, because map keys come from users and are unbounded. */
   readonly #fields = new Map<string, CompiledField>()
   #item: CompiledSchema | undefined
 

@@ -1,7 +1,7 @@
-// Conformity: whether a configuration is what its type's schema says, before anything is made of it.
+// Checks an applied configuration against its type's schema before it is merged.
 //
-// Unknown fields, doubles in lists whose items have an identity, and values of another type are faults, in upstream's words
-// (typed/validate.go of sigs.k8s.io/structured-merge-diff). Required fields and formats are not looked at.
+// Unknown fields, duplicate keys in associative lists and values of the wrong type are reported with upstream's
+// messages (typed/validate.go of sigs.k8s.io/structured-merge-diff). Required fields and formats are not checked.
 
 import { goSyntax, goText, goType } from '../go-text.js'
 import { isMap } from '../meta.js'
@@ -9,9 +9,9 @@ import type { Schema, Schemas } from '../schema.js'
 import { stepText } from './field-set.js'
 import { fieldSchema, isAssociative, type JsonObject, mapKeysOf, resolve, stepOf, untyped } from './typed.js'
 
-const faultsMax = 100 // Faults that are told of at once.
+const faultsMax = 100 // The maximum number of errors in one message.
 
-/** Undefined: there is none. */
+/** Returns an error message, or undefined if the configuration is valid. */
 export function conformityFault(value: JsonObject, schema: Schema, schemas: Schemas): string | undefined {
   const faults: string[] = []
   new Inspection(schemas, faults).value(value, schema, '')
@@ -48,7 +48,8 @@ class Inspection {
   #map(map: JsonObject, schema: Schema, path: string): void {
     for (const [name, part] of Object.entries(map)) {
       const field = fieldSchema(schema, name)
-      if (field === undefined) return this.#fault(`${path}.${name}`, 'field not declared in schema') // As upstream, one for each struct.
+      // As in upstream, only the first unknown field of each struct is reported.
+      if (field === undefined) return this.#fault(`${path}.${name}`, 'field not declared in schema')
       this.value(part, field, `${path}.${name}`)
     }
   }
@@ -91,7 +92,7 @@ function scalarFault(value: unknown, schema: Schema): string | undefined {
     case 'boolean':
       return typeof value === 'boolean' ? undefined : `expected boolean, got &{${goText(value)}}`
     case 'string':
-      // Quantities, times and the like have forms of their own, some of them numbers.
+      // Formatted types such as quantities and times accept any scalar, because some can be written as numbers.
       if (schema.format !== undefined && schema.format !== 'byte') break
       return typeof value === 'string' ? undefined : `expected string, got &value.valueUnstructured{Value:${goSyntax(value)}}`
   }

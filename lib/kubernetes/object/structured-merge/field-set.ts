@@ -1,8 +1,9 @@
-// Field set: a set of paths into an object, in the form managedFields keep it in.
+// A field set is a set of paths into an object, in the format of managedFields (fieldpath of
+// sigs.k8s.io/structured-merge-diff).
 //
-// A tree of steps: `f:name` is a field, `k:{"name":"x"}` an item of a list by its keys, `v:"x"` a value of a set. A step whose node is
-// empty is in the set, and so is one whose node has `.`; any other only leads to what is below it. Sets are never changed, and
-// results share nodes with what they were made of. (fieldpath of sigs.k8s.io/structured-merge-diff)
+// It is a tree of steps: `f:name` is a field, `k:{"name":"x"}` is a list item identified by its keys, and `v:"x"` is a
+// value of a set. A step is a member of the set if its node is empty or contains `.`. Any other step only leads to
+// members below it. Sets are immutable, and results share nodes with their inputs.
 
 import type { FieldsV1 } from '../api-object.js'
 import { readJson, writeJson } from '../exact-json.js'
@@ -11,13 +12,13 @@ import { parseJson } from '../json-fault.js'
 export type FieldSet = FieldsV1
 
 export const self = '.'
-/** It is also the node of a step that is in the set and has nothing below it, which most are. */
+/** The empty set also serves as the node of a member without children, which is the most common node. */
 export const emptySet: FieldSet = Object.freeze({})
-const depthMax = 128 // Levels that a set from outside may have.
+const depthMax = 128 // The maximum depth of a set that a client sends.
 
 export function isEmptySet(set: FieldSet): boolean {
   if (set === emptySet) return true
-  for (const _step in set) return false // Sets can be large: their steps are not listed for this.
+  for (const _step in set) return false // This avoids `Object.keys`, because sets can be large.
   return true
 }
 
@@ -25,10 +26,10 @@ const own = (set: FieldSet, step: string): FieldSet | undefined => (Object.hasOw
 
 export const isMember = (node: FieldSet): boolean => node === emptySet || Object.hasOwn(node, self) || isEmptySet(node)
 
-/** The node of a step that is in the set, with what is in the set below it. */
+/** Returns the node for a step that is itself a member and has the given children. */
 export const memberNode = (below: FieldSet): FieldSet => (isEmptySet(below) ? emptySet : { [self]: {}, ...below })
 
-/** `a` itself if it has all of `b`, as the entry of a manager has that writes the same fields again. */
+/** Returns `a` itself if it already contains `b`, which happens when a manager rewrites the same fields. */
 export const union = (a: FieldSet, b: FieldSet): FieldSet => (covers(a, b) ? a : isEmptySet(a) ? b : unionBelow(a, b))
 
 function covers(a: FieldSet, b: FieldSet): boolean {
@@ -53,7 +54,7 @@ function unionBelow(a: FieldSet, b: FieldSet): FieldSet {
   return sum
 }
 
-/** What is in `a` and not in `b`; `a` itself if it loses nothing. A path of `a` below one of `b` stays. */
+/** Returns the paths that are in `a` but not in `b`, or `a` itself if none is removed. The children of a removed path are kept. */
 export const difference = (a: FieldSet, b: FieldSet): FieldSet => (overlap(a, b) ? differenceBelow(a, b) : a)
 
 function overlap(a: FieldSet, b: FieldSet): boolean {
@@ -87,7 +88,7 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   return both
 }
 
-/** `set` without the paths of `gone` and everything below them. */
+/** Removes the paths in `gone`, and everything below them, from the set. */
 export function without(set: FieldSet, gone: FieldSet): FieldSet {
   if (isEmptySet(gone) && !Object.hasOwn(set, self)) return set
   const rest: FieldSet = {}
@@ -115,7 +116,7 @@ function put(set: FieldSet, step: string, member: boolean, below: FieldSet): voi
 
 const nodeOf = (member: boolean, below: FieldSet): FieldSet => (member ? memberNode(below) : below)
 
-/** The same with its steps as upstream orders them: fields, items by their keys, values, indexes. */
+/** Returns the set with its steps in upstream's order: fields, keyed items, values, and then indexes. */
 export function ordered(set: FieldSet): FieldSet {
   let result = set
   for (const step in set) {
@@ -128,10 +129,10 @@ export function ordered(set: FieldSet): FieldSet {
   return withOrderedSteps(result)
 }
 
-/** As `ordered`, of its first level alone. */
+/** Like `ordered`, but sorts only the first level. */
 export function withOrderedSteps(set: FieldSet): FieldSet {
   const steps = Object.keys(set)
-  // Sorting compares each step many times, and reading it costs most.
+  // Parsed steps are cached, because sorting compares each step many times and parsing is the main cost.
   let values: Map<string, readonly unknown[]> | undefined
   const read = (step: string): readonly unknown[] => {
     values ??= new Map()
@@ -159,10 +160,13 @@ function byStep(a: string, b: string, read: typeof valuesOf): number {
   return 0
 }
 
-/** One key that is a text without escapes, as nearly all are. */
+/** A fast path for a single string key without escapes, which covers nearly all steps. */
 const plainKey = /^k:\{"\w+":"([^"\\]*)"\}$/
 
-/** Maps and lists, which only a client's own entries have here, are compared as text. */
+/**
+ * Returns the values by which a step is sorted. Maps and lists, which occur only in entries that a client wrote, are
+ * compared as text.
+ */
 function valuesOf(step: string): readonly unknown[] {
   const plain = plainKey.exec(step)
   if (plain !== null) return [plain[1]]
@@ -172,7 +176,7 @@ function valuesOf(step: string): readonly unknown[] {
 
 const isKeys = (value: unknown): value is object => typeof value === 'object' && value !== null
 
-/** The paths as upstream prints them and in its order: `.spec.containers[name="c"].image`. */
+/** Formats the paths in upstream's syntax and order, such as `.spec.containers[name="c"].image`. */
 export function pathTexts(set: FieldSet, prefix = ''): string[] {
   const steps = Object.entries(set)
     .filter(([step]) => step !== self)
@@ -192,7 +196,10 @@ export function stepText(step: string): string {
   return `[${keys.map(([name, value]) => `${name}=${writeJson(value)}`).join(',')}]`
 }
 
-/** A set that a client wrote, with its steps as we write them; undefined if it is none. Steps of an unknown sort are dropped, as upstream. */
+/**
+ * Parses a set that a client sent and canonicalizes its steps. Returns undefined if it is invalid. As in upstream,
+ * steps of an unknown type are dropped.
+ */
 export function readFieldSet(value: unknown, depth = 0): FieldSet | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value) || depth > depthMax) return undefined
   const set: FieldSet = {}

@@ -1,7 +1,8 @@
-// Fields: the fields that a configuration states, which are those its applier owns.
+// Computes the set of fields in a configuration, which its applier then owns (TypedValue.ToFieldSet of
+// sigs.k8s.io/structured-merge-diff).
 //
-// Leaves, items of lists, and keys of maps; a struct is not a field of its own, so whoever states `spec.replicas` does not own `spec`.
-// (TypedValue.ToFieldSet of sigs.k8s.io/structured-merge-diff)
+// The set contains leaves, list items and map keys. A struct is not a member itself, so applying `spec.replicas` does
+// not take ownership of `spec`.
 
 import { isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
@@ -10,7 +11,7 @@ import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepO
 
 export const fieldsOf = (value: JsonObject, schema: Schema, schemas: Schemas): FieldSet => below(value, schema, schemas) ?? {}
 
-/** What is in the set below a value; undefined: the value is a leaf. */
+/** Returns the fields below a value, or undefined if the value is a leaf. */
 function below(value: unknown, given: Schema, schemas: Schemas): FieldSet | undefined {
   const schema = resolve(given, schemas)
   if (Array.isArray(value)) return isAssociative(schema) ? itemsOf(value, schema, schemas) : undefined
@@ -30,7 +31,7 @@ function itemsOf(list: readonly unknown[], schema: Schema, schemas: Schemas): Fi
   for (const item of list) {
     const step = stepOf(item, schema, schemas)
     if (step === undefined) continue
-    // Doubles are one thing, of which nothing is known but that it is there.
+    // Items with the same key become a single member without children.
     set[step] = Object.hasOwn(set, step) ? {} : memberNode(below(item, schema.items ?? {}, schemas) ?? {})
   }
   return set

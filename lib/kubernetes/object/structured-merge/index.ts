@@ -1,4 +1,4 @@
-// structured-merge: objects merged, compared and taken apart field by field, by their schema.
+// Merges, compares and prunes objects field by field according to their schema, like sigs.k8s.io/structured-merge-diff.
 
 export { atomicPaths } from './atomics.js'
 export { type Comparison, compare } from './compare.js'

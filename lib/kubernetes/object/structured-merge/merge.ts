@@ -1,7 +1,8 @@
-// Merge: a live object with what a configuration states, and the order of merged lists.
+// Merges an applied configuration into a live object, and orders the merged lists (typed/merge.go of
+// sigs.k8s.io/structured-merge-diff).
 //
-// Structs and maps merge field by field, lists with identities item by item; all else is replaced whole. Nothing is ever removed by it.
-// Nothing given is changed; results share parts with what they were made of. (typed/merge.go of sigs.k8s.io/structured-merge-diff)
+// Structs and maps merge field by field, associative lists merge item by item, and all other values are replaced. A
+// merge never removes anything. The inputs are not modified, and the result shares values with them.
 
 import { isMap, setOwn, shallowCopy } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
@@ -51,8 +52,8 @@ interface Place {
 }
 
 /**
- * What is stated keeps its order. What only the live list has stays behind the neighbours it had, as far as the stated order allows:
- * [a, x, b] with [b, a] gives [x, b, a].
+ * Applied items keep their order. Items that are only in the live list stay after their previous neighbours, as far as
+ * the applied order allows. For example, applying [b, a] to [a, x, b] gives [x, b, a].
  */
 function orderOf(live: readonly string[], stated: readonly string[]): Place[] {
   const inLive = new Set(live)

@@ -1,7 +1,8 @@
-// Prune: removes from a merged object what its applier no longer states and nobody else owns.
+// Removes the fields that an applier no longer specifies, and that no other manager owns, from a merged object.
 //
-// A manager that owns something inside a struct counts as an owner of the struct here, or the struct would stay behind empty. The three
-// passes are those of merge/update.go in sigs.k8s.io/structured-merge-diff: shortcuts give other results for empty lists and nulls.
+// A manager that owns a field inside a struct counts as an owner of the struct here, because the struct would otherwise
+// stay behind empty. The three passes are those of merge/update.go in sigs.k8s.io/structured-merge-diff. Shortcuts give
+// different results for empty lists and nulls.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { isMap } from '../meta.js'
@@ -10,9 +11,12 @@ import { difference, type FieldSet, intersection, isEmptySet, isMember, memberNo
 import { fieldsOf } from './fields.js'
 import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepOf } from './typed.js'
 
-/** `last`: what the applier owned before. `managed`: what each manager owns now, first the applier by its new configuration. */
+/**
+ * `last` is the set that the applier owned before. `managed` has the current set of each manager, starting with the
+ * applier's new configuration.
+ */
 export function prune(merged: JsonObject, last: FieldSet, managed: readonly FieldSet[], schema: Schema, schemas: Schemas): JsonObject {
-  // Most appliers state the same fields each time.
+  // Most appliers specify the same fields each time.
   if (isEmptySet(difference(last, managed[0] ?? {}))) return merged
   const whole = (set: FieldSet): FieldSet => withStructs(set, schema, schemas)
   const less = (set: FieldSet): JsonObject => (removed(merged, set, schema, schemas) ?? {}) as JsonObject

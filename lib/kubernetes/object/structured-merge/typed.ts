@@ -1,7 +1,7 @@
-// Typed: what a value falls into, by its schema: the fields of structs and maps, and the items of lists that have an identity.
+// Uses a schema to find the children of a value: the fields of structs and maps, and the items of associative lists.
 //
-// Lists are atomic, as are values of no known type within an atomic one, unless the schema says map or set. The rules are those by which
-// upstream makes its schema of the OpenAPI document (k8s.io/kube-openapi/pkg/schemaconv).
+// A list is atomic unless its list type is map or set. Untyped values inside an atomic value are atomic too. Upstream
+// uses the same rules to derive its merge schema from the OpenAPI document (k8s.io/kube-openapi/pkg/schemaconv).
 
 import { writeJson } from '../exact-json.js'
 import { isMap } from '../meta.js'
@@ -11,14 +11,17 @@ export type JsonObject = Record<string, unknown>
 
 const rawExtension = 'io.k8s.apimachinery.pkg.runtime.RawExtension'
 
-/** Anything, replaced as a whole. */
+/** The schema of an arbitrary value that is replaced as a whole. */
 export const untyped: Schema = { mapType: 'atomic' }
-/** Anything; its maps merge field by field. */
+/** The schema of an arbitrary value whose maps merge field by field. */
 const deduced: Schema = {}
 
 const resolved = new WeakMap<Schema, { readonly target: Schema; readonly whole: Schema }>()
 
-/** What a reference says beside its target counts before it. Schemas never change, so each is put together once. */
+/**
+ * Resolves a reference. Attributes on the reference override those of its target. The result is cached, because schemas
+ * never change.
+ */
 export function resolve(schema: Schema, schemas: Schemas): Schema {
   if (schema.ref === undefined) return schema
   if (schema.ref === rawExtension) return untyped
@@ -31,7 +34,7 @@ export function resolve(schema: Schema, schemas: Schemas): Schema {
   return whole
 }
 
-/** Undefined: the struct has no such field. */
+/** Returns undefined if the struct has no such field. */
 export function fieldSchema(map: Schema, name: string): Schema | undefined {
   const { properties } = map
   if (properties !== undefined && Object.hasOwn(properties, name)) return properties[name]
@@ -44,7 +47,7 @@ export const isDeclared = (map: Schema, name: string): boolean => map.properties
 
 const sortedKeys = new WeakMap<readonly string[], readonly string[]>()
 
-/** The keys of a list of type map, sorted; undefined for any other list. */
+/** Returns the sorted key names of a list of type map, or undefined for any other list. */
 export function mapKeysOf(list: Schema): readonly string[] | undefined {
   if (list.listType !== 'map') return undefined
   const keys = list.listMapKeys
@@ -57,10 +60,13 @@ export function mapKeysOf(list: Schema): readonly string[] | undefined {
   return sorted
 }
 
-/** Do its items have an identity? */
+/** Returns whether the list's items are identified by key or by value, instead of by position. */
 export const isAssociative = (list: Schema): boolean => list.listType === 'set' || mapKeysOf(list) !== undefined
 
-/** The step to an item of an associative list; undefined if it has no identity. A key that is absent has its default: a port is TCP's. */
+/**
+ * Returns the path step for an item of an associative list, or undefined if the item cannot be identified. A missing
+ * key takes its default, such as TCP for a port's protocol.
+ */
 export function stepOf(item: unknown, list: Schema, schemas: Schemas): string | undefined {
   const keys = mapKeysOf(list)
   if (keys === undefined) return typeof item === 'object' ? undefined : `v:${writeJson(item)}`

@@ -1,8 +1,9 @@
-// Cluster: the scheduler's cache of nodes and of the pods on them, kept by what informers tell and by its own assumptions.
+// The scheduler's cache of nodes and their pods. It is updated by informers and by the scheduler's own assumed
+// bindings.
 //
-// Guarantee: a pod that was assumed to be on a node counts there until it is confirmed, forgotten or deleted; what informers tell
-// of it goes before what was assumed. A pod counts once, wherever it was last said to be.
-// Upstream's cache and snapshot in one: scheduling is synchronous, so there is nothing to take a snapshot of.
+// An assumed pod counts on its node until it is confirmed, forgotten or deleted, and informer updates override the
+// assumption. Each pod counts once, on the node where it was last reported. This class is both upstream's cache and its
+// snapshot, because scheduling is synchronous and needs no separate snapshot.
 
 import { addTo, getOwn } from '../../../runtime/std/index.js'
 import { defaultGates, type Gates } from '../../gates/index.js'
@@ -22,13 +23,13 @@ export interface Placement {
   readonly assumed: boolean
 }
 
-const labelListsMax = 16 // Pods choose the labels.
+const labelListsMax = 16 // The cache is bounded, because pod specs determine which labels are queried.
 const zoneLabels = ['topology.kubernetes.io/zone', 'failure-domain.beta.kubernetes.io/zone']
 const regionLabels = ['topology.kubernetes.io/region', 'failure-domain.beta.kubernetes.io/region']
 
 export class Cluster {
   readonly groups = new PodGroups()
-  readonly attitudes = new PodAffinities() // Users' plugins know it by this name.
+  readonly attitudes = new PodAffinities() // The pod affinities. The name must stay, because users' plugins refer to it.
   readonly workloads = new Workloads()
   readonly storage = new Storage()
   readonly budgets = new Budgets()
@@ -181,7 +182,7 @@ export class Cluster {
 
   // Nominations ------------------------------------------------------------------------------------
 
-  /** Reserves the room that preemption made on this node for the pod. Pods of lower priority may not take it. */
+  /** Reserves the capacity that preemption freed on this node for the pod. Pods of lower priority may not use it. */
   nominate(pod: PodInfo, nodeName: string): void {
     this.clearNomination(pod.uid)
     const pods = this.#nominated.get(nodeName) ?? new Map<string, PodInfo>()

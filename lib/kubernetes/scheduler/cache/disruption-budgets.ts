@@ -1,4 +1,4 @@
-// Budgets: the PodDisruptionBudgets, as preemption looks at them: it breaks as few as it can, and breaks them if it must.
+// Caches the PodDisruptionBudgets for preemption, which violates as few of them as possible.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { PodDisruptionBudget } from '../../kinds/index.js'
@@ -8,12 +8,12 @@ import type { PodInfo } from '../framework/pod-info.js'
 interface Budget {
   readonly selector: Selector
   readonly allowed: number
-  /** Names of pods whose eviction was granted: they are in `allowed` already. */
+  /** The names of the pods whose eviction was already granted. `allowed` already accounts for them. */
   readonly disrupted: Readonly<Record<string, string>>
 }
 
 export class Budgets {
-  readonly #namespaces = new Map<string, Map<string, Budget>>() // By their keys.
+  readonly #namespaces = new Map<string, Map<string, Budget>>() // Keyed by namespace, and then by the budget's object key.
 
   set({ metadata, spec, status }: PodDisruptionBudget): void {
     const { namespace = '' } = metadata
@@ -45,7 +45,7 @@ export class Budgets {
   }
 }
 
-/** As upstream's preemption: an empty selector selects nothing here, though for evictions it selects all. */
+/** As in upstream's preemption, an empty selector matches no pods here, although it matches all pods for evictions. */
 function covers({ selector, disrupted }: Budget, { labels, pod }: PodInfo): boolean {
   if (selector.requirements.length === 0 || !matchesLabels(selector, labels)) return false
   return getOwn(disrupted, pod.metadata.name ?? '') === undefined && Object.keys(labels).length > 0

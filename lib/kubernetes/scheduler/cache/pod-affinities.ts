@@ -1,12 +1,12 @@
-// PodAffinities: the pods on nodes that want others near them or far from them. Those that want the same are taken together, so that a pod is
-// held against what a ReplicaSet wants once, not once for each of its copies.
+// Tracks the assigned pods that have pod affinity or anti-affinity terms. Pods with the same terms are grouped, so an
+// incoming pod is checked once per ReplicaSet instead of once per replica.
 
 import type { NodeInfo } from '../framework/node-info.js'
 import type { PodAffinityTerms, PodInfo } from '../framework/pod-info.js'
 
 export interface AffinityGroup {
   readonly terms: PodAffinityTerms
-  /** How many such pods each node has. */
+  /** The number of pods with these terms on each node. */
   readonly nodes: Map<NodeInfo, number>
 }
 

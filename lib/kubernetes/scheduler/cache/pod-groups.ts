@@ -1,7 +1,8 @@
-// PodGroups: the pods on nodes, grouped by namespace and labels, and how many of each group are on which node.
+// Groups the assigned pods by namespace and labels, and counts each group's pods per node.
 //
-// Selectors look at nothing but that. Pods of one ReplicaSet are one group, so what upstream counts pod by pod costs one match
-// a group. Terminating pods are groups of their own: spreading leaves them out, affinity does not.
+// Selectors depend only on the namespace and labels. The pods of a ReplicaSet form one group, so a selector is matched
+// once per group where upstream matches every pod. Terminating pods form separate groups, because topology spreading
+// ignores them but affinity does not.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { NodeInfo } from '../framework/node-info.js'

@@ -1,14 +1,14 @@
-// Workloads: what a pod is a copy of, to spread copies by default: the Services that select it and the controller it belongs to.
+// Caches the selectors of Services and controllers, which identify a pod's fellow replicas for default topology spreading.
 
 import { everything, type LabelSelector, matchesLabels, type Selector, selectorOf, selectorOfMap } from '../../object/index.js'
 import type { PodInfo } from '../framework/pod-info.js'
 
 export class Workloads {
-  readonly #services = new Map<string, Map<string, Selector>>() // By namespace, by name.
-  readonly #owners = new Map<string, Selector>() // By kind/namespace/name.
+  readonly #services = new Map<string, Map<string, Selector>>() // Keyed by namespace and then by name.
+  readonly #owners = new Map<string, Selector>() // Keyed by kind/namespace/name.
 
   setService(namespace: string, name: string, selector: Record<string, string> | undefined): void {
-    // Without a selector its endpoints are somebody else's to name.
+    // A Service without a selector selects no pods, because its endpoints are managed externally.
     if (selector === undefined) return this.deleteService(namespace, name)
     const services = this.#services.get(namespace) ?? new Map<string, Selector>()
     services.set(name, selectorOfMap(selector))
@@ -20,7 +20,7 @@ export class Workloads {
     if (services?.delete(name) === true && services.size === 0) this.#services.delete(namespace)
   }
 
-  /** `kind`: ReplicaSet, StatefulSet or ReplicationController. */
+  /** `kind` is ReplicaSet, StatefulSet or ReplicationController. */
   setOwner(kind: string, namespace: string, name: string, selector: LabelSelector | undefined): void {
     this.#owners.set(`${kind}/${namespace}/${name}`, selectorOf(selector))
   }

@@ -1,6 +1,8 @@
-// Configuration: a KubeSchedulerConfiguration (kubescheduler.config.k8s.io/v1), as `--scheduler-config` has it, in terms of what there is here.
+// Parses the KubeSchedulerConfiguration (kubescheduler.config.k8s.io/v1) of `--scheduler-config` into this scheduler's
+// settings.
 //
-// Guarantee: what is not known, not built, or wrong is a fault with its path; without faults, everything the file says is done.
+// Every unknown, unsupported or invalid field is reported with its path. If there are no errors, every setting in the
+// file takes effect.
 
 import { defaultGates } from '../../gates/index.js'
 import { Fields } from '../../object/index.js'
@@ -34,7 +36,7 @@ const leaseName = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0
 const secondsMax = 86_400
 const part = 'the scheduler is a part of this cluster: leave it out'
 
-/** `value`: the file as plain data. `plugins`: the user's own; they are in each profile that does not leave them out. */
+/** `value` is the parsed file. `plugins` are the user's plugins, which are enabled in every profile that does not disable them. */
 export function schedulerSettings(value: unknown, plugins: readonly UserPlugin[] = [], gates = defaultGates): ReadSettings {
   const fields = new Fields(value)
   if (fields.raw('apiVersion') !== apiVersion) fields.fault('apiVersion', `must be ${apiVersion}`)
@@ -108,7 +110,10 @@ function electionOf(fields: Fields): ElectionSettings {
   }
 }
 
-/** Holds the place and the weight of a user's plugin in a profile. It decides nothing: the plugin host runs the real one. */
+/**
+ * Returns a placeholder with the position and weight of a user's plugin in a profile. It decides nothing, because the
+ * plugin host runs the real plugin.
+ */
 const standInOf = ({ name, filters, scores, weight }: UserPlugin): Plugin => ({
   name,
   weight,

@@ -1,4 +1,4 @@
-// ExtenderFields: one of the `extenders` of a KubeSchedulerConfiguration.
+// Parses the `extenders` of a KubeSchedulerConfiguration.
 
 import type { Trust } from '../../../io/sockets/index.js'
 import { binaryOfBase64 } from '../../../runtime/std/index.js'
@@ -7,11 +7,11 @@ import { qualifiedNameFaults } from '../../object/index.js'
 
 export interface ExtenderSettings {
   readonly url: string
-  /** What comes after the URL, by what is asked; '': it is not asked that. */
+  /** The URL suffix of each call. An empty suffix means that the extender does not support the call. */
   readonly verbs: Readonly<Record<'filter' | 'prioritize' | 'preempt' | 'bind', string>>
   readonly weight: number
   readonly timeoutMs: number
-  /** It knows the nodes: their names will do. */
+  /** Whether the extender caches nodes, so that it only needs their names. */
   readonly hasNodes: boolean
   readonly isIgnorable: boolean
   /** The extender is called only for pods that request one of these resources. If empty, it is called for all pods. */
@@ -22,7 +22,10 @@ export interface ExtenderSettings {
 const timeoutDefaultMs = 5_000
 export const extenderUrl = /^(https?):\/\/(\[[^\]]+\]|[^:/?#]+)(?::(\d{1,5}))?([^?#]*)$/i
 
-/** Ignorable ones are asked last. `ignored`: resources that they and not the scheduler keep account of. */
+/**
+ * Returns the extenders, with the ignorable ones last. `ignored` lists the resources that extenders account for instead
+ * of the scheduler.
+ */
 export function extendersOf(fields: Fields): { readonly extenders: readonly ExtenderSettings[]; readonly ignored: readonly string[] } {
   const names = new Set<string>()
   const ignored: string[] = []

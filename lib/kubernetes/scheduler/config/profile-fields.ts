@@ -1,5 +1,6 @@
-// ProfileFields: one of the `profiles` of a KubeSchedulerConfiguration. A plugin counts where the file has it: at all points of a decision
-// (`multiPoint`), or at some. The rules by which the sets are merged are upstream's (mergePlugins and expandMultiPointPlugins).
+// Parses one of the `profiles` of a KubeSchedulerConfiguration. A plugin is enabled either at all extension points
+// (`multiPoint`) or at individual ones. The plugin sets are merged by upstream's rules (mergePlugins and
+// expandMultiPointPlugins).
 
 import type { Gates } from '../../gates/index.js'
 import { Fields } from '../../object/index.js'
@@ -17,7 +18,7 @@ interface PluginSet {
   readonly disabled: ReadonlySet<string>
 }
 
-/** What is no reason for or against a node stands at these points, and cannot be done without. */
+/** The plugins at the extension points that neither filter nor score. They cannot be disabled. */
 const fixedParts = {
   preEnqueue: ['SchedulingGates', 'DynamicResources'],
   queueSort: ['PrioritySort'],
@@ -29,14 +30,14 @@ const fixedParts = {
 } as const
 const fit = 'NodeResourcesFit'
 const postFilter = ['DynamicResources', 'DefaultPreemption'] as const
-/** They have nothing to find out before they are asked of nodes. */
+/** These plugins need no PreFilter or PreScore step. */
 const withoutPreparation = new Set(['NodeUnschedulable', 'NodeName', 'TaintToleration', 'ImageLocality'])
 
-/** The plugins there are: ours, and those of the user. */
+/** All available plugins, both built-in and from the user. */
 interface Known {
   readonly gates: Gates
   readonly byName: ReadonlyMap<string, Plugin>
-  /** In upstream's order, as `multiPoint` has them by default. */
+  /** The default `multiPoint` plugins, in upstream's order. */
   readonly defaults: readonly Entry[]
 }
 
@@ -51,9 +52,9 @@ export interface ProfileDefaults {
   readonly schedulerName: string
   readonly percentage: number
   readonly gates: Gates
-  /** Resources that extenders keep account of. */
+  /** The resources that extenders account for instead of the scheduler. */
   readonly ignored: readonly string[]
-  /** Stand-ins of the user's own plugins. */
+  /** The placeholders for the user's plugins. */
   readonly users: readonly Plugin[]
 }
 
@@ -102,7 +103,7 @@ export function profileOf(fields: Fields, { schedulerName, percentage, ignored, 
   }
 }
 
-/** Plugins with their arguments, by name. */
+/** Applies `pluginConfig`, and returns the configured plugins by name. */
 function configured(
   { byName, gates }: Known,
   configs: readonly Fields[],
@@ -114,7 +115,7 @@ function configured(
   for (const config of configs) {
     const name = config.text('name')
     const given = config.map('args')
-    // As upstream: what extenders say takes the place of the argument.
+    // As in upstream, the resources that extenders mark as ignored replace the `ignoredResources` argument.
     const args = name === fit && ignored.length > 0 ? given.with({ ignoredResources: ignored }) : given
     args.fixed('apiVersion', ['kubescheduler.config.k8s.io/v1'], 'must be kubescheduler.config.k8s.io/v1')
     args.fixed('kind', [`${name}Args`], `must be ${name}Args`)
@@ -166,14 +167,17 @@ function setOf({ defaults }: Known, sets: Fields, point: string, extendsIt: (nam
   return { enabled: enabled.filter(({ name }) => extendsIt(name)), disabled: new Set(disabled) }
 }
 
-/** The default ones, those that the user names again in their place, and then the user's. */
+/** Returns the default plugins, followed by those that the user adds. A default plugin that the user lists again keeps its position. */
 function merged({ defaults }: Known, { enabled, disabled }: PluginSet): Entry[] {
   const kept = disabled.has('*') ? [] : defaults.filter(({ name }) => !disabled.has(name))
   const replaced = kept.map(entry => enabled.find(({ name }) => name === entry.name) ?? entry)
   return [...replaced, ...enabled.filter(entry => !replaced.includes(entry))]
 }
 
-/** What is enabled at the point itself goes before what is at all points: first those that are in both, as the user ordered them. */
+/**
+ * Combines the plugins of one extension point with the `multiPoint` plugins. Those in both sets come first, in the
+ * user's order and with the point's settings.
+ */
 function expanded(multiPoint: readonly Entry[], { enabled, disabled }: PluginSet, extendsIt: (name: string) => boolean): Entry[] {
   const given = disabled.has('*') ? [] : multiPoint.filter(({ name }) => extendsIt(name) && !disabled.has(name))
   const isIn = (entries: readonly Entry[], { name }: Entry): boolean => entries.some(one => one.name === name)
@@ -184,7 +188,7 @@ function expanded(multiPoint: readonly Entry[], { enabled, disabled }: PluginSet
   ]
 }
 
-/** One list of plugins, in the order of the filters, each with the parts that it has in this profile. */
+/** Returns a single list of plugins in filter order. Each has only the steps that this profile enables for it. */
 function assembled(
   plugins: ReadonlyMap<string, Plugin>,
   prepared: readonly Entry[],
@@ -207,7 +211,7 @@ function assembled(
   })
 }
 
-/** It still says what it says before any node is looked at. */
+/** Keeps a plugin's PreFilter step but drops its per-node filter. */
 const withoutNodes =
   (filter: NonNullable<Plugin['filter']>): NonNullable<Plugin['filter']> =>
   (pod, cluster): FilterStart | undefined => {

@@ -1,4 +1,4 @@
-// Profile: how pods of one `schedulerName` are decided on. Which one says so is a pod's own choice.
+// A profile defines how pods are scheduled. Each pod selects its profile with `schedulerName`.
 
 import type { Plugin } from '../framework/plugin.js'
 import { defaultPlugins } from '../plugins/index.js'
@@ -7,17 +7,20 @@ export const defaultSchedulerName = 'default-scheduler'
 
 export interface Profile {
   readonly schedulerName: string
-  /** In the order filters are asked. */
+  /** The plugins, in the order in which their filters run. */
   readonly plugins: readonly Plugin[]
-  /** Undefined: its pods send nobody away. */
+  /** This is undefined if preemption is disabled for the profile. */
   readonly preemption: PreemptionRules | undefined
-  /** Claims give back devices that their pods cannot reach. */
+  /** Whether claims are deallocated when their pods cannot run where the devices are. */
   readonly deallocates: boolean
-  /** How many nodes are enough to choose from; 0: upstream's rule, 50 % less one for each 125 nodes. */
+  /**
+   * The search stops once this percentage of the nodes is feasible. 0 selects upstream's default of 50%, minus one
+   * point per 125 nodes.
+   */
   readonly percentageOfNodesToScore: number
 }
 
-/** How many nodes preemption looks at before it chooses among them: the larger of the two. */
+/** How many candidate nodes preemption collects before it chooses one. The larger of the two limits applies. */
 export interface PreemptionRules {
   readonly candidatesPercentage: number
   readonly candidatesMin: number

@@ -1,4 +1,4 @@
-// Binding conditions: devices that their driver must report as ready before a pod is bound. Pure.
+// Evaluates the binding conditions of devices, which a driver must report as true before the pod is bound. The functions are pure.
 
 import type { DeviceAllocation, ResourceClaim } from '../../kinds/index.js'
 import { field, findCondition, parseTime } from '../../object/index.js'
@@ -8,7 +8,10 @@ export const defaultBindingTimeoutMs = 600_000
 export const hasBindingConditions = (allocation: DeviceAllocation | undefined): boolean =>
   allocation?.devices?.results?.some(({ bindingConditions }) => bindingConditions?.length) === true
 
-/** Whether all its devices are ready, or why they will not be. `overdueMs`: what was allocated before then has taken too long. */
+/**
+ * Returns true if all of the claim's devices are ready, false if one is still pending, or an error message if one has
+ * failed or timed out. A pending device has timed out if it was allocated before `overdueMs`.
+ */
 export function readinessOf({ metadata, status }: ResourceClaim, overdueMs: number): boolean | string {
   for (const { bindingConditions = [], bindingFailureConditions = [], ...result } of status?.allocation?.devices?.results ?? []) {
     const reported = status?.devices?.find(one => (['driver', 'pool', 'device', 'shareID'] as const).every(key => one[key] === result[key]))

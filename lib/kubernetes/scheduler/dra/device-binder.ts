@@ -1,5 +1,5 @@
-// DeviceBinder: writes into claims which devices they have and that a pod uses them, before it is bound (upstream's PreBind of
-// DynamicResources).
+// Writes the device allocations and the pod's reservation into its ResourceClaims before the pod is bound. This
+// corresponds to the PreBind step of upstream's DynamicResources plugin.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, type Recorder, type Result, resources } from '../../client/index.js'
@@ -10,7 +10,7 @@ import type { Cluster } from '../cache/cluster.js'
 import { readinessOf } from './binding-conditions.js'
 import type { DeviceChoice, Devices } from './devices.js'
 
-const triesMax = 5 // Somebody else may write into the claim.
+const triesMax = 5 // Updates are retried, because another client may write to the claim concurrently.
 const lookMs = 100
 const statusPatch = { type: 'strategic', subresource: 'status' } as const
 
@@ -22,11 +22,11 @@ export interface Binder {
 }
 
 export interface DeviceBinding extends DeviceChoice {
-  /** How long the pod may wait for binding conditions. Undefined: there are none. */
+  /** How long the pod may wait for binding conditions, or undefined if its devices have none. */
   readonly timeoutMs?: number | undefined
 }
 
-/** Why they are not; undefined: they are. */
+/** Reserves the claims for the pod and waits for their binding conditions. Returns an error message, or undefined on success. */
 export function* bindDevices(
   binder: Binder,
   { claims, extended, timeoutMs }: DeviceBinding,
@@ -58,7 +58,8 @@ export function* bindDevices(
   binder.recorder.event(pod, 'Normal', 'BindingConditionsPending', `waiting for binding conditions for device on node ${nodeName}`)
   const keys = claims.map(({ claim }) => objectKey(claim.metadata))
   const fault = yield* awaitReady(binder, keys, uid, timeoutMs)
-  // A claim gets other devices only when at most one pod has it. The last reservation stays, so that the devices go with that pod.
+  // After a failure, remove this pod's reservation from shared claims, because a claim can only be reallocated if at
+  // most one pod has reserved it. The last reservation stays, so that the devices are freed when that pod is deleted.
   for (const key of fault === undefined ? [] : keys) {
     const claim = devices.claims.get(key)
     const patch = { status: { reservedFor: [{ $patch: 'delete', uid }] } }
@@ -123,7 +124,10 @@ function* reserve(
   }
 }
 
-/** Its devices are free again, and it may get others. `isLeftOver`: it was made for extended resources, and is deleted. */
+/**
+ * Frees the claim's devices, so that it can be allocated again. If `isLeftOver` is set, the claim was created for
+ * extended resources by an earlier attempt, and is deleted instead.
+ */
 export function* deallocate(
   ctx: Pick<ClientContext, 'log'>,
   client: ApiClient,

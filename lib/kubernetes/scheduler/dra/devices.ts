@@ -1,4 +1,5 @@
-// Devices (DRA): the claims, classes and devices that the scheduler knows of, and which devices it has promised to pods that are being bound.
+// The scheduler's cache for Dynamic Resource Allocation (DRA). It holds the claims, classes and devices, and tracks
+// which devices are reserved for pods that are being bound.
 
 import { addTo } from '../../../runtime/std/index.js'
 import {
@@ -30,7 +31,7 @@ export interface DeviceChoice {
     /** Undefined if the claim already has devices, which the pod will share. */
     readonly allocation: DeviceAllocation | undefined
   }[]
-  /** One of the claims, which still has to be created. */
+  /** The claim for the pod's extended resources. It is also listed in `claims`, and has not been created in the API yet. */
   readonly extended?: ExtendedClaim | undefined
 }
 
@@ -40,11 +41,12 @@ export class Devices {
   readonly claims = new Map<string, ResourceClaim>()
   readonly classes = new Map<string, DeviceClass>()
   readonly rules = new Map<string, DeviceTaintRule>()
-  /** For the pod being scheduled: devices allocated before this time should be ready by now. */
+  /** Devices that were allocated before this time and are not ready have timed out. It is set for the pod that is being scheduled. */
   overdueMs = 0
   readonly #gates: Gates
   readonly #pools = new DevicePools()
-  readonly #promised = new Map<string, { readonly pod: string; readonly allocation: DeviceAllocation }>() // By the key of the claim.
+  /** The keys are claim keys, or the pod's UID for a claim that is not created yet. */
+  readonly #promised = new Map<string, { readonly pod: string; readonly allocation: DeviceAllocation }>()
   readonly #selectors = new WeakMap<object, RequiredNodeAffinity | undefined>()
   #taken: InUse | undefined
 
@@ -133,7 +135,10 @@ export class Devices {
     return this.classesFor(pod).length === 0 ? undefined : [...this.claims.values()].find(claim => extendedOwnerOf(claim) === pod.uid)
   }
 
-  /** For scoring: the node's amounts, counting the devices of these classes as its own extended resources. */
+  /**
+   * Returns the node's resource amounts for scoring. Devices of the classes that the pod requests count as extended
+   * resources of the node.
+   */
   counted(pod: PodInfo, node: NodeInfo): NodeAmounts {
     const classes = this.classesFor(pod, node.facts)
     if (classes.length === 0) return node
@@ -187,7 +192,7 @@ export class Devices {
     return { name, isSelected: selector => this.#selects(selector, node) }
   }
 
-  /** Devices that failed to get ready are within no node's reach. */
+  /** Whether the node can access the claim's devices. Devices that failed to become ready are not available on any node. */
   #isWithin(claim: ResourceClaim, node: NodeFacts): boolean {
     if (this.#gates.has('DRADeviceBindingConditions') && typeof readinessOf(claim, this.overdueMs) === 'string') return false
     const selector = claim.status?.allocation?.nodeSelector
@@ -200,7 +205,7 @@ export class Devices {
     return compiled === undefined || matchesRequired(compiled, node)
   }
 
-  // Who has what -------------------------------------------------------------------------------------
+  // Devices in use
 
   #inUse(): InUse {
     if (this.#taken !== undefined) return this.#taken
@@ -208,7 +213,7 @@ export class Devices {
     const shares = new Map<string, Amounts[]>()
     const count = (allocation: DeviceAllocation | undefined): void => {
       for (const { driver, pool, device, adminAccess, shareID, consumedCapacity = {} } of allocation?.devices?.results ?? []) {
-        if (adminAccess === true) continue // Devices that are only looked at are nobody's.
+        if (adminAccess === true) continue // Admin access does not occupy a device.
         if (shareID === undefined) taken.add(`${driver}/${pool}/${device}`)
         else addTo(shares, `${driver}/${pool}/${device}`, consumedCapacity)
       }

@@ -1,6 +1,7 @@
-// Extended claim: the ResourceClaim that the scheduler makes for a pod whose containers ask for devices by a resource's name. Pure.
+// Builds the ResourceClaim for a pod whose containers request devices as extended resources. The functions are pure.
 //
-// Init containers use the devices of the containers that start after them. What they need beyond those is one request, which they share.
+// Init containers reuse the devices of the containers that start after them. If they need more devices, they share one
+// additional request.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { DeviceRequest, Pod, ResourceClaim } from '../../kinds/index.js'
@@ -13,7 +14,7 @@ export interface ExtendedClaim {
   readonly requestMappings: readonly { readonly containerName: string; readonly resourceName: string; readonly requestName: string }[]
 }
 
-/** `classes`: the name of a DeviceClass for each resource. */
+/** `classes` pairs each extended resource with the name of the DeviceClass that provides it. */
 export function extendedClaimOf(pod: Pod, classes: readonly (readonly [resource: string, name: string])[]): ExtendedClaim {
   const requests: DeviceRequest[] = []
   const requestMappings = classes.flatMap(([resourceName, deviceClassName]) => {

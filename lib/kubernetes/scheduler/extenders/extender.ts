@@ -1,6 +1,8 @@
-// Extender: code outside the scheduler's thread that has a say in where pods go: an HTTP extender, or a user's plugin.
+// An extender is code outside the scheduler's thread that influences pod placement. It is either an HTTP extender or a
+// user's plugin.
 //
-// The scheduler decides on other pods while it waits for an answer. An extender that throws, hangs or is gone fails only this attempt of this pod.
+// The scheduler works on other pods while it waits for a response. If an extender throws, hangs or is unreachable, only
+// the current attempt to schedule this pod fails.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { NodeInfo } from '../framework/node-info.js'
@@ -11,29 +13,29 @@ import type { Candidate } from '../preemption.js'
 export interface Extender {
   readonly name: string
   isInterested(pod: PodInfo): boolean
-  /** Which of these nodes will not do, by name; or why that cannot be said. */
+  /** Returns the rejected nodes by name, or an error message. */
   filter?(pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ReadonlyMap<string, Rejection> | string>
-  /** What is added to the sums of the plugins, by node; or why there is nothing. */
+  /** Returns the score to add to each node's total from the plugins, or an error message. */
   score?(pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ReadonlyMap<string, number> | string>
-  /** Which victims it agrees to; or why that cannot be said. */
+  /** Returns the preemption candidates that the extender accepts, or an error message. */
   preempt?(pod: PodInfo, candidates: readonly Candidate[]): Flow<readonly Candidate[] | string>
-  /** Binds the pod itself. Why it did not; undefined: it did. */
+  /** Binds the pod in place of the scheduler. Returns an error message, or undefined on success. */
   bind?(pod: PodInfo, nodeName: string): Flow<string | undefined>
-  /** If it cannot be asked, the pod goes on without it. */
+  /** Whether scheduling continues without this extender if a call to it fails. */
   readonly isIgnorable: boolean
 }
 
-/** What all extenders say together. */
+/** The combined result of all extenders. */
 export type ExtenderResult =
   | { readonly fault: string }
   | {
       readonly rejections: ReadonlyMap<string, Rejection>
       readonly scores: ReadonlyMap<string, number>
-      /** Those that turned nodes away: any event may help. */
+      /** The names of the extenders that rejected nodes. Any cluster event may then make the pod schedulable. */
       readonly rejectedBy: readonly string[]
     }
 
-/** Each extender is asked of the nodes that those before it left. */
+/** Filters and scores the nodes. Each extender receives only the nodes that passed the previous ones. */
 export function* runExtenders(extenders: readonly Extender[], pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ExtenderResult> {
   const interested = extenders.filter(extender => extender.isInterested(pod))
   const rejections = new Map<string, Rejection>()
@@ -51,7 +53,7 @@ export function* runExtenders(extenders: readonly Extender[], pod: PodInfo, node
     if (said.size > 0) against.push(extender.name)
     left = left.filter(({ name }) => !said.has(name))
   }
-  // One node is taken without a word. Who cannot say what he prefers prefers nothing, as upstream has it.
+  // Scoring is skipped if only one node remains. As in upstream, an extender that fails to score is ignored.
   for (const extender of left.length > 1 ? interested : []) {
     const said = extender.score === undefined ? '' : yield* extender.score(pod, left)
     if (typeof said !== 'string') for (const [name, score] of said) scores.set(name, (scores.get(name) ?? 0) + score)
@@ -59,7 +61,7 @@ export function* runExtenders(extenders: readonly Extender[], pod: PodInfo, node
   return { rejections, scores, rejectedBy: against }
 }
 
-/** Those that all extenders agree to; or why that cannot be said. */
+/** Returns the preemption candidates that all extenders accept, or an error message. */
 export function* agreedVictims(
   extenders: readonly Extender[],
   pod: PodInfo,

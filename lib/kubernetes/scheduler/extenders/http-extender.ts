@@ -1,4 +1,4 @@
-// HttpExtender: an extender that is asked over HTTP, as KubeSchedulerConfiguration and k8s.io/kube-scheduler/extender/v1 specify.
+// Calls a scheduler extender over HTTP, as specified by KubeSchedulerConfiguration and k8s.io/kube-scheduler/extender/v1.
 
 import { type Destination, fetchFault, type SocketsProtocol } from '../../../io/sockets/index.js'
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
@@ -13,7 +13,7 @@ import type { Candidate } from '../preemption.js'
 import type { Extender } from './extender.js'
 
 const answerBytesMax = 16 << 20
-const graceMs = 1000 // The port itself says that time is over.
+const graceMs = 1000 // Added to the timeout of `ask`, so that the sockets port reports the HTTP timeout first.
 const priorityMax = 10
 
 interface FilterResult {
@@ -31,7 +31,7 @@ interface MetaVictims {
 
 type Answered = { readonly value: unknown } | { readonly fault: string }
 
-/** What an extender needs of who asks it. */
+/** The dependencies that are needed to reach an HTTP extender. */
 export interface ExtenderRouting {
   readonly sockets: Ref<SocketsProtocol>
   readonly client: ApiClient
@@ -133,7 +133,7 @@ export class HttpExtender implements Extender {
     return { Pod: pod, Nodes: { metadata: {}, items: nodes.map(({ node }) => node) }, NodeNames: null }
   }
 
-  // Asking ---------------------------------------------------------------------------------------------
+  // HTTP requests
 
   *#ask(verb: string, question: object): Flow<Answered> {
     const { url, timeoutMs, trust } = this.#settings
@@ -163,7 +163,7 @@ export class HttpExtender implements Extender {
     }
   }
 
-  /** `NAME.NAMESPACE.svc`: one of its pods. Any other name is the host's to know. */
+  /** Resolves `NAME.NAMESPACE.svc` to one of the Service's pods. Any other name is left to the host's resolver. */
   *#placeOf(host: string, port: number): Flow<Destination> {
     const [, name, namespace] = /^([^.]+)\.([^.]+)\.svc(?:\.cluster\.local)?$/.exec(host) ?? []
     if (name === undefined) return { address: host, port, allowsHost: true }

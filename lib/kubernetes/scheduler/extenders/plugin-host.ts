@@ -1,4 +1,4 @@
-// Plugin host: runs a user's plugin on some nodes for one pod, and checks that its answer is valid.
+// Runs a user's plugin for one pod on a list of nodes, and validates its result.
 
 import type { Pod } from '../../kinds/index.js'
 import { type Plugin, type Rejection, scoreMax } from '../framework/plugin.js'
@@ -7,7 +7,7 @@ import { scoreBy, startFilters } from '../schedule.js'
 import type { Scheduler } from '../scheduler.js'
 import type { PluginQuestion } from './user-plugin.js'
 
-/** Throws what the plugin throws. */
+/** Returns the plugin's rejections by node name. Errors thrown by the plugin propagate to the caller. */
 export function filterBy(plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: (key: string) => Pod | undefined) {
   return withAssumedPods(core, question, podOf, pod => {
     const { refused, only, filters } = startFilters(pod, core.cluster, [plugin])
@@ -22,7 +22,7 @@ export function filterBy(plugin: Plugin, core: Scheduler, question: PluginQuesti
   })
 }
 
-/** Throws what the plugin throws. */
+/** Returns the plugin's scores by node name. Errors thrown by the plugin propagate to the caller. */
 export function scoresBy(plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: (key: string) => Pod | undefined) {
   return withAssumedPods(core, question, podOf, pod => {
     const nodes = question.nodes.flatMap(name => core.cluster.node(name) ?? [])
@@ -44,7 +44,7 @@ function checked(rejected: Rejection): Rejection {
   return { reasons, resolvable: resolvable === true }
 }
 
-/** Pods that are being bound count as being where they will be. */
+/** Temporarily adds the pods that are being bound to their target nodes in the cache, and calls `run`. */
 function withAssumedPods<R>(
   core: Scheduler,
   { pod, assumed }: PluginQuestion,

@@ -1,5 +1,6 @@
-// UserPlugin: a plugin that is a JS module of the user's: its default export is a `Plugin`, as ours are. It is asked in a thread of its own, where
-// a second cache of the cluster is kept for it (actors/plugin-host.ts): if it throws or hangs, that costs the pod this try, and nobody else.
+// Calls a user's scheduler plugin, which is a JavaScript module whose default export is a `Plugin`, like the built-in
+// ones. The plugin runs in a separate thread with its own cache of the cluster (`actors/plugin-host.ts`). If it throws
+// or hangs, only the current attempt to schedule the pod fails.
 
 import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
@@ -21,21 +22,21 @@ export interface UserPlugin {
 export interface PluginQuestion {
   readonly pod: Pod
   readonly nodes: readonly string[]
-  /** Pods that are being bound, by their keys: the API does not tell of their nodes yet. */
+  /** The target nodes of the pods that are being bound, by pod key. The API does not show these assignments yet. */
   readonly assumed: Readonly<Record<string, string>>
-  /** What the scheduler knows, by kind: the latest revision. The plugin host waits until it knows as much. */
+  /** The latest revision that the scheduler has seen of each kind. The plugin host waits until its own cache has caught up. */
   readonly seen: Readonly<Record<string, number>>
 }
 
-/** Refused with the plugin's fault. */
+/** If the plugin throws, the request is rejected with the plugin's error. */
 export interface PluginHostProtocol {
-  /** Answered once it knows the cluster. */
+  /** Replies once the host's cache of the cluster has synced. */
   ready(): void
   filter(question: PluginQuestion): Readonly<Record<string, Rejection>>
   score(question: PluginQuestion): Readonly<Record<string, number>>
 }
 
-const answerTimeoutMs = 5_000 // As an extender's.
+const answerTimeoutMs = 5_000 // This equals the default timeout of an HTTP extender.
 const readyTimeoutMs = 60_000
 const againMs = 100
 
@@ -45,7 +46,7 @@ export class UserPluginExtender implements Extender {
   readonly #host: Ref<PluginHostProtocol>
   readonly #cluster: Cluster
   readonly #seen: () => Readonly<Record<string, number>>
-  /** As the pod's profile has it; undefined: not at all. */
+  /** Returns the plugin as configured in the pod's profile, or undefined if that profile does not use it. */
   readonly #partOf: (pod: PodInfo) => Plugin | undefined
   #isReady = false
 
@@ -81,7 +82,7 @@ export class UserPluginExtender implements Extender {
   }
 
   *#ask(what: 'filter' | 'score', { pod }: PodInfo, nodes: readonly NodeInfo[]): Flow<object | string> {
-    // Whoever hung it has paid for it: the next one waits until it is back.
+    // If an earlier pod made the plugin hang, wait until the plugin host is ready again, so that this pod does not fail too.
     for (let leftMs = readyTimeoutMs; !this.#isReady && leftMs > 0; leftMs -= againMs) {
       this.#isReady = (yield* ask(this.#host, leftMs, 'ready')).ok
       if (!this.#isReady) yield* sleep('real', againMs)

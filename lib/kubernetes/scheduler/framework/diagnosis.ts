@@ -1,21 +1,24 @@
-// Diagnosis: why no node takes a pod, and upstream's words for it (framework.FitError).
+// Records why a pod fits no node, and formats the reasons like upstream's `framework.FitError`.
 
 import type { Rejection } from './plugin.js'
 
 export interface Diagnosis {
   readonly nodesTotal: number
-  readonly rejections: ReadonlyMap<string, Rejection> // By node.
+  readonly rejections: ReadonlyMap<string, Rejection> // Keyed by node name.
   /** The rejection for nodes that were not examined. */
   readonly absent?: Rejection
-  /** Said before any node was looked at. */
+  /** Set if a plugin rejected the pod before any node was examined. */
   readonly refusal?: Rejection
-  /** The plugins that turned it away: events that help them are worth another try. None: any event is. */
+  /**
+   * The plugins that rejected the pod. The pod is retried after an event that is relevant to one of them, or after any
+   * event if the set is empty.
+   */
   readonly plugins: ReadonlySet<string>
 }
 
 export const noNodes = 'no nodes available to schedule pods'
 
-/** `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable. <afterwards>` */
+/** Returns a message such as `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.`, followed by `afterwards`. */
 export function fitError(diagnosis: Diagnosis, afterwards: string): string {
   const { nodesTotal, rejections, absent, refusal } = diagnosis
   let text = `0/${nodesTotal} nodes are available:`
@@ -27,7 +30,7 @@ export function fitError(diagnosis: Diagnosis, afterwards: string): string {
     }
     for (const { reasons } of rejections.values()) count(reasons, 1)
     if (absent !== undefined && rejections.size < nodesTotal) count(absent.reasons, nodesTotal - rejections.size)
-    // Sorted as text, numbers and all, as upstream does.
+    // Upstream also sorts the entries as strings, including their leading counts.
     const histogram = [...counts].map(([reason, nodes]) => `${nodes} ${reason}`).sort()
     if (histogram.length > 0) text += ` ${histogram.join(', ')}.`
   }

@@ -1,29 +1,30 @@
-// NodeInfo: a node, the pods on it, and what they take of it, kept up to date as pods come and go.
+// A `NodeInfo` holds a node, its pods and the resources that they request. It is updated as pods are added and removed.
 //
-// Pods may be known before their node is: such a NodeInfo has no `node`, counts, and is offered to no pod.
+// The scheduler may see a pod before its node. The `NodeInfo` then has no `node`. It still accounts for its pods, but
+// is not a candidate for scheduling.
 
 import type { Node, Taint } from '../../kinds/index.js'
 import { deepEqual } from '../../object/index.js'
 import type { HostPort, Labels, PodInfo } from './pod-info.js'
 import { addResources, noResources, type Resources, resourcesOf } from './resources.js'
 
-/** The facts read from a Node object. */
+/** The properties of a Node object that affect scheduling. */
 export interface NodeFacts {
   readonly labels: Labels
-  readonly fields: Labels // metadata.name, which matchFields looks at.
+  readonly fields: Labels // Contains `metadata.name`, for use by `matchFields`.
   readonly taints: readonly Taint[]
   readonly unschedulable: boolean
   readonly allocatable: Resources
-  readonly images: ReadonlyMap<string, number> // Bytes by name.
-  readonly features?: readonly string[] | undefined // As its kubelet declares them.
+  readonly images: ReadonlyMap<string, number> // The size in bytes of each image, by name.
+  readonly features?: readonly string[] | undefined // The features that the kubelet declares.
 }
 
 export class NodeInfo {
   readonly name: string
   node: Node | undefined
   facts: NodeFacts
-  index = -1 // In the cluster's order; -1 while it has no Node.
-  readonly pods = new Map<string, PodInfo>() // By uid.
+  index = -1 // The position in the cluster's node list, or -1 while there is no Node object.
+  readonly pods = new Map<string, PodInfo>() // Keyed by pod UID.
   readonly requested = noResources()
   nonZeroMilliCpu = 0
   nonZeroMemory = 0
@@ -79,7 +80,10 @@ export function unknownFacts(name: string): NodeFacts {
   }
 }
 
-/** Parts that are equal to those of `before` are those: heartbeats change nothing that a pod could wait for. */
+/**
+ * Extracts the node's scheduling properties. Unchanged values are reused from `before`, so that callers can compare by
+ * identity and a heartbeat does not look like a change.
+ */
 export function factsOf({ metadata, spec, status }: Node, before?: NodeFacts): NodeFacts {
   const images = new Map<string, number>()
   for (const { names = [], sizeBytes = 0 } of status?.images ?? []) for (const name of names) images.set(name, sizeBytes)
@@ -113,7 +117,7 @@ function sameMap(a: ReadonlyMap<string, number>, b: ReadonlyMap<string, number>)
   return true
 }
 
-/** Whether two pods of one node would listen at the same place. */
+/** Whether two host ports on the same node conflict. */
 export function portsConflict(a: HostPort, b: HostPort): boolean {
   if (a.port !== b.port || a.protocol !== b.protocol) return false
   return a.ip === b.ip || a.ip === '0.0.0.0' || b.ip === '0.0.0.0'

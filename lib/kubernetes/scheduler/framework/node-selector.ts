@@ -1,4 +1,5 @@
-// NodeSelector: terms over a node's labels and fields, any of which must hold whole (component-helpers/scheduling/corev1/nodeaffinity).
+// Matches node selector terms against a node's labels and fields. A node matches if it meets all requirements of at
+// least one term. Upstream's version is in component-helpers/scheduling/corev1/nodeaffinity.
 
 import type { NodeSelectorRequirement, NodeSelectorTerm } from '../../kinds/index.js'
 import {
@@ -17,8 +18,8 @@ export interface CompiledTerm {
 }
 
 export interface RequiredNodeAffinity {
-  readonly labels: Selector | undefined // spec.nodeSelector
-  readonly terms: readonly CompiledTerm[] | undefined // None of none matches nothing.
+  readonly labels: Selector | undefined // Compiled from `spec.nodeSelector`.
+  readonly terms: readonly CompiledTerm[] | undefined // An empty list matches no node.
 }
 
 export interface SelectableNode {
@@ -35,7 +36,7 @@ const operators: Readonly<Record<string, LabelOperator>> = {
   Lt: 'lt'
 }
 
-/** Undefined for a term without requirements, which matches no node. */
+/** Returns undefined for a term without requirements, because such a term matches no node. */
 export function compileTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): CompiledTerm | undefined {
   if (matchExpressions.length === 0 && matchFields.length === 0) return undefined
   return { labels: selector(matchExpressions), fields: selector(matchFields) }

@@ -1,7 +1,8 @@
-// Plugin: one reason why a pod does not go to a node, or rather goes to another: a filter, a score, or both.
+// Defines the interface of scheduler plugins. A plugin filters nodes, scores them, or does both.
 //
-// A plugin is a value in plugins/. For each pod it is started once and answers a function for nodes, or undefined if it has
-// nothing to say of this pod (upstream's PreFilter and PreScore with Skip). It keeps no state from pod to pod.
+// The built-in plugins are plain objects in `plugins/`. A plugin is called once per pod and returns a function to apply
+// to each node, or undefined if it does not apply to the pod (like Skip in upstream's PreFilter and PreScore). It keeps
+// no state between pods.
 
 import type { Feature, Gates } from '../../gates/index.js'
 import type { Fields } from '../../object/index.js'
@@ -17,7 +18,7 @@ export interface Rejection {
   readonly resolvable: boolean
 }
 
-/** Thrown by a plugin that can say neither yes nor no: the pod's try has failed, and comes again after its back-off. */
+/** Thrown by a plugin that cannot reach a decision. The scheduling attempt fails, and the pod is retried after its backoff. */
 export class PluginFault extends Error {}
 
 export type NodeFilter = (node: NodeInfo) => Rejection | undefined
@@ -68,15 +69,20 @@ export type ClusterEvent =
   | { readonly type: 'nodeUpdated'; readonly node: NodeInfo; readonly before: NodeFacts }
   | { readonly type: 'nodeDeleted'; readonly before: NodeFacts }
   | { readonly type: 'podAssigned'; readonly pod: PodInfo }
-  | { readonly type: 'podUpdated'; readonly pod: PodInfo; readonly before: PodInfo } // One that is on a node.
-  | { readonly type: 'podGone'; readonly pod: PodInfo; readonly wasNominated?: true } // It was not there yet: room was kept for it.
+  | { readonly type: 'podUpdated'; readonly pod: PodInfo; readonly before: PodInfo } // Sent only for pods that are assigned to a node.
+  // `wasNominated` means that the node had only reserved capacity for the pod.
+  | { readonly type: 'podGone'; readonly pod: PodInfo; readonly wasNominated?: true }
   | { readonly type: 'namespaceUpdated'; readonly name: string }
-  | { readonly type: 'storageUpdated'; readonly claim?: string } // A claim, by its key; or some volume or class.
+  // `claim` is the key of the changed claim. It is absent if a volume or class changed.
+  | { readonly type: 'storageUpdated'; readonly claim?: string }
   | { readonly type: 'devicesUpdated' }
 
 export const rejection = (reason: string, resolvable: boolean): Rejection => ({ reasons: [reason], resolvable })
 
-/** Scores become shares of the greatest one; `reverse`: the least is the best (upstream's DefaultNormalizeScore). */
+/**
+ * Scales the scores so that the highest becomes `scoreMax`, like upstream's `DefaultNormalizeScore`. With `reverse`,
+ * the lowest input gets the best score.
+ */
 export function normalizeByMax(scores: number[], reverse: boolean): void {
   let max = 0
   for (const score of scores) if (score > max) max = score
@@ -86,7 +92,7 @@ export function normalizeByMax(scores: number[], reverse: boolean): void {
   }
 }
 
-/** Whether the node has become one that the predicate holds for. */
+/** Whether the event added a node that satisfies the predicate, or changed a node so that it newly satisfies it. */
 export function becameFit(event: ClusterEvent, holds: (facts: NodeFacts) => boolean): boolean {
   switch (event.type) {
     case 'nodeAdded':

@@ -1,4 +1,5 @@
-// PodInfo: a pod as the scheduler sees it: everything the plugins look at, worked out once when the pod is first seen.
+// A `PodInfo` holds everything that the scheduler's plugins read from a pod. It is computed once, when the scheduler
+// first sees the pod.
 
 import type { Pod, PodAffinityTerm, Toleration, TopologySpreadConstraint } from '../../kinds/index.js'
 import {
@@ -19,7 +20,7 @@ import { podRequests, type Resources } from './resources.js'
 export type Labels = Readonly<Record<string, string>>
 
 export interface HostPort {
-  readonly ip: string // '0.0.0.0': all of them.
+  readonly ip: string // '0.0.0.0' means all addresses.
   readonly protocol: string
   readonly port: number
 }
@@ -31,14 +32,14 @@ export interface AffinityTerm {
   readonly namespaces: ReadonlySet<string>
   /** Selects namespaces by label, in addition to the named ones. */
   readonly namespaceSelector: Selector | undefined
-  readonly weight: number // 0 of what is required.
+  readonly weight: number // Required terms have weight 0.
 }
 
 export interface PodAffinityTerms {
-  readonly key: string // The same for pods that want the same.
+  readonly key: string // Pods with identical terms have the same key.
   readonly affinity: readonly AffinityTerm[]
   readonly antiAffinity: readonly AffinityTerm[]
-  readonly preferred: readonly AffinityTerm[] // Those of preferred anti-affinity have negative weights.
+  readonly preferred: readonly AffinityTerm[] // Preferred anti-affinity terms have negative weights.
 }
 
 export interface SpreadConstraint {
@@ -63,22 +64,22 @@ export interface PodInfo {
   readonly nonZeroMilliCpu: number
   readonly nonZeroMemory: number
   readonly ports: readonly HostPort[]
-  readonly claims: readonly string[] // Keys of the claims that its volumes are.
+  readonly claims: readonly string[] // The keys of the PersistentVolumeClaims that the pod uses.
   readonly images: readonly string[]
   readonly imageCount: number // Counts containers and init containers, whether or not they name an image.
   readonly tolerations: readonly Toleration[]
   readonly nodeAffinity: RequiredNodeAffinity | undefined
   readonly preferredNodes: readonly { readonly term: CompiledTerm; readonly weight: number }[]
-  readonly affinity: PodAffinityTerms | undefined // Undefined: it has no term at all.
+  readonly affinity: PodAffinityTerms | undefined // Undefined if the pod has neither pod affinity nor anti-affinity.
   readonly spreadRequired: readonly SpreadConstraint[]
   readonly spreadPreferred: readonly SpreadConstraint[]
-  readonly spreads: boolean // It has constraints of its own, so the cluster's defaults do not apply.
+  readonly spreads: boolean // Whether the pod has its own spread constraints, in which case the cluster's defaults do not apply.
 }
 
 const noLabels: Labels = Object.freeze({})
 const none: readonly never[] = []
 
-/** Most lists of most pods are empty, and each would take memory of its own. */
+/** Replaces an empty list with a shared one. This saves memory, because most lists of most pods are empty. */
 const orNone = <T>(list: readonly T[]): readonly T[] => (list.length === 0 ? none : list)
 
 export function podInfo(pod: Pod): PodInfo {
@@ -117,17 +118,18 @@ export function podInfo(pod: Pod): PodInfo {
 
 export const uidOf = ({ metadata }: Pod): string => metadata.uid ?? objectKey(metadata)
 
-/** Whether a term of some pod selects this pod, by its labels and its namespace. */
+/** Whether the affinity term matches the pod's labels and namespace. */
 export function selectsPod(term: AffinityTerm, pod: Pick<PodInfo, 'namespace' | 'labels'>, namespaceLabels: Labels | undefined): boolean {
   if (!matchesLabels(term.selector, pod.labels)) return false
   if (term.namespaces.has(pod.namespace)) return true
   return term.namespaceSelector !== undefined && matchesLabels(term.namespaceSelector, namespaceLabels)
 }
 
-/** Where its containers listen on the node itself. */
+/** Returns the host ports that the pod's containers use. */
 export function hostPorts({ spec }: Pod): HostPort[] {
   const found: HostPort[] = []
-  // As upstream since 1.29: sidecars listen beside the containers; other init containers are gone by then.
+  // As in upstream since 1.29, sidecars count because they run alongside the regular containers. Other init containers
+  // have exited by then.
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   for (const { ports = [] } of [...spec.containers, ...sidecars]) {
     for (const { hostPort = 0, hostIP = '', protocol = 'TCP' } of ports) {
@@ -140,10 +142,10 @@ export function hostPorts({ spec }: Pod): HostPort[] {
 function imagesOf({ spec }: Pod): string[] {
   const found: string[] = []
   for (const { image } of [...(spec.initContainers ?? []), ...spec.containers]) if (image !== undefined) found.push(taggedImage(image))
-  return found.slice() // Without the room that `push` has left for more.
+  return found.slice() // Copying drops the spare capacity that `push` allocated.
 }
 
-/** As node status names images: never without a tag. */
+/** Adds `:latest` to an untagged image name, because the names in a node's status always have a tag. */
 function taggedImage(image: string): string {
   return image.lastIndexOf(':') <= image.lastIndexOf('/') ? `${image}:latest` : image
 }
@@ -170,7 +172,7 @@ function compileConstraint(constraint: TopologySpreadConstraint, labels: Labels)
   }
 }
 
-/** The selector narrowed by the pod's own values of some labels. */
+/** Adds a requirement to the selector for each of `keys`, using the pod's own value of that label. */
 function withLabels(selector: Selector, labels: Labels, keys: readonly string[], operator: LabelOperator): Selector {
   const own = keys.filter(key => Object.hasOwn(labels, key)).map(key => ({ key, operator, values: [labels[key] as string] }))
   if (own.length === 0 || selector.nothing === true) return selector
@@ -188,7 +190,7 @@ function compileAffinity(pod: Pod): PodAffinityTerms | undefined {
   const wishes = JSON.stringify([podAffinity, podAntiAffinity])
   const { namespace, labels } = pod.metadata
   return {
-    // `matchLabelKeys` and `mismatchLabelKeys` make the pod's own labels a part of what it wants.
+    // With `matchLabelKeys` or `mismatchLabelKeys`, the terms depend on the pod's own labels, so the key must include them.
     key: JSON.stringify([namespace, wishes, wishes.includes('atchLabelKeys') ? labels : undefined]),
     affinity: required(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     antiAffinity: required(podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
@@ -203,7 +205,7 @@ function affinityTerm(pod: Pod, term: PodAffinityTerm, weight: number): Affinity
   selector = withLabels(selector, labels, term.matchLabelKeys ?? [], 'in')
   selector = withLabels(selector, labels, term.mismatchLabelKeys ?? [], 'notin')
   const named = term.namespaces ?? []
-  // Neither names nor a selector: the pod's own namespace. An empty selector is all namespaces.
+  // A term without namespaces or a namespace selector applies to the pod's own namespace. An empty selector matches all namespaces.
   const own = named.length === 0 && term.namespaceSelector === undefined
   const chosen = term.namespaceSelector === undefined ? nothing : selectorOf(term.namespaceSelector)
   return {

@@ -1,7 +1,7 @@
-// Resources: what a pod asks for and what a node has, as plain numbers, so that the hot loops never parse a quantity.
+// Represents pod requests and node capacity as plain numbers, so that the hot loops never parse a quantity.
 //
-// CPU is in thousandths, everything else in whole units (bytes, items), as upstream's framework.Resource. Above 2^53 amounts
-// are approximate.
+// As in upstream's `framework.Resource`, CPU is in millicores and everything else is in whole units (bytes or items).
+// Amounts above 2^53 are approximate.
 
 import type { Container, PodSpec, ResourceList, ResourceRequirements } from '../../kinds/index.js'
 import { milliValue, parseQuantity, unitValue } from '../../object/index.js'
@@ -15,7 +15,10 @@ export interface Resources {
   scalars: ReadonlyMap<string, number>
 }
 
-/** What scoring takes a container to use that says nothing, so that such pods do not all go to one node (upstream's non-zero requests). */
+/**
+ * The requests that scoring assumes for a container that specifies none, so that such pods do not all go to one node
+ * (upstream's non-zero requests).
+ */
 const unspecifiedMilliCpu = 100
 const unspecifiedMemory = 200 * 1024 * 1024
 
@@ -23,7 +26,7 @@ const noScalars: ReadonlyMap<string, number> = new Map()
 
 export const noResources = (): Resources => ({ milliCpu: 0, memory: 0, ephemeralStorage: 0, pods: 0, scalars: noScalars })
 
-/** The amount of one resource in the scheduler's unit; what does not parse counts as nothing. */
+/** Parses a quantity into the scheduler's unit for that resource. An invalid quantity counts as 0. */
 function amountOf(name: string, text: string): number {
   const parsed = parseQuantity(text)
   if (!parsed.ok) return 0
@@ -47,14 +50,15 @@ export function addResources(to: Resources, other: Resources, sign: 1 | -1): voi
 
 export interface PodRequests {
   readonly requests: Resources
-  /** The same with what scoring assumes of containers that request neither CPU nor memory. */
+  /** The requests used for scoring, which assume defaults for containers without a CPU or memory request. */
   readonly nonZeroMilliCpu: number
   readonly nonZeroMemory: number
 }
 
 /**
- * What a pod occupies of a node (upstream's resource helper PodRequests): the sum of its containers and sidecars, or its most
- * demanding init container if that is more; pod-level requests, where given, instead; and its overhead.
+ * Returns the resources that a pod occupies on a node, like upstream's `PodRequests`. This is the sum of its containers
+ * and sidecars, or its largest init container if that is greater. Pod-level requests replace this value where they are
+ * set. The pod's overhead is added last.
  */
 export function podRequests(spec: PodSpec): PodRequests {
   const requests = aggregate(spec, requestOf)
@@ -71,7 +75,8 @@ function aggregate(spec: PodSpec, request: (container: Container) => Resources):
   const total = noResources()
   for (const container of spec.containers) addResources(total, request(container), 1)
   if (spec.initContainers === undefined) return total
-  // A sidecar keeps what it has for the pod's life; an init container has it beside the sidecars started before it.
+  // A sidecar holds its resources for the pod's lifetime. A regular init container needs its resources in addition to
+  // those of the sidecars that started before it.
   const sidecars = noResources()
   const peak = noResources()
   for (const container of spec.initContainers) {
@@ -96,13 +101,13 @@ const requestOf = (container: Container): Resources => resourcesOf(container.res
 function nonZeroRequestOf(container: Container): Resources {
   const requests = container.resources?.requests
   const resources = resourcesOf(requests)
-  // Only what is absent: an explicit zero is a wish.
+  // The defaults apply only to missing requests. An explicit zero is respected.
   if (requests?.cpu === undefined) resources.milliCpu = unspecifiedMilliCpu
   if (requests?.memory === undefined) resources.memory = unspecifiedMemory
   return resources
 }
 
-/** Pod-level resources (cpu, memory and huge pages) stand for what the containers ask together. */
+/** Replaces the containers' total with the pod-level requests for CPU, memory and huge pages, where they are set. */
 function override(total: Resources, own: ResourceRequirements | undefined): void {
   const requests = own?.requests
   if (requests === undefined) return

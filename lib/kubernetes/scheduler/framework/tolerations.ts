@@ -1,11 +1,12 @@
-// Tolerations: which of a node's taints a pod puts up with (k8s.io/component-helpers/scheduling/corev1).
+// Matches a pod's tolerations against a node's taints, like k8s.io/component-helpers/scheduling/corev1.
 
 import type { Taint, Toleration } from '../../kinds/index.js'
 import { standInLabel } from '../../names/index.js'
 
 export function tolerates(toleration: Toleration, taint: Taint): boolean {
   if ((toleration.effect ?? '') !== '' && toleration.effect !== taint.effect) return false
-  // An empty key with Exists tolerates every key but that of stand-ins: the DaemonSets of a CNI or of monitoring mean real machines by it.
+  // An empty key with `Exists` tolerates every taint except the one on stand-in nodes. CNI and monitoring DaemonSets
+  // use such a toleration, but are meant only for real machines.
   if (((toleration.key ?? '') !== '' || taint.key === standInLabel) && toleration.key !== taint.key) return false
   switch (toleration.operator ?? '') {
     case '':
@@ -23,7 +24,7 @@ export function toleratesTaint(tolerations: readonly Toleration[], taint: Taint)
   return false
 }
 
-/** The first taint that keeps the pod away. */
+/** Returns the first `NoSchedule` or `NoExecute` taint that is not tolerated. */
 export function untoleratedTaint(taints: readonly Taint[], tolerations: readonly Toleration[]): Taint | undefined {
   for (const taint of taints) {
     if ((taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !toleratesTaint(tolerations, taint)) return taint

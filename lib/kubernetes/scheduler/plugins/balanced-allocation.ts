@@ -1,4 +1,5 @@
-// NodeResourcesBalancedAllocation: rather a node whose CPU and memory, or what its arguments name, are then used to the same degree.
+// The NodeResourcesBalancedAllocation plugin prefers nodes whose resources would be evenly utilized after adding the
+// pod. It compares CPU and memory, unless its arguments list other resources.
 
 import type { NodeAmounts } from '../framework/node-info.js'
 import { type Plugin, scoreMax } from '../framework/plugin.js'
@@ -11,13 +12,13 @@ const balanceOf = (resources: readonly string[]): Plugin => ({
   name: 'NodeResourcesBalancedAllocation',
   isLocal: true,
   weight: 1,
-  // Pods that request nothing would all go to one node (kubernetes/kubernetes#129138).
+  // Pods without requests are not scored, because they would all go to the same node (kubernetes/kubernetes#129138).
   score: (pod, { devices, gates }) => {
     const { requests } = pod
     if (resources.every(name => amountOf(requests, name) === 0)) return undefined
     const counted = resources.filter(name => !isExtended(name) || amountOf(requests, name) > 0)
     const balance = (added: Resources, node: NodeAmounts): number => Math.floor((1 - deviation(sharesOf(added, node, counted))) * scoreMax)
-    // Three quarters of the points are for a node whose balance the pod does not change.
+    // When scoring by improvement, a node whose balance the pod does not change gets 75% of the maximum score.
     const score = gates.has('BalancedAllocationByImprovement')
       ? (node: NodeAmounts) => Math.floor((1.5 * scoreMax + balance(requests, node) - balance(nothing, node)) / 2)
       : (node: NodeAmounts) => balance(requests, node)
@@ -37,7 +38,7 @@ function sharesOf(requests: Resources, { facts, requested }: NodeAmounts, resour
   return shares
 }
 
-/** The standard deviation. With one resource there is nothing to balance. */
+/** Returns 0 for a single resource, because there is nothing to balance. */
 function deviation(shares: readonly number[]): number {
   if (shares.length < 2) return 0
   if (shares.length === 2) return Math.abs((shares[0] as number) - (shares[1] as number)) / 2

@@ -1,11 +1,11 @@
-// DynamicResources: a pod goes where devices are that its ResourceClaims have, or can get, and rather where it gets the first of
-// their alternatives.
+// The DynamicResources plugin accepts nodes on which the pod's ResourceClaims have devices or can be allocated. If a
+// request lists alternatives, it prefers nodes that can satisfy an earlier one.
 
 import type { DeviceChoice } from '../dra/devices.js'
 import type { NodeInfo } from '../framework/node-info.js'
 import { normalizeByMax, type Plugin, PluginFault, rejection } from '../framework/plugin.js'
 
-const filterTimeoutSeconds = 10 // Upstream's; here steps are counted instead.
+const filterTimeoutSeconds = 10 // This is upstream's default. Our allocator limits the number of steps instead of the time.
 const alternativesMax = 8
 
 export const dynamicResources: Plugin = {
@@ -33,7 +33,8 @@ export const dynamicResources: Plugin = {
       try {
         return pointsOf(devices.choose(pod, claims, facts))
       } catch (error) {
-        if (error instanceof PluginFault) return 0 // Devices changed while extenders were asked. The filter reports it.
+        // The devices changed while the extenders were being called. The filter will report the error.
+        if (error instanceof PluginFault) return 0
         throw error
       }
     }

@@ -1,9 +1,10 @@
-// ImageLocality: rather a node that has the pod's images already, unless so few have them that all pods would go there.
+// The ImageLocality plugin prefers nodes that already have the pod's images. An image counts less if few nodes have it,
+// so that pods do not all go to those nodes.
 
 import { type Plugin, scoreMax } from '../framework/plugin.js'
 
 const mebibyte = 1024 * 1024
-const bytesMin = 23 * mebibyte // Below it, fetching an image is not worth a thought.
+const bytesMin = 23 * mebibyte // Below this size, the cost of pulling images is negligible.
 const bytesMaxPerContainer = 1000 * mebibyte
 
 export const imageLocality: Plugin = {

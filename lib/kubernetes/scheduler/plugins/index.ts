@@ -1,4 +1,5 @@
-// plugins: the default profile, in the order filters are asked (upstream's MultiPoint order). A new plugin is one file and one line.
+// Lists the plugins of the default profile in the order in which their filters run (upstream's MultiPoint order). To
+// add a plugin, create its file and list it here.
 
 import type { Plugin } from '../framework/plugin.js'
 import { balancedAllocation } from './balanced-allocation.js'

@@ -1,4 +1,4 @@
-// InterPodAffinity: pods that want to be near others or far from them, and others' wish to be far from this one.
+// The InterPodAffinity plugin applies the pod's affinity and anti-affinity terms, and the terms of existing pods that match it.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { matchesLabels } from '../../object/index.js'
@@ -12,13 +12,13 @@ const antiAffinityMismatch = rejection("node(s) didn't match pod anti-affinity r
 const othersMismatch = rejection("node(s) didn't satisfy existing pods anti-affinity rules", true)
 
 interface AffinityArgs {
-  /** Upstream's hardPodAffinityWeight: what others require counts a little as their preference. */
+  /** The score that an existing pod's required affinity term adds if it matches the new pod (upstream's `hardPodAffinityWeight`). */
   readonly requiredWeight: number
-  /** Pods that prefer nobody go where others want them, unless this is set. */
+  /** If set, the terms of existing pods are ignored when scoring a pod that has no preferred terms of its own. */
   readonly ignoresOthers: boolean
 }
 
-/** A number for each pair of a topology key and a value. */
+/** Holds a count or score for each pair of a topology key and a value. */
 class Topology {
   readonly #values = new Map<string, Map<string, number>>()
 
@@ -26,7 +26,7 @@ class Topology {
     return this.#values.size === 0
   }
 
-  /** So much for each pod on these nodes. Nodes that are not known have no labels. */
+  /** Adds `amount` per pod to the topology domain of each node. Nodes without a Node object have no labels and are skipped. */
   addAll(key: string, nodes: ReadonlyMap<NodeInfo, number>, amount: number): void {
     let values = this.#values.get(key)
     for (const [{ facts }, pods] of nodes) {
@@ -73,7 +73,7 @@ const affinityBy = (args: AffinityArgs): Plugin => ({
       case 'podGone':
         return selects(antiAffinity, event.pod) || repels(event.pod)
       case 'podUpdated':
-        // Term by term: a pod that one selects still may be new to the other.
+        // Check each term separately, because a pod that still matches one term may have started or stopped matching another.
         return (
           affinity.some(term => selects([term], event.pod) && !selects([term], event.before)) ||
           antiAffinity.some(term => selects([term], event.before) && !selects([term], event.pod))
@@ -103,7 +103,7 @@ function affinityFilter(pod: PodInfo, cluster: Cluster): FilterStart | undefined
   const wanted = new Topology()
   const shunned = new Topology()
   if (affinity.length > 0 || antiAffinity.length > 0) countMatches(affinity, antiAffinity, cluster, wanted, shunned)
-  // The first of a group that wants to be together may go anywhere, if it is one of the group itself.
+  // If no existing pod matches the affinity terms but the pod itself does, it is the first of its group and may go to any domain.
   const labels = cluster.namespaces.get(pod.namespace)
   const isFirst = wanted.isEmpty && affinity.length > 0 && affinity.every(term => selectsPod(term, pod, labels))
   return {
@@ -118,7 +118,7 @@ function affinityFilter(pod: PodInfo, cluster: Cluster): FilterStart | undefined
   }
 }
 
-/** Where pods are that do not want this one near. */
+/** Counts the existing pods in each topology domain whose anti-affinity terms match this pod. */
 function othersAntiAffinity(pod: PodInfo, cluster: Cluster): Topology {
   const repelled = new Topology()
   const labels = cluster.namespaces.get(pod.namespace)
@@ -137,7 +137,7 @@ function countMatches(
 ): void {
   for (const group of cluster.groups.all()) {
     const labels = cluster.namespaces.get(group.namespace)
-    // Affinity is to pods that match every term, anti-affinity to those that match any.
+    // A pod counts for affinity if it matches every term, and for anti-affinity if it matches any term.
     const all = affinity.length > 0 && affinity.every(term => selectsPod(term, group, labels))
     const some = antiAffinity.filter(term => selectsPod(term, group, labels))
     if (!all && some.length === 0) continue
@@ -163,7 +163,7 @@ function affinityScorer(pod: PodInfo, cluster: Cluster, { requiredWeight, ignore
 
 function addPreference(term: AffinityTerm, cluster: Cluster, topology: Topology): void {
   for (const group of cluster.groups.all()) {
-    // Labels first: they rule out most.
+    // Check the labels first, because they rule out most groups.
     if (!matchesLabels(term.selector, group.labels) || !selectsPod(term, group, cluster.namespaces.get(group.namespace))) continue
     topology.addAll(term.topologyKey, group.nodes, term.weight)
   }

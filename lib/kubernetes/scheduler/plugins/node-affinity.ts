@@ -1,4 +1,5 @@
-// NodeAffinity: spec.nodeSelector and node affinity, required and preferred; and what its arguments add to every pod's.
+// The NodeAffinity plugin applies a pod's `spec.nodeSelector` and its required and preferred node affinity. The
+// `addedAffinity` argument adds terms to every pod.
 
 import type { NodeSelectorRequirement, NodeSelectorTerm } from '../../kinds/index.js'
 import type { Fields } from '../../object/index.js'
@@ -11,7 +12,7 @@ const conflict = rejection('pod affinity terms conflict', false)
 
 const enforced = rejection("node(s) didn't match scheduler-enforced node affinity", false)
 
-/** What counts for every pod, besides its own. */
+/** Node affinity that applies to every pod in addition to its own. */
 interface Added {
   readonly required: RequiredNodeAffinity | undefined
   readonly preferred: PodInfo['preferredNodes']
@@ -84,7 +85,10 @@ function termOf(fields: Fields): NodeSelectorTerm {
 
 const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt']
 
-/** If every term names its nodes by matchFields, as a DaemonSet's pods do, no others need be looked at. */
+/**
+ * Returns the only nodes that need to be checked if every term names its nodes with `matchFields`, as for DaemonSet
+ * pods. Otherwise returns undefined.
+ */
 function namedNodes({ pod }: PodInfo): Set<string> | undefined {
   const terms = pod.spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms
   if (terms === undefined || terms.length === 0) return undefined

@@ -1,5 +1,5 @@
-// NodeDeclaredFeatures: a pod goes only to a node whose kubelet declares the features that it needs. Only a rule that restarts all
-// containers needs one.
+// The NodeDeclaredFeatures plugin accepts only nodes whose kubelet declares the features that the pod needs. Only pods
+// with a `RestartAllContainers` rule need a feature.
 
 import { mayRestartAll } from '../../kinds/index.js'
 import type { NodeFacts } from '../framework/node-info.js'

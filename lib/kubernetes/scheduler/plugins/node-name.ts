@@ -1,4 +1,4 @@
-// NodeName: a pod that names its node goes there or nowhere.
+// The NodeName plugin restricts a pod that sets `spec.nodeName` to that node.
 
 import { type Plugin, rejection } from '../framework/plugin.js'
 

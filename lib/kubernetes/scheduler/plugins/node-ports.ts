@@ -1,4 +1,4 @@
-// NodePorts: two pods of one node cannot have the same host port.
+// The NodePorts plugin prevents two pods on the same node from using the same host port.
 
 import { portsConflict } from '../framework/node-info.js'
 import { type Plugin, rejection } from '../framework/plugin.js'

@@ -1,5 +1,5 @@
-// NodeResourcesFit: what a pod requests must be free on its node, and where more is free is better (LeastAllocated), unless its arguments
-// say otherwise.
+// The NodeResourcesFit plugin accepts nodes that have enough free resources for the pod's requests. It prefers the
+// nodes with the most free resources (LeastAllocated), unless its arguments select another strategy.
 
 import type { Fields } from '../../object/index.js'
 import type { NodeAmounts, NodeFacts, NodeInfo } from '../framework/node-info.js'
@@ -21,10 +21,10 @@ import {
 
 interface FitArgs {
   readonly rate: AllocationRate
-  /** Resources that only count for more than nothing: the mean is of those above 0 (RequestedToCapacityRatio). */
+  /** Whether resources that score 0 are left out of the weighted mean, as in the RequestedToCapacityRatio strategy. */
   readonly skipsZero: boolean
   readonly weights: readonly NamedWeight[]
-  /** Extended resources that others than the scheduler keep account of. */
+  /** Returns true for extended resources that are accounted for outside the scheduler. */
   readonly ignores: (resource: string) => boolean
 }
 
@@ -53,7 +53,7 @@ const fitBy = ({ ignores, ...args }: FitArgs): Plugin => ({
       case 'devicesUpdated':
         return classes.length > 0
       case 'podGone':
-        return true // It gives back its place among the node's pods, if nothing else.
+        return true // Even a pod without requests frees one of the node's pod slots.
       case 'podUpdated':
         return isLess(event.pod.requests, event.before.requests)
       case 'nodeAdded':
@@ -88,7 +88,7 @@ function argsOf(args: Fields): FitArgs {
   return { rate, skipsZero: isRatio, weights, ignores: resources.length + groups.length === 0 ? () => false : ignores }
 }
 
-/** `classes`: what DynamicResources accounts for. */
+/** Removes the resources listed in `classes`, because the DynamicResources plugin accounts for them. */
 const without = (requests: Resources, classes: readonly (readonly string[])[]): Resources =>
   counted(requests, name => classes.some(([resource]) => resource === name))
 
@@ -98,7 +98,7 @@ function counted(requests: Resources, ignores: FitArgs['ignores']): Resources {
   return scalars.size === requests.scalars.size ? requests : { ...requests, scalars }
 }
 
-/** What of a node is left is enough. Called for every node of every pod: it allocates nothing. */
+/** Whether the node has enough free resources. This runs for every pair of a pod and a node, so it allocates no memory. */
 function fits(wanted: Resources, { facts, requested, pods }: NodeInfo): boolean {
   const { allocatable } = facts
   if (pods.size + 1 > allocatable.pods) return false
@@ -120,7 +120,7 @@ function insufficient(wanted: Resources, { facts, requested, pods }: NodeInfo): 
   const check = (name: string, amount: number, total: number, used: number): void => {
     if (amount === 0 || amount <= total - used) return
     reasons.push(`Insufficient ${name}`)
-    // More than the node has: no preemption makes room for it.
+    // Preemption cannot help if the request exceeds the node's total.
     if (amount > total) resolvable = false
   }
   if (pods.size + 1 > allocatable.pods) reasons.push('Too many pods')

@@ -1,4 +1,4 @@
-// NodeUnschedulable: a cordoned node takes no pods, except those that tolerate the taint that goes with it.
+// The NodeUnschedulable plugin rejects cordoned nodes, unless the pod tolerates the `node.kubernetes.io/unschedulable` taint.
 
 import { becameFit, type Plugin, rejection } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'

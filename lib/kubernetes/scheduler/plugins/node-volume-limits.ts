@@ -1,5 +1,5 @@
-// NodeVolumeLimits: a node takes no more volumes of a CSI driver than its CSINode says, and none of a driver that it lacks, if the
-// CSIDriver asks for that.
+// The NodeVolumeLimits plugin enforces the volume limit that a node's CSINode sets for each CSI driver. It also rejects
+// nodes that lack a driver, if the CSIDriver sets `preventPodSchedulingIfMissing`.
 
 import { type Plugin, rejection } from '../framework/plugin.js'
 import { isAboutStorage } from './volume-binding.js'

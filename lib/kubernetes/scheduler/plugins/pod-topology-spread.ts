@@ -1,5 +1,6 @@
-// PodTopologySpread: keeps copies of a pod evenly over zones, nodes or whatever a label names. Pods without constraints of their
-// own are spread by defaults, if they are somebody's copies: over nodes (maxSkew 3) and zones (maxSkew 5), or as its arguments say.
+// The PodTopologySpread plugin spreads matching pods evenly over topology domains, such as zones or nodes. A pod that
+// belongs to a workload and has no constraints of its own gets default ones. These spread over nodes (maxSkew 3) and
+// zones (maxSkew 5), unless the plugin's arguments specify others.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Fields } from '../../object/index.js'
@@ -25,7 +26,7 @@ interface Default {
 interface Defaults {
   readonly required: readonly Default[]
   readonly preferred: readonly Default[]
-  /** Upstream's own, which also spread over nodes that have no zone. */
+  /** Whether these are upstream's system defaults, which also apply to nodes without a zone label. */
   readonly isSystem: boolean
 }
 
@@ -107,7 +108,7 @@ function isHelpedBy(event: ClusterEvent, pod: PodInfo, required: readonly Spread
   }
 }
 
-/** Domains by the value of the label, with how many of the pod's like are in each. */
+/** The number of matching pods in each topology domain, keyed by label value. */
 type Domains = Map<string, number>
 
 function spreadFilter(pod: PodInfo, cluster: Cluster, constraints: readonly SpreadConstraint[]): FilterStart {
@@ -117,7 +118,7 @@ function spreadFilter(pod: PodInfo, cluster: Cluster, constraints: readonly Spre
     for (const node of cluster.nodes) if (eligible(node)) found.set(getOwn(node.facts.labels, constraint.topologyKey) as string, 0)
     const all = constraints.length === 1 && countsAll(constraint, pod)
     addMatches(found, constraint, pod, cluster, all ? undefined : eligible)
-    // Too few domains: the emptiest is one that does not exist yet.
+    // With fewer domains than `minDomains`, the global minimum is treated as 0.
     const least = found.size < constraint.minDomains ? 0 : Math.min(...found.values())
     const self = matchesLabels(constraint.selector, pod.labels) ? 1 : 0
     return { key: constraint.topologyKey, found, countMax: constraint.maxSkew + least - self }
@@ -134,7 +135,10 @@ function spreadFilter(pod: PodInfo, cluster: Cluster, constraints: readonly Spre
   }
 }
 
-/** `strict`: nodes that lack a label have the least points; else a node without a zone is still spread by its name. */
+/**
+ * If `strict` is set, a node that lacks a topology label gets the lowest score. Otherwise a node without a zone is
+ * still scored by its hostname.
+ */
 function spreadScorer(
   pod: PodInfo,
   cluster: Cluster,
@@ -147,7 +151,7 @@ function spreadScorer(
   const rules = constraints.map(constraint => {
     const { topologyKey: key, maxSkew } = constraint
     const values = cluster.labelValues(key)
-    // Per-node counts are of all pods of the node, whatever the policies say, as upstream counts them.
+    // As in upstream, per-node counts ignore the node inclusion policies.
     if (key === hostnameLabel) return spreadRule(values, nodeCounts(constraint, pod, cluster, scored), scored.length, maxSkew)
     const found: Domains = new Map()
     let last: string | undefined
@@ -171,7 +175,7 @@ function spreadScorer(
   }
 }
 
-/** The weight grows with the number of domains, so that small topologies do not drown large ones. */
+/** The weight grows with the number of domains, so that topologies with few domains do not dominate the score. */
 const spreadRule = (values: readonly (string | undefined)[], count: (node: NodeInfo) => number, domains: number, maxSkew: number) => ({
   values,
   count,
@@ -179,7 +183,7 @@ const spreadRule = (values: readonly (string | undefined)[], count: (node: NodeI
   base: maxSkew - 1
 })
 
-/** The fewer of its like, the better; -1 marks a node that lacks a label. */
+/** Gives higher scores to nodes with fewer matching pods. An input of -1 marks a node that lacks a topology label. */
 function normalizeSpread(scores: number[]): void {
   let min = Number.POSITIVE_INFINITY
   let max = 0
@@ -195,7 +199,7 @@ function normalizeSpread(scores: number[]): void {
   }
 }
 
-/** Adds the matching pods of eligible nodes, of all nodes by default, to the domains that are there. */
+/** Adds the matching pods on eligible nodes to the counts that already exist in `domains`. By default, all nodes are eligible. */
 function addMatches(
   domains: Domains,
   { selector, topologyKey }: SpreadConstraint,
@@ -215,7 +219,10 @@ function addMatches(
   }
 }
 
-/** How many of the pod's like a node has, whichever way of finding out is shorter. */
+/**
+ * Returns a function that counts the matching pods on a node. The counts are precomputed only if that is cheaper than
+ * looking them up on demand.
+ */
 function nodeCounts(
   { selector }: SpreadConstraint,
   { namespace }: PodInfo,
@@ -249,13 +256,13 @@ function defaultConstraints(pod: PodInfo, cluster: Cluster, defaults: readonly D
   return defaults.map(constraint => ({ ...constraint, selector, minDomains: 1, honorAffinity: true, honorTaints: false }))
 }
 
-/** Whether pods of that node count (nodeAffinityPolicy, nodeTaintsPolicy). */
+/** Whether the pods on this node count under the constraint's `nodeAffinityPolicy` and `nodeTaintsPolicy`. */
 function counts({ honorAffinity, honorTaints }: SpreadConstraint, pod: PodInfo, facts: NodeFacts): boolean {
   if (honorAffinity && pod.nodeAffinity !== undefined && !matchesRequired(pod.nodeAffinity, facts)) return false
   return !honorTaints || untoleratedTaint(facts.taints, pod.tolerations) === undefined
 }
 
-/** Whether that is so of every node. */
+/** Whether the constraint's node inclusion policies cannot exclude any node. */
 const countsAll = ({ honorAffinity, honorTaints }: SpreadConstraint, { nodeAffinity }: PodInfo): boolean =>
   !honorTaints && !(honorAffinity && nodeAffinity !== undefined)
 

@@ -1,5 +1,5 @@
-// Allocation: what of a node would be taken if a pod were there, resource by resource, and what that is worth (upstream's
-// resourceAllocationScorer and its strategies).
+// Scores a node by how much of each resource would be allocated after adding a pod. This corresponds to upstream's
+// `resourceAllocationScorer` and its strategies.
 
 import type { Fields } from '../../object/index.js'
 import type { NodeAmounts } from '../framework/node-info.js'
@@ -7,16 +7,19 @@ import { scoreMax } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import type { Resources } from '../framework/resources.js'
 
-/** One resource of nodes, and how much it counts. */
+/** A node resource and its weight in the score. */
 export interface WeighedResource {
   readonly weight: number
-  /** 0: it does not count for this pod and node. */
+  /** Returns the allocatable amount, or 0 if the resource is not scored for this pod and node. */
   capacity(pod: PodInfo, node: NodeAmounts): number
-  /** With the pod; of CPU and memory also what is assumed of containers that say nothing. */
+  /**
+   * Returns the amount requested on the node, including by this pod. For CPU and memory, this includes the defaults
+   * assumed for containers without requests.
+   */
   taken(pod: PodInfo, node: NodeAmounts): number
 }
 
-/** Points from 0 to `scoreMax` for one resource. */
+/** Returns a score from 0 to `scoreMax` for one resource. */
 export type AllocationRate = (taken: number, capacity: number) => number
 
 export const leastAllocated: AllocationRate = (taken, capacity) =>
@@ -29,7 +32,7 @@ interface ShapePoint {
   readonly score: number // 0 to 10.
 }
 
-/** The `shape` of a plugin's arguments. */
+/** Parses the `shape` field of a plugin's arguments. */
 export function shapeOf(args: Fields): ShapePoint[] {
   const shape = args.maps('shape').map(fields => {
     const point = {
@@ -44,7 +47,7 @@ export function shapeOf(args: Fields): ShapePoint[] {
   return shape
 }
 
-/** Straight lines between these points. */
+/** Returns a scorer that interpolates linearly between the points of the shape. */
 export function allocatedBy(shape: readonly ShapePoint[]): AllocationRate {
   const points = shape.map(({ utilization, score }) => ({ at: utilization, score: score * 10 }))
   return (taken, capacity) => {
@@ -73,7 +76,7 @@ export function weighedResource(name: string, weight: number): WeighedResource {
     default:
       return {
         weight,
-        // Who does not ask for an extended resource is not drawn to it, nor kept away.
+        // An extended resource does not affect the score of a pod that does not request it.
         capacity: ({ requests }, { facts }) => (isExtended(name) && amountOf(requests, name) === 0 ? 0 : amountOf(facts.allocatable, name)),
         taken: ({ requests }, { requested }) => amountOf(requested, name) + amountOf(requests, name)
       }
@@ -105,7 +108,7 @@ export const coreResources: readonly NamedWeight[] = [
   { name: 'memory', weight: 1 }
 ]
 
-/** The `resources` of a plugin's arguments. */
+/** Parses the `resources` field of a plugin's arguments. The default is CPU and memory. */
 export function weightsOf(args: Fields, weightMax: number): readonly NamedWeight[] {
   const found = args.maps('resources').map(fields => {
     const name = fields.text('name')

@@ -1,4 +1,5 @@
-// TaintToleration: keeps pods off nodes whose taints they do not tolerate, and rather off those with PreferNoSchedule taints.
+// The TaintToleration plugin rejects nodes with taints that the pod does not tolerate. `PreferNoSchedule` taints only
+// lower a node's score.
 
 import type { Taint } from '../../kinds/index.js'
 import { becameFit, normalizeByMax, type Plugin, type Rejection, rejection } from '../framework/plugin.js'
@@ -14,7 +15,7 @@ export const taintToleration: Plugin = {
     filter: ({ facts }): Rejection | undefined => {
       if (facts.taints.length === 0) return undefined
       const taint = untoleratedTaint(facts.taints, tolerations)
-      // The taint is not named: whoever reads the pod may have no right to read nodes.
+      // The message omits the taint, because a user who can read the pod may not be allowed to read nodes.
       return taint === undefined ? undefined : rejection('node(s) had untolerated taint(s)', false)
     }
   }),

@@ -1,4 +1,5 @@
-// VolumeBinding: a pod goes where its volumes are, or can be found or made, and rather where most storage is left.
+// The VolumeBinding plugin accepts nodes on which the pod's volumes are accessible, or can be bound or provisioned. It
+// prefers the nodes with the most free storage.
 
 import { type ClusterEvent, type Plugin, rejection } from '../framework/plugin.js'
 import { bindTimeoutMs } from '../volumes/volume-binder.js'
@@ -45,6 +46,6 @@ export const volumeBinding: Plugin = {
   }
 }
 
-/** Volumes and classes may help any pod that has claims; a claim only those whose it is. */
+/** A change to a volume or class is relevant to every pod with claims. A change to a claim is relevant only to the pods that use it. */
 export const isAboutStorage = (event: ClusterEvent, claims: readonly string[]): boolean =>
   event.type === 'storageUpdated' && (event.claim === undefined || claims.includes(event.claim))

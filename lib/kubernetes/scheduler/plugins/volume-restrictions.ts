@@ -1,4 +1,4 @@
-// VolumeRestrictions: a claim that is ReadWriteOncePod is one pod's at a time.
+// The VolumeRestrictions plugin ensures that only one pod at a time uses a ReadWriteOncePod claim.
 
 import { type Plugin, rejection } from '../framework/plugin.js'
 import { isAboutStorage } from './volume-binding.js'

@@ -1,4 +1,5 @@
-// VolumeZone: a volume that is labelled with a zone or a region is used there alone, by nodes that say where they are.
+// The VolumeZone plugin restricts a pod to the zones and regions that its volumes are labelled with. Nodes without zone
+// and region labels always pass.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { PersistentVolume } from '../../kinds/index.js'
@@ -7,7 +8,7 @@ import type { Labels } from '../framework/pod-info.js'
 import { isAboutStorage } from './volume-binding.js'
 
 const elsewhere = rejection('node(s) had no available volume zone', false)
-/** Each with its older name. */
+/** Each label is paired with its deprecated name. */
 const places = [
   ['topology.kubernetes.io/zone', 'failure-domain.beta.kubernetes.io/zone'],
   ['topology.kubernetes.io/region', 'failure-domain.beta.kubernetes.io/region']
@@ -31,7 +32,7 @@ function isIn(volume: PersistentVolume | undefined, node: Labels): boolean {
   if (places.every(place => placeOf(node, place) === undefined)) return true
   return places.every(place => {
     const wanted = placeOf(volume?.metadata.labels, place)
-    // Several zones of one volume have two underscores between them.
+    // The label of a multi-zone volume separates the zones with two underscores.
     return wanted === undefined || wanted.split('__').includes(placeOf(node, place) ?? '')
   })
 }

@@ -1,4 +1,4 @@
-// CSI attachments: which volumes of CSI drivers are at a node, and how many it takes of each driver.
+// Tracks the CSI volumes that are attached to each node, and the node's volume limit for each driver.
 
 import type { CSINode, VolumeAttachment } from '../../kinds/index.js'
 import { classNameOf } from '../../volumes/index.js'
@@ -7,8 +7,8 @@ import type { Storage } from './storage.js'
 
 export class Attachments {
   readonly #storage: Storage
-  readonly #limits = new Map<string, ReadonlyMap<string, number>>() // By node, by driver.
-  readonly #drivers = new Map<string, CSINode['spec']['drivers']>() // By node.
+  readonly #limits = new Map<string, ReadonlyMap<string, number>>() // Keyed by node name, then by driver name.
+  readonly #drivers = new Map<string, CSINode['spec']['drivers']>() // Keyed by node name.
   readonly #attached = new Map<string, VolumeAttachment>()
 
   constructor(storage: Storage) {

@@ -1,4 +1,5 @@
-// CSI capacities: how much storage drivers have left for the volumes of a class, by node. Only drivers that say so in their CSIDriver are held to it.
+// Tracks the free storage that CSI drivers report for each StorageClass and topology. Capacity is checked only for
+// drivers whose CSIDriver sets `storageCapacity`.
 
 import type { CSIDriver, CSIStorageCapacity, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
 import { compareQuantities, matchesLabels, quantity, selectorOf } from '../../object/index.js'
@@ -7,12 +8,15 @@ export class Capacities {
   readonly drivers = new Map<string, CSIDriver>()
   readonly known = new Map<string, CSIStorageCapacity>()
 
-  /** Whether there is capacity for this claim's volume in a place that a node with these labels can access. */
+  /** Whether a node with these labels can access enough free storage for the claim's volume. */
   hasRoom(claim: PersistentVolumeClaim, itsClass: StorageClass, labels: Readonly<Record<string, string>>): boolean {
     return this.roomFor(claim, itsClass, labels) !== undefined
   }
 
-  /** The first capacity that is large enough, or no capacity if the driver reports none. Undefined if there is no room. */
+  /**
+   * Returns the first CSIStorageCapacity that is large enough, or undefined if there is none. Returns an empty object
+   * if the driver does not report capacity or the claim requests no size.
+   */
   roomFor(
     { spec }: PersistentVolumeClaim,
     { provisioner, metadata }: StorageClass,

@@ -1,4 +1,5 @@
-// Storage: the claims, volumes and classes that the scheduler knows of, and which volumes it has promised to pods that are being bound.
+// The scheduler's cache of PersistentVolumeClaims, PersistentVolumes and StorageClasses. It also tracks which volumes
+// are reserved for pods that are being bound.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '../../kinds/index.js'
@@ -12,12 +13,16 @@ import { Capacities } from './csi-capacities.js'
 /** What must be written before a pod with these claims can be bound to its node. */
 export interface VolumeChoice {
   readonly bind: readonly { readonly volume: PersistentVolume; readonly claim: PersistentVolumeClaim }[]
-  readonly provision: readonly PersistentVolumeClaim[] // Volumes are to be made for them.
+  readonly provision: readonly PersistentVolumeClaim[] // The claims that need a new volume.
 }
 
 export interface PodClaims {
   readonly bound: readonly PersistentVolumeClaim[]
-  readonly delayed: readonly PersistentVolumeClaim[] // The least first, as upstream, so that each gets the smallest that fits.
+  /**
+   * The claims that wait for their first consumer. As in upstream, they are sorted by ascending size, so that each gets
+   * the smallest volume that fits.
+   */
+  readonly delayed: readonly PersistentVolumeClaim[]
 }
 
 const noProvisioner = 'kubernetes.io/no-provisioner'
@@ -28,8 +33,8 @@ export class Storage {
   readonly claims = new Map<string, PersistentVolumeClaim>()
   readonly volumes = new Map<string, PersistentVolume>()
   readonly classes = new Map<string, StorageClass>()
-  readonly #promised = new Map<string, string>() // By the volume's name: the uid of the pod.
-  readonly #users = new Map<string, number>() // Pods on nodes, by the key of their claim.
+  readonly #promised = new Map<string, string>() // Maps a volume's name to the UID of the pod that reserved it.
+  readonly #users = new Map<string, number>() // The number of assigned pods that use each claim.
   readonly #affinities = new WeakMap<PersistentVolume, { readonly required: RequiredNodeAffinity | undefined }>()
 
   /** Returns the pod's claims, or upstream's message for why it is unschedulable. */
@@ -100,7 +105,7 @@ export class Storage {
     return known.required === undefined || matchesRequired(known.required, node)
   }
 
-  /** Why no volume can be made for it there; undefined: one can. */
+  /** Returns the reason why no volume can be provisioned for the claim on this node, or undefined if one can. */
   #provisionFault(claim: PersistentVolumeClaim, { labels }: NodeFacts): string | undefined {
     const none = "node(s) didn't find available persistent volumes to bind"
     const itsClass = this.classes.get(classNameOf(claim))
@@ -112,7 +117,7 @@ export class Storage {
     return this.capacities.hasRoom(claim, itsClass, labels) ? undefined : 'node(s) did not have enough free storage'
   }
 
-  // Who has what -------------------------------------------------------------------------------------
+  // Reservations and claim usage
 
   /** Reserves these volumes until the pod is bound or binding fails. */
   promise(uid: string, { bind }: VolumeChoice): void {

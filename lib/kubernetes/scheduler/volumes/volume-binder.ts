@@ -1,5 +1,5 @@
-// VolumeBinder: has the volumes bound that a decision chose, before its pod is (upstream's PreBind of VolumeBinding). The binder of
-// kube-controller-manager completes what is begun here.
+// Binds the volumes that the scheduler chose for a pod before the pod itself is bound, like the PreBind step of
+// upstream's VolumeBinding plugin. This code starts each binding, and the PersistentVolume controller completes it.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, resources } from '../../client/index.js'
@@ -10,7 +10,7 @@ import type { Storage, VolumeChoice } from './storage.js'
 export const bindTimeoutMs = 600_000 // Upstream's bindTimeoutSeconds.
 const lookMs = 20
 
-/** Why they are not; undefined: they are. */
+/** Starts the bindings and waits until they are complete. Returns an error message, or undefined on success. */
 export function* bindVolumes(
   client: ApiClient,
   storage: Storage,
@@ -49,7 +49,8 @@ function* wait(
   nowMs: () => number
 ): Flow<string | undefined> {
   const made = new Set(provision.map(keyOf))
-  const chosen = new Set<string>() // Claims that were seen with their node: if they lose it, making the volume failed.
+  // The claims that were seen with the selected-node annotation. If it is removed later, provisioning has failed.
+  const chosen = new Set<string>()
   for (const untilMs = nowMs() + bindTimeoutMs; nowMs() < untilMs; ) {
     let left = 0
     for (const claim of claims) {

@@ -1,9 +1,12 @@
-// Alarm: the one timer of a thread, on the earliest deadline of the two clocks.
+// Each thread uses a single timer for all its actors, which is set to the earliest deadline on the real clock or the cluster clock.
 
 import type { ClusterClock } from './clock.js'
 
 const slackMs = 0.5
-/** Ringing early costs less than setting the timer at every turn. But an idle thread would be woken for nothing, which costs more. */
+/**
+ * The timer may fire up to this much too early, which is cheaper than resetting it after every turn. Beyond that it is
+ * reset, because waking an idle thread needlessly costs more.
+ */
 const earlyMsMax = 100
 const delayMsMax = 2 ** 31 - 1
 
@@ -19,7 +22,7 @@ export class Alarm {
     this.#ring = ring
   }
 
-  /** Rings when the first of both has come. */
+  /** Sets the timer for the earlier of the two deadlines. */
   set(realAtMs: number, clusterAtMs: number): void {
     if (clusterAtMs === Number.POSITIVE_INFINITY && this.#isSetFor(realAtMs)) return
     const now = performance.now()
@@ -31,13 +34,16 @@ export class Alarm {
     this.#timer = setTimeout(this.ring, Math.min(Math.max(0, Math.ceil(atMs - now)), delayMsMax))
   }
 
-  /** Rings now. */
+  /** Fires the timer immediately. */
   readonly ring = (): void => {
     this.#rangMs = performance.now()
     this.#ring()
   }
 
-  /** When it rang, if it has since the last call. What was due then is being done: it is to be set anew. */
+  /**
+   * Returns when the timer fired, or undefined if it has not fired since the last call. After it has fired, the caller
+   * must set it again.
+   */
   take(): number | undefined {
     const rangMs = this.#rangMs
     if (rangMs !== undefined) this.#atMs = Number.POSITIVE_INFINITY

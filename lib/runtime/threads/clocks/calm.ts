@@ -1,16 +1,21 @@
-// Calm: waits until what a step of the cluster clock set off has come to its end: messages under way, saves, answers.
+// Waits until the messages, saves and replies triggered by a step of the cluster clock have finished.
 //
-// Without it a minute of cluster time is over in less real time than a heartbeat takes to be stored, and nodes that do all
-// they should count as silent. Threads publish how many turns they began; when that stands still for `quietMs`, nothing is
-// under way but what waits for time. Threads of a busy machine stand still because they get no processor: so each has to answer
-// before it counts. A guess, not a guarantee: what acts by the real clock takes turns too, so the wait ends after `looksMax`.
+// Without this wait, a minute of cluster time would pass before a heartbeat could be stored, and healthy nodes would
+// appear unresponsive.
+//
+// Each thread publishes how many turns it has started. If the total does not change for `quietMs`, only timers are
+// assumed to be pending. On a busy computer a thread may just be starved of CPU, so every thread must also respond to a
+// call. This is a heuristic. Timers on the real clock cause turns too, so the wait ends after `looksMax` polls.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
-const quietMs = 4 // Above the time of a save: a store that syncs takes no turn.
+const quietMs = 4 // This must be longer than a save, because a store runs no turns while it syncs.
 const looksMax = 12
 
-/** `turns`: all that were begun so far, `before`: as many as before the step; `answered`: every thread has. At once if it set off none. */
+/**
+ * Resolves when the total number of turns stops changing, or immediately if the clock step caused none. `before` is the
+ * total before the step. `answered` resolves once every thread has responded.
+ */
 export async function calm(turns: () => number, before: number, answered: () => Promise<unknown>): Promise<void> {
   let last = before
   for (let looks = 0, now = turns(); now !== last && looks < looksMax; looks++, now = turns()) {

@@ -1,13 +1,16 @@
-// Clock: the cluster's wall clock, one for all threads, in shared memory. It can be scaled and advanced.
+// The cluster's wall clock, which all threads read from shared memory. It can be scaled and advanced.
 //
-// A seqlock: one writer (the main thread), any number of readers, about 50 ns a reading. Cluster time runs backwards
-// only by `setBack`, which a thread sees when it calls `catchUp`: it moves its timers at the same moment. Real time is each thread's own `performance.now()`; only durations of it cross threads.
+// It uses a seqlock with one writer (the main thread) and any number of readers. A read takes about 50 ns. Cluster time
+// goes backwards only through `setBack`. A thread sees that change when it calls `catchUp`, and shifts its timers at
+// the same moment.
+//
+// Real time is each thread's own `performance.now()`, so only durations of real time can be passed between threads.
 
 const sequenceAt = 0
 const realBaseAt = 1
 const clusterBaseAt = 2
 const scaleAt = 3
-const backAt = 4 // How far it was set back in all. The other words count as if it never was.
+const backAt = 4 // The total amount by which the clock has been set back. The other slots do not include it.
 export const clockBytes = 40
 export const scaleMax = 60
 
@@ -17,7 +20,7 @@ export function machineMs(): number {
   return seconds * 1e3 + nanos / 1e6
 }
 
-/** What to add to this thread's performance.now() to get the machine's monotonic milliseconds. */
+/** Returns the offset to add to this thread's `performance.now()` to get the machine's monotonic time. */
 function calibrate(): number {
   let best = Number.POSITIVE_INFINITY
   let offsetMs = 0
@@ -52,7 +55,7 @@ export class ClusterClock {
     const sequence = Atomics.load(this.#ints, sequenceAt)
     if (sequence !== this.#sequence) this.#read()
     const nowMs = this.#originMs + performance.now() * this.#scale
-    // Threads calibrate within some microseconds of each other: a change of the clock must not show as a step back.
+    // Calibration differs by a few microseconds between threads, so make sure that a clock change never appears as a step backwards.
     if (nowMs > this.#lastMs) this.#lastMs = nowMs
     return this.#lastMs - this.#backMs
   }
@@ -88,14 +91,17 @@ export class ClusterClock {
     }
   }
 
-  /** Main thread only. Time continues from `clusterMs`, or from now if that is later, at `scale` times real speed. */
+  /**
+   * Continues from `clusterMs`, or from the current time if that is later, at `scale` times real speed. Only the main
+   * thread may call this.
+   */
   set(clusterMs: number, scale: number): void {
     if (!(scale > 0 && scale <= scaleMax)) throw new RangeError(`the clock scale must be above 0 and at most ${scaleMax}, not ${scale}`)
     const nowMs = this.nowMs()
     this.#write(Math.max(clusterMs, nowMs) + this.#backMs, scale)
   }
 
-  /** Main thread only. */
+  /** Moves the clock backwards. Only the main thread may call this. */
   setBack(byMs: number): void {
     this.#floats[backAt] = (this.#floats[backAt] as number) + byMs
   }

@@ -1,4 +1,4 @@
-// Timekeeper: moves the cluster's clock, one change after the other: each is known everywhere before the next.
+// Changes the cluster clock. Changes are serialized, so that all threads have seen one before the next is made.
 
 import { calm } from './calm.js'
 import type { ClusterClock } from './clock.js'
@@ -6,11 +6,11 @@ import type { ClusterClock } from './clock.js'
 const stepMsDefault = 1000
 
 export interface Timekept {
-  /** Turns begun by all threads so far. */
+  /** Returns the total number of turns that all threads have started. */
   readonly turns: () => number
-  /** Has every thread do what fell due; resolves when they have. */
+  /** Makes every thread fire the timers that have become due, and resolves when all have done so. */
   readonly clockMoved: () => Promise<void>
-  /** Told as soon as it shows another time, or goes at another pace. */
+  /** Called as soon as the clock's time or speed has changed. */
   readonly changed: () => void
 }
 
@@ -28,7 +28,7 @@ export class Timekeeper {
     return this.#move(() => this.#clock.set(this.#clock.nowMs(), scale))
   }
 
-  /** In small steps, so that what one actor does at its time, and what comes of it, comes before what another does a step later. */
+  /** Advances the clock in small steps, so that a timer and its consequences finish before the timers of the next step fire. */
   async advance(byMs: number, stepMs = stepMsDefault): Promise<void> {
     if (!(byMs >= 0)) throw new RangeError(`cluster time never runs backwards: it cannot be advanced by ${byMs} ms`)
     for (let left = byMs; left > 0; left -= stepMs) {
@@ -39,10 +39,10 @@ export class Timekeeper {
     }
   }
 
-  /** Timers keep their lengths. */
+  /** Moves the clock backwards. Pending timers keep their durations. */
   async setBack(byMs: number): Promise<void> {
     await this.#move(() => this.#clock.setBack(byMs))
-    this.#threads.changed() // Only now does this thread's clock show it.
+    this.#threads.changed() // Notify again, because this thread's clock only reflects the change once the threads have applied it.
   }
 
   #move(change: () => void): Promise<void> {

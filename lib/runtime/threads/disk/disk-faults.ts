@@ -1,16 +1,17 @@
-// DiskFaults: how faults reach the journals of real disks. The main thread publishes the conditions of all disks, and a journal looks up
-// that of its machine when it writes. It then fails with the error that the file system would give, so the same code deals with both.
+// Applies disk faults to real journals. The main thread publishes the conditions of all disks, and a journal looks up
+// its machine's condition when it writes. It throws the same error as the file system would, so the same code handles
+// injected and real failures.
 
 import { type DiskCondition, machineOf } from '../../actor/index.js'
 import { getOwn } from '../../std/index.js'
 import type { Directory } from '../directory.js'
 
-/** By machine. */
+/** The disk conditions, by machine name. */
 type Disks = Readonly<Record<string, DiskCondition>>
 
 const name = 'disks'
 
-/** These take the place of those before, in all threads, also in those that start later. */
+/** Replaces the disk conditions in all threads, including threads that start later. */
 export const setDisks = (directory: Pick<Directory, 'publish'>, disks: Disks): Promise<void> => directory.publish(name, disks)
 
 export const diskConditionOf = (published: ReadonlyMap<string, unknown>, owner: string): DiskCondition | undefined =>

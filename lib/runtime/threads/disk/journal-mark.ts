@@ -1,20 +1,25 @@
-// JournalMark: a small file that says how far a journal was synced. It lies outside the journal's folder, so that it outlives it.
+// A journal mark is a small file that records how far a journal has been synced. It is stored outside the journal's
+// folder, so that it survives the loss of that folder.
 //
-// Guarantee: it is written after each sync, so it is never ahead of what was durable, and it is exact however the process ends.
-// It is not synced itself, which would double the cost of a save: after a loss of power it may be behind.
+// The mark is written after each sync. It is therefore never ahead of the durable data, and stays accurate however the
+// process ends. The mark itself is not synced, because that would double the cost of a save, so it may be behind after
+// a power loss.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { type Mark, someMark } from '../../actor/index.js'
 import { crc32c } from '../../std/index.js'
 
-/** The sequence, the length and a checksum of both, as 32-bit numbers. They lie within one sector, which a disk writes whole. */
+/**
+ * A mark holds three 32-bit numbers: the segment's sequence number, its length and a checksum. They fit in one sector,
+ * which a disk writes atomically.
+ */
 const markBytes = 12
 
 export const marksFolder = (dataDir: string): string => path.join(dataDir, 'marks')
 export const markFileOf = (dataDir: string, owner: string): string => path.join(marksFolder(dataDir), owner)
 
-/** Returns undefined if nothing was ever saved. Even a damaged mark shows that something was. */
+/** Returns undefined if nothing was ever saved. A corrupt mark still proves that something was saved. */
 export function readMark(file: string): Mark | undefined {
   if (!fs.existsSync(file)) return undefined
   const bytes = fs.readFileSync(file)

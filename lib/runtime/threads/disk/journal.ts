@@ -1,8 +1,9 @@
-// Journal: the durable bytes of one actor: numbered segments it appends to, and files written whole.
+// A journal stores the durable data of one actor on a real disk, as numbered append-only segments and atomically
+// written files.
 //
-// Guarantee: when `append` returned, the bytes survive the process and, as far as the disk keeps its word, the
-// power. Segments are zero-filled ahead, so a sync of an append does not have to write the file's length too.
-// How much is synced stands in shared memory: a simulated power cut undoes what lies beyond it (`undoUnsynced`).
+// Once `append` returns, the bytes survive a process crash, and also a power loss if the disk honors syncs. Segments
+// are preallocated with zeros, so syncing an append does not also have to update the file's length. The synced position
+// is kept in shared memory, and a simulated power cut erases the data beyond it (see `undoUnsynced`).
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -15,13 +16,13 @@ const aheadBytes = 1 << 20
 const zeros = new Uint8Array(aheadBytes)
 const segmentName = (sequence: number): string => `segment-${String(sequence).padStart(8, '0')}`
 const segmentPattern = /^segment-(\d{8})$/
-/** Zeros, to become the next segment if there is no other space: what `reserve` has set aside for it. */
+/** A zero-filled file that `reserve` preallocates. It becomes the next segment if the disk is full. */
 const spareName = 'segment-spare'
-/** A segment this long has a while to go before the next: see segmentBytesMax of lib/store/wal. */
+/** A segment shorter than this will not be rotated soon. See `segmentBytesMax` in lib/store/wal. */
 const youngBytes = 32 << 20
 const temporaryOf = (file: string): string => `${file}.tmp`
 
-/** Two 32-bit numbers: the segment being written and how much of it is synced. */
+/** The size of the shared sync state, which holds two 32-bit numbers: the current segment and its synced length. */
 export const syncedBytes = 8
 
 export class Journal {
@@ -34,8 +35,8 @@ export class Journal {
   #sequence = 0
   #position = 0
   #allocated = 0
-  #spare = -1 // Its length; below 0: not known yet.
-  #promised = 0 // What was said to be reserved and is not used yet.
+  #spare = -1 // The size of the spare file, or -1 if it has not been read yet.
+  #promised = 0 // The bytes that `reserve` has granted and that are still unused.
   readonly #begun = new Map<string, { readonly descriptor: number; length: number }>()
 
   constructor(directory: string, synced: SharedArrayBuffer, markFile?: string, condition: Journal['condition'] = () => undefined) {
@@ -103,8 +104,9 @@ export class Journal {
   }
 
   /**
-   * See the disk port. A segment is longer than any reservation, so the saves that rely on one start at most one new segment. Once the
-   * spare has become a segment, that segment is still new, and only the space ahead in it counts.
+   * Reserves space for future saves and returns the number of bytes granted (see the disk port). A segment is larger
+   * than any reservation, so those saves start at most one new segment, which the spare file covers. If the spare has
+   * just become the current segment, no rotation is near, so only that segment's preallocated space counts.
    */
   reserve(bytes: number): number {
     if (this.#descriptor < 0) this.recover()
@@ -117,7 +119,8 @@ export class Journal {
       if (!isFull(error)) throw error
     }
     const next = this.#spare === 0 && this.#position < youngBytes ? ahead() : this.#spare
-    // A disk that a fault has filled grants less than is asked: what was allocated ahead would hide the fault for a megabyte of saves.
+    // During a disk-full fault, grant less than requested. Otherwise the preallocated space would hide the fault for a
+    // megabyte of saves.
     this.#promised = Math.min(this.condition()?.isFull === true ? bytes - 1 : bytes, ahead(), next)
     return this.#promised
   }
@@ -128,7 +131,7 @@ export class Journal {
     this.#begun.set(name, { descriptor: fs.openSync(temporaryOf(target), 'w', 0o600), length: 0 })
   }
 
-  /** Syncs each part separately, because syncing a large file at once would take long. */
+  /** Appends a chunk to a file and syncs it, because syncing a large file all at once would block for too long. */
   appendFile(name: string, offset: number, bytes: Uint8Array): void {
     const file = this.#begun.get(name)
     if (file === undefined || file.length !== offset) throw new Error(`${name} was not begun, or does not end at ${offset}`)
@@ -216,7 +219,8 @@ export class Journal {
     try {
       if (this.#position > 0) this.#mark?.write(this.#sequence, this.#position)
     } catch (error) {
-      if (!isFull(error)) throw error // A save that had its room must not fail on a full disk. The next one tries again.
+      // A save into reserved space must not fail because the disk is full. The next save retries writing the mark.
+      if (!isFull(error)) throw error
     }
   }
 
@@ -238,7 +242,7 @@ export class Journal {
     this.#syncDirectory()
   }
 
-  /** The spare is for when there is no other space. */
+  /** Creates a segment, using the spare file if the disk is full. */
   #create(sequence: number): void {
     const file = this.#pathOf(sequence)
     const descriptor = fs.openSync(file, 'wx+', 0o600)
@@ -363,7 +367,7 @@ export function undoUnsynced(directory: string, synced: SharedArrayBuffer): numb
   return lost
 }
 
-/** Changes one byte in the middle of what the last segment has synced. False: it has synced nothing, or the segment is gone. */
+/** Corrupts one byte in the middle of the last segment's synced data. Returns false if nothing was synced or the segment is missing. */
 export function corruptJournal(directory: string, markFile: string): boolean {
   const mark = readMark(markFile)
   const file = mark && path.join(directory, segmentName(mark.sequence))

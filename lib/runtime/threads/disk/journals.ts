@@ -1,4 +1,4 @@
-// Journals: those of the actors of one thread, each opened when it is first written.
+// Holds the journals of one thread's actors, and opens each on first use.
 
 import * as path from 'node:path'
 import { diskConditionOf } from './disk-faults.js'
@@ -32,7 +32,7 @@ export class Journals {
     return journal
   }
 
-  /** True: the owner may go on. False: its disk is slow, and `saved` is called when it may. */
+  /** Returns true if the save is complete. Returns false if a fault has slowed the disk, and calls `saved` after the delay. */
   save(owner: string, bytes: Uint8Array, segment: number, saved: () => void): boolean {
     const journal = this.of(owner)
     journal.append(bytes, segment)
@@ -51,6 +51,6 @@ export class Journals {
   }
 }
 
-/** Damages what that actor has saved. It finds out when it next reads its journal. False: it has saved nothing. */
+/** Corrupts an actor's journal, which the actor notices when it next reads it. Returns false if the actor has saved nothing. */
 export const corruptDisk = (dataDir: string, owner: string): boolean =>
   corruptJournal(path.join(dataDir, 'disks', owner), markFileOf(dataDir, owner))

@@ -1,7 +1,8 @@
-// Scratch: the folder of a data directory for files that ports need only while the cluster runs, such as the mounts of modules.
+// The scratch folder in the data directory holds files that ports need only while the cluster runs, such as the mounts
+// of modules.
 //
-// It is not in the system's temporary directory, which other users share. Threads are ended without a chance to tidy up, so whoever
-// holds the data directory removes the folder, at the start and at the end.
+// The system's temporary directory is not used, because other users share it. Threads are terminated without a chance
+// to clean up, so the process that owns the data directory removes the folder at startup and at shutdown.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

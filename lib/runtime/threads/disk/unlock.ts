@@ -1,4 +1,5 @@
-// An ordinary user cannot empty a read-only directory, such as one that a program left in its volume.
+// Makes directories writable so that they can be removed. An ordinary user cannot empty a read-only directory, such as
+// one that a program left in its volume.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

@@ -1,11 +1,15 @@
-// Backlog: whether a thread has so much to do that it sends in larger batches. Each batch wakes its receiver, and a store syncs three disks for it.
+// Decides whether a thread is busy enough to send its messages in larger batches. Each batch wakes its receiver, and
+// makes a store sync three disks.
 //
-// A thread whose work is quick sends at once, so that its receiver can work at the same time. One that takes longer over what other threads
-// sent gathers what it sends until the end of that turn of the event loop.
+// A thread that handles its input quickly sends immediately, so that the receiver can work in parallel. A thread that
+// takes longer buffers its outgoing messages until the end of the event loop iteration.
 
-/** Many times what it costs to wake a thread. */
+/** A thread that has been busy for longer than this starts to buffer. It is many times the cost of waking a thread. */
 export const quickMsMax = 0.5
-/** After so long, what was gathered leaves with the end of the batch at hand: one turn may take a thousand batches. */
+/**
+ * After this long, buffered messages are sent at the end of the current batch, because one event loop iteration can
+ * handle a thousand batches.
+ */
 export const gatheringMsMax = 20
 
 export class Backlog {
@@ -16,12 +20,12 @@ export class Backlog {
     this.#nowMs = nowMs
   }
 
-  /** The thread takes a batch of another. */
+  /** Call this when the thread receives a batch from another thread. */
   begin(): void {
     this.#sinceMs ??= this.#nowMs()
   }
 
-  /** The thread has sent all it had. */
+  /** Call this when the thread has sent all its buffered messages. */
   end(): void {
     this.#sinceMs = undefined
   }
@@ -30,7 +34,7 @@ export class Backlog {
     return this.#busyMs > quickMsMax
   }
 
-  /** At the end of a batch: what is to be sent may wait for the end of the turn. */
+  /** Whether outgoing messages may wait for the end of the event loop iteration. It is checked after each batch. */
   get mayGather(): boolean {
     const busyMs = this.#busyMs
     return busyMs > quickMsMax && busyMs < gatheringMsMax

@@ -1,17 +1,18 @@
-// Codec: batches of envelopes as bytes. It belongs to one link and one direction: records, and the numbers that stand
-// for names, refer to what was sent before.
+// Encodes batches of envelopes as bytes. The encoding is stateful for each link and direction, because msgpackr's
+// record definitions and the numeric IDs of names refer to earlier batches.
 //
-// Measured: an envelope's addresses and type as numbers, not strings, halve what a small ask costs on its way: they
-// are neither written nor read, and the receiver's maps find strings whose hash they know.
+// Sending addresses and message types as IDs was measured to halve the transport cost of a small request. The strings
+// need no encoding or decoding, and the receiver reuses strings whose hash is already computed.
 //
-// What streams to several actors of a thread say at once is written once: the API server sends a change to everybody who watches, and those of
-// one thread are handed the same bytes, so that it is read once for all of them (lib/kubernetes/client/watch-lines.ts).
+// Stream items that go to several actors in one batch are encoded once. When the API server sends a change to all its
+// watchers, those in the same thread get the same bytes, which are then parsed only once
+// (lib/kubernetes/client/watch-lines.ts).
 //
-// Guarantee: texts and keys arrive as they were. msgpackr drops the byte order mark at the start of a long text, and renames the key `__proto__`: the
-// rare batch whose bytes hold either is written by V8's serializer instead.
+// Strings and keys arrive unchanged. msgpackr drops a byte order mark at the start of a long string and renames the key
+// `__proto__`, so the rare batch that contains either is encoded with V8's serializer instead.
 
 import * as v8 from 'node:v8'
-// Not 'msgpackr' itself, which also loads node:stream, in every thread.
+// Avoid msgpackr's main entry point, which would also load node:stream in every thread.
 import { Packr, RESET_BUFFER_MODE } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import type { Envelope, Kind } from '../../actor/index.js'
@@ -34,13 +35,14 @@ const kinds: readonly Kind[] = [
 ]
 const codes = new Map(kinds.map((kind, code) => [kind, code]))
 const fields = 9
-const namesMax = 8192 // Then both ends forget them all, and begin anew.
+const namesMax = 8192 // Beyond this many names, both ends clear their name tables.
 const forget = 0
 
-// Measured: a port takes a short string in a third of the time of a short buffer; over some thousand bytes it is the reverse.
+// A `MessagePort` was measured to send a short string three times as fast as a short buffer. Above a few thousand
+// bytes, buffers are faster.
 const textBytesMax = 2048
 
-/** Where strings become bytes again, to be read at once: what is kept of them is copied. */
+/** A reusable buffer for decoding batches that arrive as strings. Decoded byte arrays are copied out of it. */
 const scratch = Buffer.alloc(textBytesMax)
 
 /** Bytes in their own ArrayBuffer, so that they can be transferred. Short data is a string with one character per byte. */
@@ -52,13 +54,13 @@ const newUnpackr = (): Unpackr => new Unpackr({ sequential: true, structures: []
 
 const [markText, protoText] = ['\xef\xbb\xbf', '__proto__']
 const [markBytes, protoBytes] = [Buffer.from(markText, 'latin1'), Buffer.from(protoText)]
-/** The first byte of what V8 writes. No batch of msgpackr's begins with it: each is an array. */
+/** The first byte of V8's serialization format. A msgpackr batch is an array, so it never starts with this byte. */
 const serializedByV8 = 0xff
 
 export class Codec {
   #packr = newPackr()
   #unpackr = newUnpackr()
-  readonly #numbers = new Map<string, number>() // The number of each name sent so far.
+  readonly #numbers = new Map<string, number>() // The ID of each name sent so far.
   readonly #names: string[] = [] // The names received so far.
   #fresh: (string | typeof forget)[] = []
   #stampSent = 0
@@ -90,14 +92,17 @@ export class Codec {
       flat[0] = this.#fresh
       this.#fresh = []
     }
-    const packed = this.#packr.pack(flat, RESET_BUFFER_MODE) // The next is written over it.
+    const packed = this.#packr.pack(flat, RESET_BUFFER_MODE) // The next call overwrites this buffer.
     if (packed.length > textBytesMax)
       return packed.includes(markBytes) || packed.includes(protoBytes) ? this.#serialize(flat) : new Uint8Array(packed)
     const text = packed.latin1Slice(0, packed.length)
     return text.includes(markText) || text.includes(protoText) ? this.#serialize(flat) : text
   }
 
-  /** The records that msgpackr has just defined never arrive: both ends begin anew. */
+  /**
+   * Encodes a batch with V8's serializer. The record definitions in the discarded msgpackr output are never sent, so
+   * both ends reset msgpackr.
+   */
   #serialize(flat: readonly unknown[]): Packed {
     this.#packr = newPackr()
     return new Uint8Array(v8.serialize(flat))
@@ -156,7 +161,7 @@ export class Codec {
   }
 }
 
-/** Which envelope of the batch has the same items. */
+/** Returns the index of an earlier envelope in the batch that has the same stream items, if there is one. */
 function saidBefore(envelopes: readonly Envelope[], at: number): number | undefined {
   const items = envelopes[at]?.body as readonly unknown[]
   for (let before = at - 1; before >= 0; before--) {

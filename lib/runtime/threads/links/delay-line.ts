@@ -1,11 +1,15 @@
-// DelayLine: a slow link between two machines: what is sent over it arrives later, in the order it was sent unless its sender says otherwise.
+// Delays the items that are sent over a slow link between two machines. They are delivered in order unless the sender
+// allows reordering.
 
 const waitingMax = 1 << 16
-/** What is under way when a link is mended takes no longer than this: else a delay of an hour would outlast its healing. */
+/**
+ * Items in flight arrive within this time after a link is healed. Otherwise a delay of an hour would continue long
+ * after the fault has ended.
+ */
 const afterMendingMsMax = 1_000
 
 export class DelayLine<T> {
-  #waiting: { atMs: number; readonly item: T }[] = [] // By time.
+  #waiting: { atMs: number; readonly item: T }[] = [] // The pending items, sorted by delivery time.
   #timer: NodeJS.Timeout | undefined
   #lastMs = 0
   readonly #deliver: (item: T) => void
@@ -18,12 +22,12 @@ export class DelayLine<T> {
     return this.#waiting.length === 0
   }
 
-  /** False: the line is full. */
+  /** Queues an item. Returns false if the queue is full. */
   send(item: T, delayMs: number, isInOrder = true): boolean {
     if (this.#waiting.length >= waitingMax) return false
     let atMs = performance.now() + delayMs
     if (isInOrder) {
-      // Never before what was sent earlier, though the link became faster meanwhile.
+      // Never overtake earlier items, even if the link has become faster.
       atMs = Math.max(this.#lastMs, atMs)
       this.#lastMs = atMs
     }
@@ -33,12 +37,12 @@ export class DelayLine<T> {
     return true
   }
 
-  /** What is sent in order from now on arrives after all that is under way, also after what is out of order. */
+  /** Makes later in-order items arrive after everything that is in flight, including reordered items. */
   fence(): void {
     this.#lastMs = Math.max(this.#lastMs, this.#waiting.at(-1)?.atMs ?? 0)
   }
 
-  /** The link now takes `delayMs` at most. */
+  /** Brings pending deliveries forward after the link's maximum delay has changed to `delayMs`. */
   hurry(delayMs: number): void {
     const latestMs = performance.now() + Math.max(delayMs, afterMendingMsMax)
     for (const waiting of this.#waiting) waiting.atMs = Math.min(waiting.atMs, latestMs)

@@ -1,7 +1,8 @@
-// FaultyLinks: what becomes of the envelopes that one thread sends from machine to machine while a link has a fault.
+// Applies link faults to the envelopes that one thread sends between machines.
 //
-// Guarantee: as in the simulator (lib/runtime/sim/link.ts). Supervision is never lost, doubled or reordered, and overtakes nothing; it
-// waits for a cut to heal. A death behind a cut is told after `detectionMs` all the same.
+// The guarantees are the same as in the simulator (lib/runtime/sim/link.ts). Supervision messages are never lost,
+// duplicated or reordered, and never overtake other messages. They wait for a cut to heal, except that an actor's death
+// is reported after `detectionMs` even across a cut.
 
 import {
   detectionMs,
@@ -17,24 +18,25 @@ import type { Random } from '../../std/index.js'
 import { DelayLine } from './delay-line.js'
 
 export interface Wire {
-  /** Sends it at once. False: refused. */
+  /** Sends an envelope without applying faults. Returns false if it was rejected. */
   send(envelope: Envelope): boolean
   refused(envelope: Envelope): void
   lost(envelope: Envelope): void
   lives(address: string): Promise<boolean>
-  /** No link has a fault any more, and nothing is held back. */
+  /** Called when no link has a fault any more and no envelope is delayed or held. */
   mended(): void
 }
 
-/** Supervision that waits behind cuts; more is lost. */
+/** The most supervision messages that can wait for cuts to heal. Further ones are lost. */
 const heldMax = 1 << 16
 const whole: LinkCondition = {}
 
 export class FaultyLinks {
   readonly #wire: Wire
   readonly #random: Random
-  readonly #lines = new Map<string, DelayLine<Envelope>>() // By `from>to`; none is empty.
-  readonly #held = new Map<Envelope, NodeJS.Timeout | undefined>() // In the order of their sending.
+  readonly #lines = new Map<string, DelayLine<Envelope>>() // The queues of slow links, by `from>to`. Empty queues are removed.
+  /** The supervision messages that wait for a cut to heal, in the order in which they were sent. */
+  readonly #held = new Map<Envelope, NodeJS.Timeout | undefined>()
   readonly #doubles = new WeakSet<Envelope>()
   #links: ReadonlyMap<string, LinkCondition> = new Map()
 
@@ -43,12 +45,12 @@ export class FaultyLinks {
     this.#random = random
   }
 
-  /** Whether nothing is held back that is still to leave. */
+  /** Whether no envelope is delayed or held. */
   get quiet(): boolean {
     return this.#lines.size === 0 && this.#held.size === 0
   }
 
-  /** The slow ways on which something is under way, as `from>to`. */
+  /** The slow links that have envelopes in flight, as `from>to`. */
   get delaying(): readonly string[] {
     return [...this.#lines.keys()]
   }
@@ -63,13 +65,13 @@ export class FaultyLinks {
     this.#tellIfMended()
   }
 
-  /** Whether that envelope has to go through `send`, even if its receiver is in this thread. */
+  /** Returns whether an envelope must go through `send`, even if its receiver is in this thread. */
   readonly affects = (envelope: Envelope): boolean => {
     const way = wayOf(envelope)
     return this.#links.has(way) || this.#lines.has(way)
   }
 
-  /** False: refused, the way there is full. */
+  /** Sends an envelope, subject to the faults of its link. Returns false if the link is full. */
   send(envelope: Envelope): boolean {
     const way = wayOf(envelope)
     const link = this.#links.get(way) ?? whole
@@ -79,7 +81,8 @@ export class FaultyLinks {
       this.#wire.lost(envelope)
       return true
     }
-    // A refusal promises that nothing happened, so only what was taken is doubled, and a double that finds no room is dropped.
+    // A rejection guarantees that the request had no effect. So only an accepted envelope is duplicated, and a
+    // duplicate that does not fit is dropped silently.
     const isTaken = this.#pass(way, envelope, first.delayMs, first.isInOrder)
     if (isTaken && second !== undefined) this.#pass(way, this.#double(envelope), second.delayMs, second.isInOrder)
     return isTaken
@@ -139,7 +142,10 @@ export class FaultyLinks {
     if (!this.#convey(envelope)) this.#wire.refused(envelope)
   }
 
-  /** A death is told when it is detected; who watches somebody dead behind a cut is told so then. */
+  /**
+   * Handles a held message after the failure detection timeout. A `down` is delivered despite the cut, and a `monitor`
+   * for a dead actor gets a `down` in reply.
+   */
   async #expire(envelope: Envelope): Promise<void> {
     const { kind, from, to } = envelope
     if (kind === 'down') return this.#release(envelope)

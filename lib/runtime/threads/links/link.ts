@@ -1,27 +1,30 @@
-// Link: a direct connection between two threads. Batches of envelopes, packed as msgpackr records.
+// A link is a direct connection between two threads. It carries batches of envelopes, encoded with msgpackr.
 //
-// Guarantee: envelopes of one link arrive in the order they were sent, or the link closes. The sender may be
-// `batchesMax` batches or `bytesMax` bytes ahead of what the receiving thread has taken; over it, what may be
-// refused is refused. How far the receiver is stands in shared memory, so acknowledging costs no message.
+// Envelopes arrive in the order in which they were sent, unless the link closes. The sender may be up to `batchesMax`
+// batches or `bytesMax` bytes ahead of the receiver. Beyond that, `tell`, `ask` and `open` are rejected. The receiver's
+// progress is kept in shared memory, so no acknowledgements are sent.
 //
-// A body that cannot be packed (a function, a cycle) leaves the packer's records in an unknown state: both ends then
-// begin with new codecs, on the same port, so that nothing else is lost and nothing overtakes.
+// A body that cannot be encoded, such as a function or a cycle, leaves the encoder in an unknown state. Both ends then
+// reset their codecs and keep using the same port, so that no other envelope is lost or reordered.
 
 import type { MessagePort } from 'node:worker_threads'
 import type { Envelope } from '../../actor/index.js'
 import { Codec, type Packed } from './codec.js'
 
-/** Measured: uncapped, the two threads never overlap; at 16 they do, at least cost. */
+/** With unlimited batches, sender and receiver never work in parallel. In measurements, 16 achieved that at the lowest cost. */
 const envelopesPerBatch = 16
-/** How many envelopes a thread collects before sending while it is behind (backlog.ts). */
+/** The number of envelopes that a thread buffers before sending while it is behind (see `backlog.ts`). */
 const gatheredEnvelopesMax = 128
 const batchesMax = 4096
 const bytesMax = 64 << 20
 
-/** A larger batch counts as several, so that the window holds no more envelopes for it. */
+/** A large batch counts as several, so that the flow control window allows the same number of envelopes. */
 const batchesOf = (envelopes: readonly Envelope[]): number => Math.ceil(envelopes.length / envelopesPerBatch)
 
-/** Three counters a direction (modulo 2^32): batches and bytes taken by the receiver; behind those of both, batches posted. */
+/**
+ * The size of a link's shared state. It holds the batches and bytes consumed in each direction, followed by the batches
+ * posted in each direction. All counters wrap at 2^32.
+ */
 export const linkStateBytes = 24
 const postedAt = 16
 
@@ -36,14 +39,14 @@ const refusable = ({ kind }: Envelope): boolean => kind === 'tell' || kind === '
 export interface LinkEvents {
   readonly backlog: { readonly isBehind: boolean }
   received(envelopes: Envelope[], link: Link): void
-  /** Envelopes wait to be flushed. */
+  /** Called when there are envelopes to flush. */
   pending(): void
-  /** That envelope cannot be packed, and was left out. */
+  /** Called for an envelope that was dropped because it cannot be encoded. */
   unsendable(envelope: Envelope, error: unknown): void
   closed(link: Link): void
 }
 
-const newCodec = null // As a message: what follows is packed by a new codec.
+const newCodec = null // This message notifies the peer that the following batches use a new codec.
 
 export class Link {
   /** The thread at the other end. */
@@ -52,9 +55,9 @@ export class Link {
   readonly #port: MessagePort
   #outgoing = new Codec()
   #incoming = new Codec()
-  readonly #mine: Int32Array // What the peer took of ours.
-  readonly #theirs: Int32Array // What we took of the peer's.
-  readonly #posted: Int32Array // By side.
+  readonly #mine: Int32Array // The counts of our batches and bytes that the peer has consumed.
+  readonly #theirs: Int32Array // The counts of the peer's batches and bytes that we have consumed.
+  readonly #posted: Int32Array // The number of batches that each side has posted.
   readonly #side: 0 | 1
   readonly #events: LinkEvents
   #out: Envelope[] = []
@@ -74,7 +77,10 @@ export class Link {
     port.on('close', () => this.close())
   }
 
-  /** False: the receiver is too far behind, and the envelope may be refused. */
+  /**
+   * Queues an envelope. Returns false if the link is closed, or if the envelope was rejected because the receiver is
+   * too far behind.
+   */
   send(envelope: Envelope): boolean {
     if (this.#closed || (refusable(envelope) && this.#full())) return false
     this.#out.push(envelope)
@@ -102,7 +108,7 @@ export class Link {
     Atomics.add(this.#posted, this.#side, batchesOf(out))
   }
 
-  /** Whether a batch was posted that was not taken yet. */
+  /** Whether the peer has posted a batch that this thread has not consumed yet. */
   get waiting(): boolean {
     return Atomics.load(this.#posted, 1 - this.#side) !== Atomics.load(this.#theirs, 0)
   }

@@ -1,4 +1,4 @@
-// NetworkFaults: the conditions of all links between machines, in the form in which threads and ports are handed them.
+// Represents the faults of all links between machines, in the form that is passed to threads and ports.
 
 import type { LinkCondition } from '../../actor/index.js'
 
@@ -12,7 +12,10 @@ export interface NetworkFaults {
 
 export const noFaults: NetworkFaults = { cut: [], slowMs: {} }
 
-/** Without any condition it is `noFaults` itself. */
+/**
+ * Converts link conditions to `NetworkFaults`. Without any conditions it returns the `noFaults` constant, so callers
+ * can compare by identity.
+ */
 export function networkFaultsOf(links: Readonly<Record<string, LinkCondition>>): NetworkFaults {
   const all = Object.entries(links)
   if (all.length === 0) return noFaults

@@ -1,8 +1,8 @@
-// Network: how one thread reaches the actors of others: its links, which of them leads to whom, and the faults
-// between machines.
+// Connects one thread to the actors of other threads. It manages the thread's links, the routes from addresses to
+// links, and the faults between machines.
 //
-// Guarantee: envelopes from this thread to one address leave in the order they were sent, also while its thread is
-// being looked up. What cannot be taken is told to `NetworkEvents`; nothing is dropped in silence but by a fault.
+// Envelopes from this thread to one address leave in the order in which they were sent, even while the route is being
+// looked up. Undeliverable envelopes are reported to `NetworkEvents`. Only an injected fault drops them silently.
 
 import type { Activity, Envelope } from '../../actor/index.js'
 import { seededRandom } from '../../std/index.js'
@@ -14,21 +14,25 @@ import { linksOf, type NetworkFaults, noFaults } from './network-faults.js'
 
 export interface NetworkEvents {
   readonly dispatcher: { lives(address: string): boolean }
-  /** Its receiver is in this thread, and it has come over a faulty link. */
+  /** Delivers an envelope that has passed through a faulty link to a receiver in this thread. */
   accept(envelope: Envelope): void
   received(envelopes: Envelope[]): void
   pending(): void
-  /** The actor runs in this thread after all, or (`false`) nowhere. */
+  /** Called when the route lookup finds that the receiver is in this thread (true) or is not running (false). */
   routed(envelope: Envelope, here: boolean): void
   refused(envelope: Envelope): void
-  /** Lost between machines. */
+  /** Called when a fault has dropped an envelope between machines. */
   cutOff(envelope: Envelope): void
   unsendable(envelope: Envelope, error: unknown): void
   lost(addresses: readonly string[], reason: string): void
 }
 
-const awaitingRouteMax = 4096 // Envelopes to one address whose thread is not known yet.
-const uncheckedRoutesMax = 4096 // Every container has a new address, and only those who monitor it learn of its end.
+const awaitingRouteMax = 4096 // The most envelopes that can wait for the route lookup of one address.
+/**
+ * Beyond this size, stale routes are pruned. They accumulate because every container has a new address, and only its
+ * monitors are notified when it exits.
+ */
+const uncheckedRoutesMax = 4096
 
 export class Network implements LinkEvents {
   faults: NetworkFaults = noFaults
@@ -39,10 +43,10 @@ export class Network implements LinkEvents {
   readonly #links = new Map<number, Link>()
   readonly #routes = new Map<string, Link>()
   readonly #awaiting = new Map<string, Envelope[]>()
-  readonly #introductions = new Map<number, (() => void)[]>() // Who waits for the link to that thread.
-  readonly #gone = new Set<number>() // The threads whose link has closed: no other ever has their number.
+  readonly #introductions = new Map<number, (() => void)[]>() // The callbacks that wait for a link, by the ordinal of the peer thread.
+  readonly #gone = new Set<number>() // The ordinals of the threads whose link has closed. Ordinals are never reused.
   readonly #seed: number
-  #faulty: FaultyLinks | undefined // Only while a link has a fault, or holds something back.
+  #faulty: FaultyLinks | undefined // This exists only while a link has a fault or envelopes are still delayed.
 
   constructor({ ordinal, directory, seed }: { ordinal: number; directory: Directory; seed: number }, events: NetworkEvents) {
     this.#seed = seed
@@ -51,28 +55,28 @@ export class Network implements LinkEvents {
     this.#events = events
   }
 
-  /** Whether nothing is held back that is still to leave. */
+  /** Whether no outgoing envelope is waiting for a route or delayed by a fault. */
   get quiet(): boolean {
     return this.#awaiting.size === 0 && this.#faulty?.quiet !== false
   }
 
-  /** What is under way to this thread, or held up on its way out. What a cut link holds may wait for ever, and does not count. */
+  /** Reports incoming and delayed outgoing messages as activity. Messages held by a cut link may wait forever, so they do not count. */
   get activity(): Pick<Activity, 'isMoving' | 'waits'> {
     const waits = (this.#faulty?.delaying ?? []).map(way => ({ address: `the link ${way}`, name: '', delayMs: 0 }))
     return { isMoving: this.waiting || this.#awaiting.size > 0, waits }
   }
 
-  /** See `Shell.diverts`. */
+  /** While links have faults, this selects the envelopes that must go through `send` even if their receiver is in this thread. */
   get diverts(): ((envelope: Envelope) => boolean) | undefined {
     return this.#faulty?.affects
   }
 
-  /** False: refused, the way there is full. */
+  /** Sends an envelope. Returns false if the link or the queue for its route is full. */
   send(envelope: Envelope): boolean {
     return this.#faulty?.affects(envelope) === true ? this.#faulty.send(envelope) : this.#sendNow(envelope)
   }
 
-  /** Whether something came that was not taken yet. */
+  /** Whether any link has an incoming batch that has not been consumed yet. */
   get waiting(): boolean {
     for (const link of this.#links.values()) if (link.waiting) return true
     return false
@@ -101,14 +105,14 @@ export class Network implements LinkEvents {
     for (const link of this.#links.values()) link.close()
   }
 
-  // What a link tells -------------------------------------------------------------------------------
+  // Link events -------------------------------------------------------------------------------------
 
   received(envelopes: Envelope[], link: Link): void {
     this.backlog.begin()
     let last = ''
     for (const { kind, from } of envelopes) {
       if (kind === 'down') {
-        this.#routes.delete(from) // It may come back in another thread.
+        this.#routes.delete(from) // The actor may restart in another thread.
         last = ''
       } else if (from !== last) {
         last = from
@@ -133,7 +137,8 @@ export class Network implements LinkEvents {
     const known = [...this.#routes].filter(([, route]) => route === link).map(([address]) => address)
     for (const address of known) {
       this.#routes.delete(address)
-      if (!this.#awaiting.has(address)) this.#awaiting.set(address, []) // What is for a next life waits until the last is told lost.
+      // Hold messages for the actor's next incarnation until the loss of the previous one has been reported.
+      if (!this.#awaiting.has(address)) this.#awaiting.set(address, [])
     }
     const told = (addresses: readonly string[], reason: string): void => {
       this.#events.lost([...new Set([...known, ...addresses])], reason)
@@ -145,7 +150,7 @@ export class Network implements LinkEvents {
     )
   }
 
-  // Inside ------------------------------------------------------------------------------------------
+  // Private methods ---------------------------------------------------------------------------------
 
   #wire(): Wire {
     const events = this.#events
@@ -195,7 +200,10 @@ export class Network implements LinkEvents {
     this.#events.pending()
   }
 
-  /** Past the limit, each new route has the two oldest checked, so the table cannot outgrow the actors that run. */
+  /**
+   * Adds a route. Once the table exceeds its limit, each addition checks whether the two oldest routes are stale, so
+   * the table cannot outgrow the running actors.
+   */
   #addRoute(address: string, link: Link): void {
     this.#routes.set(address, link)
     if (this.#routes.size <= uncheckedRoutesMax) return
@@ -205,12 +213,15 @@ export class Network implements LinkEvents {
 
   async #checkRoute(address: string, link: Link): Promise<void> {
     this.#routes.delete(address)
-    this.#routes.set(address, link) // It is the newest now.
+    this.#routes.set(address, link) // Reinsert the route to make it the newest.
     const thread = await this.#directory.route(this.#ordinal, address).catch(() => undefined)
     if (thread === null && this.#routes.get(address) === link) this.#routes.delete(address)
   }
 
-  /** The link comes on another way than the answer that names its thread, and may come after it. */
+  /**
+   * Waits for the link to a thread. The link arrives on a different channel than the result of the route lookup, so it
+   * may arrive later.
+   */
   #introduction(peer: number): Promise<void> | undefined {
     if (this.#links.has(peer) || this.#gone.has(peer)) return undefined
     return new Promise(resolve => {

@@ -1,4 +1,5 @@
-// Unsent: messages that could not be packed, kept until the end of the batch: their sender may be in the midst of its turn.
+// Collects the messages that could not be encoded. They are reported at the end of the batch, because their sender may
+// still be in its turn.
 
 import type { Dispatcher, Envelope } from '../../actor/index.js'
 
@@ -12,7 +13,7 @@ export class Unsent {
     this.#waiting.push({ envelope, detail: error instanceof Error ? error.message : String(error) })
   }
 
-  /** False: there was nothing to tell. */
+  /** Reports the collected messages to the dispatcher. Returns false if there were none. */
   tell(dispatcher: Dispatcher): boolean {
     if (this.#waiting.length === 0) return false
     const unsent = this.#waiting

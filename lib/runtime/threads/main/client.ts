@@ -1,5 +1,5 @@
-// Client: asks the actors of a runtime from outside, by promise. It is itself an actor of the main thread, so that its
-// messages travel, fail and time out as everyone's do.
+// Lets promise-based code send requests to the actors of a runtime. The client is itself an actor in the main thread,
+// so its messages are delivered, fail and time out like any others.
 
 import type { Actor, AnyActor, Dispatcher, Envelope, Flow } from '../../actor/index.js'
 
@@ -18,7 +18,7 @@ const client: Actor<ClientProtocol, void, null> = {
   }
 }
 
-/** What lets the client perform a flow, which must not throw; and what that will come to. */
+/** Returns an envelope that makes the client run a flow, and a promise for the flow's result. The flow must not throw. */
 export function performing<V>(dispatcher: Dispatcher, work: () => Flow<V>): { envelope: Envelope; outcome: Promise<V> } {
   if (!dispatcher.lives(clientAddress)) dispatcher.start(clientAddress, client as unknown as AnyActor, undefined, undefined)
   let settle: (value: V) => void

@@ -1,5 +1,5 @@
-// FactsBoard: what actors show of themselves, and who is told of changes. Kept by the main thread, so that `status` has it
-// even of a thread that is paused.
+// Stores the facts that actors publish, and notifies listeners of changes. It is in the main thread, so that
+// `kabuki status` can show the facts even of a paused thread.
 
 import type { Facts } from '../../actor/index.js'
 
@@ -18,7 +18,7 @@ export class FactsBoard {
     return this.#facts.get(address)
   }
 
-  /** The role that a store member had when it exited, because a learner that is down is still not a voter. */
+  /** Returns the role that a store member had when it exited. It is needed so that a learner that is down is not counted as a voter. */
   lastRoleOf(address: string): Facts[string] | undefined {
     return this.#roles.get(address)
   }

@@ -1,7 +1,8 @@
-// Outages: threads and actors without power. They send nothing, not even what the end of a thread sends: a closed link, a closed socket.
+// Simulates a power loss for real threads and actors. A machine without power sends nothing, but killing a thread would
+// visibly close its links and sockets.
 //
-// So they are not ended but held still, and count as ended. They are killed when the power is back: then the others learn that their
-// connections are gone, as from a machine that has booted.
+// The threads and actors are therefore only paused, and reported as exited. They are killed when the power returns.
+// Their peers then see the connections close, as they would after a reboot.
 
 import type { Archive } from '../trace/archive.js'
 import type { FactsBoard } from './facts-board.js'
@@ -22,7 +23,7 @@ export class Outages {
     this.#archive = archive
   }
 
-  /** Resolves once all of them have stopped. */
+  /** Powers off the given threads and actors, and resolves once all have stopped. */
   async begin(threads: readonly string[], actors: readonly string[]): Promise<void> {
     const handles = threads.flatMap(name => this.#where.named(name) ?? [])
     const silenced = (addresses: Iterable<string>): void => {
@@ -34,11 +35,11 @@ export class Outages {
     const held = [...handles.map(park), ...actors.map(address => this.#where.of(address)?.unlessPaused(thread => thread.pause(address)))]
     silenced(all())
     await Promise.all(held)
-    silenced(all()) // Also those that began in a last turn.
+    silenced(all()) // Repeat this to include actors that were started in a final turn.
   }
 }
 
-/** One that stays in its turn might still write to its disk, and is ended. */
+/** Pauses a thread. A thread that does not finish its turn is killed, because it might still write to its disk. */
 async function park(handle: ThreadHandle): Promise<void> {
   for (let tries = 0; tries < parkTriesMax && !handle.ending; tries++) if (await handle.pause()) return
   await handle.kill(powerLost)

@@ -1,12 +1,15 @@
-// Survey: the activity of all threads at once.
+// Combines the activity of all threads, to detect whether the cluster is idle.
 
 import { type Activity, moving } from '../../actor/index.js'
 import type { Whereabouts } from './whereabouts.js'
 
 /**
- * Unless it says `isMoving`, there was a moment during the call at which no message was under way between actors. One round of questions
- * would not show that: a message may leave a thread that is still to be asked for one that has answered. So there are two, and no turn may
- * begin meanwhile (Mattern, "Algorithms for distributed termination detection", 1987).
+ * Returns the activity of the cluster. If `isMoving` is false, no message was in flight between actors at some moment
+ * during the call.
+ *
+ * Polling each thread once cannot prove that, because a message may move from a thread that has not been polled yet to
+ * one that has. So this polls twice, and requires that no turn starts meanwhile (Mattern, "Algorithms for distributed
+ * termination detection", 1987).
  */
 export async function survey(where: Whereabouts): Promise<Activity> {
   const before = where.turns
@@ -21,7 +24,10 @@ export async function flush(where: Whereabouts): Promise<void> {
   await Promise.all(awake.map(handle => handle.unlessPaused(thread => thread.clockMoved().then(() => thread.clockMoved()))))
 }
 
-/** One round, which may miss a message. A thread that is paused or ends is left out. One that is still loading answers when it has. */
+/**
+ * Polls each thread once, which may miss a message in flight. It skips paused and exiting threads, and waits for
+ * threads that are still loading.
+ */
 export async function glance(where: Whereabouts): Promise<Activity> {
   const all: Activity[] = []
   const awake = where.threads.filter(({ paused }) => !paused)

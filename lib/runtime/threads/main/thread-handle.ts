@@ -1,4 +1,5 @@
-// ThreadHandle: the main thread's hold on one thread, a worker or itself: its control words, what runs in it, its end.
+// The main thread's handle for a worker or for itself. It pauses, resumes and kills the thread, and tracks the thread's
+// actors and its exit.
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import {
@@ -29,7 +30,7 @@ const parkWithinMs = 1000
 const endWithinMs = 500
 const budgetShare = 0.7
 
-/** A thread is paused by a fault that hits it, or on behalf of the parent of its actor. It runs again when neither holds it. */
+/** A thread can be paused by a fault or by the parent of its actor. It runs again only when both have released it. */
 type Pauser = 'fault' | 'parent'
 
 export class ThreadHandle {
@@ -37,15 +38,18 @@ export class ThreadHandle {
   readonly name: string
   readonly control: SharedArrayBuffer
   readonly remote: ThreadControl
-  readonly worker: Worker | undefined // None for the main thread.
+  readonly worker: Worker | undefined // This is undefined for the main thread.
   readonly actors = new Map<string, Placed>()
-  readonly links = new Set<number>() // The threads it was introduced to.
-  /** Resolves once the thread has exited and `over` has been called. */
+  readonly links = new Set<number>() // The ordinals of the threads that this thread is linked to.
+  /** Resolves once the thread has exited and the exit callback has run. */
   readonly ended: Promise<void>
-  reason: string | undefined // Why it ends, once known.
+  reason: string | undefined // The reason for the thread's exit, once it is known.
   readonly #words: Int32Array
-  readonly #pausing = new Set<() => void>() // Who no longer waits for it once it is paused.
-  /** Who waits for an answer. A race with `ended` would keep every answer until the thread ends. */
+  readonly #pausing = new Set<() => void>() // The callbacks of callers that stop waiting if the thread is paused.
+  /**
+   * The calls that are waiting for a result. Using `Promise.race` with `ended` instead would retain every result until
+   * the thread exits.
+   */
   readonly #asking = new Set<() => void>()
   readonly #pausers = new Set<Pauser>()
   #hasEnded = false
@@ -124,7 +128,7 @@ export class ThreadHandle {
     this.#pausers.add(pauser)
     Atomics.compareExchange(this.#words, pauseAt, 0, 1)
     for (const paused of this.#pausing) paused()
-    void this.remote.hold().catch(() => undefined) // A busy thread sees the flag itself.
+    void this.remote.hold().catch(() => undefined) // Wake the thread if it is idle. A busy thread sees the flag by itself.
     const untilMs = performance.now() + parkWithinMs
     while (Atomics.load(this.#words, parkedAt) === 0 && !this.ending && performance.now() < untilMs) {
       await new Promise(resolve => setTimeout(resolve, 1))
@@ -175,7 +179,7 @@ export class ThreadHandle {
     this.reason ??= reason
     Atomics.store(this.#words, pauseAt, 2)
     Atomics.notify(this.#words, pauseAt)
-    void this.remote.hold().catch(() => undefined) // One that is idle is told.
+    void this.remote.hold().catch(() => undefined) // Wake the thread if it is idle, so that it sees the flag.
     const timer = setTimeout(() => void this.worker?.terminate(), endWithinMs)
     await this.ended
     clearTimeout(timer)
@@ -202,7 +206,7 @@ export class ThreadHandle {
   }
 }
 
-/** Makes a link between two threads: each gets its side. */
+/** Creates a link between two threads and sends each its end. */
 export function introduce(a: ThreadHandle, b: ThreadHandle): void {
   const { port1, port2 } = new MessageChannel()
   const state = new SharedArrayBuffer(linkStateBytes)
@@ -218,13 +222,13 @@ export function introduce(a: ThreadHandle, b: ThreadHandle): void {
   }
 }
 
-/** What a thread had still said to the main thread when it ended is heard before its end. */
+/** Handles the remaining messages from an exited thread, so that they are processed before its exit. */
 function takeRest(port: MessagePort): void {
   for (let rest = receiveMessageOnPort(port); rest !== undefined; rest = receiveMessageOnPort(port)) port.emit('message', rest.message)
   port.close()
 }
 
-/** Stops the children that these actors, which have ended in the thread `except`, had in other threads. */
+/** Stops the children in other threads of `parents`, which are actors that have exited in the thread `except`. */
 export function stopChildren(threads: readonly ThreadHandle[], parents: ReadonlySet<string>, except: ThreadHandle): void {
   for (const handle of threads.filter(other => other !== except)) {
     for (const [address, { parent }] of handle.actors) {

@@ -1,7 +1,7 @@
-// Watchdog: finds threads that are stuck in one turn.
+// The watchdog detects threads that are stuck in one turn.
 //
-// A thread is hung if it has been busy with the same turn for `hungAfterMs`, while the main thread's own timers
-// were on time (else the whole machine is slow) and no debugger is attached.
+// A thread counts as hung if it has been busy with the same turn for `hungAfterMs`. This does not apply while a
+// debugger is attached, or if the main thread's own timers are late, which means that the whole computer is slow.
 
 import * as inspector from 'node:inspector'
 import { busyAt, pauseAt, turnsAt } from '../directory.js'

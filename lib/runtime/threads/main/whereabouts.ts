@@ -1,9 +1,9 @@
-// Whereabouts: which threads there are, and which actor runs in which of them.
+// Tracks the threads of a runtime, and which actor runs in which thread.
 
 import { machineOf } from '../../actor/index.js'
 import type { ThreadHandle } from './thread-handle.js'
 
-/** An actor and its place in the cluster. */
+/** A running actor, with its thread and its parent. */
 export interface Part {
   readonly address: string
   readonly actor: string
@@ -12,18 +12,18 @@ export interface Part {
 }
 
 /**
- * How many ended actors of one kind keep their count of starts. Every container has a new address, so their counts would pile up. It is
- * more than a cluster has nodes, so no component loses its count.
+ * The number of exited actors per kind whose start count is kept. Every container has a new address, so the counts
+ * would otherwise pile up. The limit exceeds the number of nodes in a cluster, so no component loses its count.
  */
 const endedPerKindMax = 8192
 
 export class Whereabouts {
   readonly #threads = new Map<number, ThreadHandle>()
   readonly #byName = new Map<string, ThreadHandle>()
-  readonly #places = new Map<string, ThreadHandle>() // By the actor's address.
-  readonly #starts = new Map<string, number>() // By the actor's address: how often it was started.
-  readonly #ended = new Map<string, Set<string>>() // Addresses by the kind of actor, oldest first.
-  readonly #silent = new Set<string>() // Actors without power: they keep their place until it is back (outages.ts).
+  readonly #places = new Map<string, ThreadHandle>() // The keys are actor addresses.
+  readonly #starts = new Map<string, number>() // The number of times that each address has been started.
+  readonly #ended = new Map<string, Set<string>>() // The addresses of exited actors by kind of actor, oldest first.
+  readonly #silent = new Set<string>() // The actors that have lost power. They stay registered until it returns (see `outages.ts`).
   #parts: readonly Part[] | undefined
 
   // Threads ------------------------------------------------------------------------------------------

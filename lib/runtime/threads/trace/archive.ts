@@ -1,7 +1,7 @@
-// Archive: what the main thread keeps for those who want to know what happened: the memory of every thread, also of the last that died, and
-// whatever has a state: actors, the network, the cluster's clock.
+// Holds the trace data in the main thread. It keeps the trace memory of all running and recently exited threads, and a
+// log of the state changes of actors, the network and the cluster clock.
 //
-// Guarantee: who asks for the first time is told every state that still is, however long ago it began.
+// A new reader always receives the current state of each of these, however long ago it last changed.
 
 import type { Facts } from '../../actor/index.js'
 import type { ActorRecord, TraceRecord } from '../../trace/index.js'
@@ -9,10 +9,10 @@ import type { ClusterClock } from '../clocks/clock.js'
 import type { NetworkFaults } from '../links/network-faults.js'
 import { memoryBytes, overAt } from './memory.js'
 
-const statesMax = 4096 // Each change; of older ones the last state of each actor.
+const statesMax = 4096 // At least this many recent changes are kept in full. Older ones are compacted to the last state of each actor.
 const deadMax = 8
 
-/** What a thread needs to know to be traced. */
+/** The settings that a thread needs for tracing. */
 export interface TraceSetup {
   readonly memory: SharedArrayBuffer
   /** When the trace began, by the machine's monotonic clock. */
@@ -26,16 +26,16 @@ export interface Progress {
 }
 
 export interface Recollection {
-  /** On the trace's clock. */
+  /** The current time on the trace clock. */
   readonly nowUs: number
-  /** The threads that have started since the reader's progress. */
+  /** The threads that have started since the previous read. */
   readonly threads: readonly Remembered[]
   readonly states: readonly TraceRecord[]
   readonly progress: Progress
 }
 
 export interface Remembered {
-  readonly ordinal: number // They ascend.
+  readonly ordinal: number // Threads that start later have higher ordinals.
   readonly name: string
   readonly memory: SharedArrayBuffer
 }
@@ -44,11 +44,11 @@ export class Archive {
   readonly nowUs: () => number
   readonly #threads = new Map<number, Remembered>()
   readonly #dead: number[] = []
-  readonly #actors = new Map<string, ActorRecord>() // Those that live.
-  readonly #held = new Set<string>() // Who is paused alone, not with its thread.
+  readonly #actors = new Map<string, ActorRecord>() // The latest record of each actor that has not exited.
+  readonly #held = new Set<string>() // The actors that are paused individually rather than through their thread.
   #states: TraceRecord[] = []
-  #forgotten = 0 // How many there were before these.
-  readonly #old = new Map<string, TraceRecord>() // How everything was by then.
+  #forgotten = 0 // The number of records that were compacted out of `#states`.
+  readonly #old = new Map<string, TraceRecord>() // The last compacted record of each actor, the network and the clock.
 
   constructor(nowUs: () => number) {
     this.nowUs = nowUs
@@ -117,7 +117,7 @@ export class Archive {
     this.#tell({ what: 'clock', atUs: this.nowUs(), clusterMs: clock.nowMs(), scale: clock.scale })
   }
 
-  /** Returns everything if the progress is all zeros. */
+  /** Returns the trace data after a cursor. A cursor of all zeros returns everything. */
   since({ thread, state }: Progress): Recollection {
     const threads = [...this.#threads.values()].filter(({ ordinal }) => ordinal > thread)
     const old = state < this.#forgotten ? [...this.#old.values()] : []
@@ -148,7 +148,8 @@ export class Archive {
 
   #forget(old: TraceRecord): void {
     const of = old.what === 'actor' ? old.address : old.what
-    // An actor with a thread of its own is missed for as long as it is down. Others come and go without a limit.
+    // Keep the record of a dead actor only if it had its own thread, so that it is still shown as down. There is no
+    // limit to the number of other actors.
     if (old.what === 'actor' && old.state === 'down' && old.thread !== old.address) this.#old.delete(of)
     else this.#old.set(of, old)
   }

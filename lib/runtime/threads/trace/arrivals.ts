@@ -1,20 +1,22 @@
-// Arrivals: the last messages that a thread handled, by their stamp, so that what comes of them finds its cause.
+// Indexes the messages that a thread handled recently by their stamp, so that later messages can be linked to their
+// cause.
 //
-// They are in arrays of numbers, as a ring; those whose stamps end alike are a chain, the latest first. So millions come and go without garbage.
+// The entries are stored in a ring of typed arrays, so millions can pass through without creating garbage. Entries
+// whose stamps have the same low bits form a hash chain, newest first.
 
-const max = 1 << 13 // Two seconds of a thread that does nothing but talk.
+const max = 1 << 13 // This covers two seconds of a thread that only exchanges messages.
 const chains = 1 << 11
 
 export class Arrivals {
   readonly #stamps = new Int32Array(max)
   readonly #ids = new Float64Array(max)
   readonly #senders = new Int32Array(max)
-  /** The one before in its chain. Places count on and on: 0 is none. */
+  /** The position of the previous entry in the same bucket, or 0 for none. Positions keep increasing when the ring wraps. */
   readonly #before = new Float64Array(max)
   readonly #latest = new Float64Array(chains)
   #count = 0
 
-  /** `from`: the number of its sender. */
+  /** Adds a message. `from` is the numeric ID of its sender. */
   add(stamp: number, id: number, from: number): void {
     const at = ++this.#count
     const place = at & (max - 1)
@@ -26,7 +28,7 @@ export class Arrivals {
     this.#latest[chain] = at
   }
 
-  /** The id of the latest message with that stamp, if `from` is given of that sender; 0: not known. */
+  /** Returns the ID of the latest message with this stamp, or 0 if there is none. If `from` is given, the sender must match too. */
   id(stamp: number, from?: number): number {
     const oldest = Math.max(0, this.#count - max)
     for (let at = this.#latest[stamp & (chains - 1)] as number; at > oldest; at = this.#before[at & (max - 1)] as number) {

@@ -1,32 +1,36 @@
-// Memory: the place in shared memory where one thread notes what happens in it. The main thread makes it and keeps it, so that it outlives
-// the thread.
+// Defines the layout of the shared memory in which one thread records its trace. The main thread allocates and holds
+// the memory, so that it outlives the thread.
 //
-// One writes, any number read. The writer never waits and does not know who reads: a reader copies, looks how far the writer is by then, and
-// drops what may have been written over meanwhile. Who watches says how far it will read: beyond that the writer notes nothing but votes, and how
-// much there was.
+// There is one writer and any number of readers. The writer never waits for them. A reader copies the data, checks how
+// far the writer has advanced, and discards anything that may have been overwritten meanwhile. A reader that is
+// watching sets a limit on how far it will read. Beyond that limit, the writer records only Raft election messages and
+// a count of the others.
 
 import { TextRing, textRingHeaderWords } from './text-ring.js'
 
-/** One for each thing that happens. A thread with little to do fills them in minutes, one that does nothing but talk in half a minute. */
+/**
+ * The size of the ring, in which each event takes one slot. A mostly idle thread fills it in minutes, and a very busy
+ * one in half a minute.
+ */
 export const slotsMax = 1 << 14
-/** Its time, who to whom, what, and a word more: see `Scribe`. */
+/** A slot holds the time, the two actors, the event type and one extra word. See `Scribe` for details. */
 export const slotWords = 4
 const bookBytes = 32 << 10 // The size of each of the two name tables.
 const notesBytes = 32 << 10
 const textsBytes = 32 << 10
 
-/** Words of the header. */
-export const headAt = 0 // Slots written, modulo 2^32.
-export const handledAt = 1 // Messages handled, modulo 2^32.
-export const watchedAt = 2 // Until when somebody watches, in `watchUnitUs`.
-export const overAt = 3 // 1: its thread has ended.
+/** The following constants are the indexes of the header's 32-bit words. */
+export const headAt = 0 // The number of slots written, modulo 2^32.
+export const handledAt = 1 // The number of messages handled, modulo 2^32.
+export const watchedAt = 2 // The time until which a reader is watching, in units of `watchUnitUs`.
+export const overAt = 3 // This word is 1 once the thread has exited.
 export const generationAt = 4 // How often the name table has been reset.
-export const bookEndsAt = 5 // Two, for even and odd generations: how many bytes of names there are.
-export const bookSlotsAt = 7 // Two: the slot with which the generation began.
-const notesAt = 9 // Two.
-const textsAt = notesAt + textRingHeaderWords // Two.
-export const untilAt = 13 // The slot up to which somebody reads, while somebody watches.
-export const holdsAt = 14 // 1: what was handled last was not noted.
+export const bookEndsAt = 5 // Two words hold the used bytes of the name tables for even and odd generations.
+export const bookSlotsAt = 7 // Two words hold the first slot of the even and the odd generation.
+const notesAt = 9 // Two words hold the tail and head of the `notes` ring.
+const textsAt = notesAt + textRingHeaderWords // Two words hold the tail and head of the `texts` ring.
+export const untilAt = 13 // The slot up to which a watching reader will read.
+export const holdsAt = 14 // This word is 1 while the writer is skipping events.
 const headerBytes = 64
 
 export const watchUnitUs = 1 << 20
@@ -40,11 +44,11 @@ export const memoryBytes = textsOffset + textsBytes
 export interface Memory {
   readonly header: Int32Array
   readonly slots: Int32Array
-  /** For even and odd generations. */
+  /** The name tables for even and odd generations. */
   readonly books: readonly [Buffer, Buffer]
-  /** What actors log, and what the thread says of itself. */
+  /** The actors' log lines and the thread's load reports. */
   readonly notes: TextRing
-  /** What messages say. */
+  /** Summaries of message bodies. */
   readonly texts: TextRing
 }
 

@@ -1,14 +1,15 @@
-// NameBook: addresses and types as small numbers, and where a reader looks them up.
+// Maps the addresses and message types in a trace to small numeric IDs, using name tables in shared memory.
 //
-// The names of a generation are in one of two books. When it is full all are forgotten, and the next generation writes over the one before the
-// last. A number says nothing of its generation: the slot in which it stands does.
+// There are two tables, which generations use alternately. When the current table is full, a new generation starts with
+// no names and overwrites the other table. An ID does not encode its generation. Readers derive that from the position
+// of the slot that contains the ID.
 
 import { bookEndsAt, bookSlotsAt, generationAt, type Memory } from './memory.js'
 
 const nameBytesMax = 1024
 const lengthBytes = 2
 
-/** The writer's: only its thread uses it. */
+/** Assigns IDs to names. Only the traced thread uses it. */
 export class NameBook {
   generation = 0
   readonly #numbers = new Map([['', 0]])
@@ -18,14 +19,15 @@ export class NameBook {
     this.#memory = memory
   }
 
-  /** `slot`: where it will stand. If `generation` changes, numbers had before are void. */
+  /** Returns the ID of a name for use in `slot`. If the call changes `generation`, all earlier IDs are invalid. */
   number(name: string, slot: number): number {
     return this.#numbers.get(name) ?? this.#enter(name, slot)
   }
 
   /**
-   * Slots before that one are gone: so that a generation which lasts for days is not taken for one that is yet to come. Of the generation
-   * before, none is left then: who copied some earlier does not look them up there.
+   * Moves the start of the generation up to `slot`, because earlier slots have been overwritten. Slot numbers wrap, so
+   * a generation that lasts for days would otherwise appear to start in the future. The previous generation becomes
+   * empty, so that a reader with older slots does not look them up in the wrong table.
    */
   forgetBefore(slot: number): void {
     const at = bookSlotsAt + (this.generation & 1)
@@ -59,19 +61,19 @@ export class NameBook {
 
 interface Known<V> {
   generation: number
-  read: number // Bytes.
+  read: number
   values: V[]
 }
 
 const triesMax = 4
 
-/** A reader's: `V` is what it knows by a name. */
+/** Resolves the IDs in trace slots. `V` is the value that the reader associates with each name. */
 export class NameReader<V> {
   readonly #memory: Memory
   readonly #of: (name: string) => V
   readonly #known: [Known<V>, Known<V>]
   #generation = 0
-  #since: readonly [number, number] = [0, 0] // With which slot each began.
+  #since: readonly [number, number] = [0, 0] // The first slot of the even and the odd generation.
 
   constructor(memory: Memory, of: (name: string) => V) {
     this.#memory = memory
@@ -79,7 +81,7 @@ export class NameReader<V> {
     this.#known = [this.#blank(0), this.#blank(-1)]
   }
 
-  /** Learns what was entered since. To be called after slots were copied, and before their names are asked for. */
+  /** Reads the names added since the last call. Call it after copying slots and before looking up their names. */
   learn(): void {
     const { header } = this.#memory
     for (let tries = 0; tries < triesMax; tries++) {
@@ -91,14 +93,14 @@ export class NameReader<V> {
     }
   }
 
-  /** Undefined: forgotten. */
+  /** Returns the value for an ID in a slot, or undefined if that slot's name table has been overwritten. */
   at(slot: number, number: number): V | undefined {
     const isIn = (generation: number): boolean => ((slot - (this.#since[generation & 1] as number)) | 0) >= 0
     const generation = isIn(this.#generation) ? this.#generation : this.#generation - 1
     return generation >= 0 && isIn(generation) ? this.#known[generation & 1]?.values[number] : undefined
   }
 
-  /** All that was known by names is void. */
+  /** Discards all cached values. */
   reset(): void {
     this.#known[0] = this.#blank(-1)
     this.#known[1] = this.#blank(-1)

@@ -1,7 +1,8 @@
-// Recall: what happened, as records in the order of time, out of what each thread noted for itself.
+// Merges the traces of all threads into one sequence of records, ordered by time.
 //
-// It joins each sending with its handling by their stamp. What nobody handled is lost: soon after its receiver died, else after a while. Of
-// what it told it keeps little: what is under way, and which messages may be the cause of others.
+// It matches the send of each message to its handling by their stamp. A message that is never handled is reported as
+// lost, either soon after its receiver dies or after a timeout. The merger retains only the messages in flight and the
+// recent messages that may cause others.
 
 import { type Kind, ownerOf } from '../../actor/index.js'
 import { type MessageRecord, streamOf, type TraceRecord } from '../../trace/index.js'
@@ -14,7 +15,7 @@ import { ThreadReader } from './thread-reader.js'
 /** The most recent interval is not reported, because a thread may have begun a turn without recording it yet. */
 export const settleUs = 20_000
 export const lostAfterUs = 30_000_000
-/** After a death, what was under way may still be refused, or reach the next life. */
+/** Messages to a dead actor count as lost only after this time, because they may still be rejected or reach its next incarnation. */
 export const graceUs = 500_000
 /**
  * The read budget for all threads together, which bounds the cost of tracing under any load. Unused budget is saved for bursts. Threads
@@ -22,51 +23,52 @@ export const graceUs = 500_000
  */
 const slotsPerSecond = 8_000
 const slotsSavedMax = 12_000
-const slotsMin = 2_048 // Per read.
-const pieceMin = 1_024 // Per thread.
+const slotsMin = 2_048 // The minimum budget of each read.
+const pieceMin = 1_024 // The fewest slots that a thread is granted at a time.
 const pieceMax = 4_096
-const votesMax = 1_024 // Who holds back notes them all the same.
+const votesMax = 1_024 // Extra slots for election messages, which even a throttled thread records.
 const flightsMax = 20_000
-const namesMax = 100_000 // Then everything that is known by names is forgotten.
+const namesMax = 100_000 // Beyond this many names, all state that is keyed by name is reset.
 
 interface Name {
   readonly text: string
   readonly number: number
-  /** For an actor: the message that it handled last, and when. */
+  /** For an actor, the ID of the message that it handled last. It is valid only while `stretch` matches that of its thread. */
   cause: number
   stretch: object
-  /** The message for which it was started, until it begins. */
+  /** The ID of the message that caused the actor to be spawned. It is cleared in the actor's first turn. */
   starter: number
 }
 
-/** A message that is under way: what will be told of it. */
+/** The incomplete record of a message that has been sent but not handled yet. */
 type Flight = { -readonly [field in keyof MessageRecord]: MessageRecord[field] }
 
 export class Recall {
   progress: Progress = { thread: 0, state: 0 }
   readonly #threads = new Set<ThreadReader<Name>>()
   readonly #names = new Map<string, Name>()
-  readonly #flights = new Map<number, Flight>() // By sender and stamp, in the order of time.
-  /** Another with the same stamp: two threads spoke in the name of one who is dead. */
+  readonly #flights = new Map<number, Flight>() // The messages in flight by sender and stamp, oldest first.
+  /** Links a message to another with the same sender and stamp. That happens when two threads reply on behalf of a dead actor. */
   readonly #twins = new WeakMap<Flight, Flight>()
-  #others: TraceRecord[] = [] // What else there is to tell, in the order of time.
+  #others: TraceRecord[] = [] // The pending records that are not messages, ordered by time.
   #deaths: { readonly address: string; readonly atUs: number }[] = []
   #told: TraceRecord[] = []
   #idLast = 0
   #lookedUs = 0
-  #slotsLeft = slotsSavedMax // Below 0: too much was read.
-  #wanted = 0 // How much a thread may have noted because it was wanted.
-  #untilUs = 0 // How far it tells for now.
-  #gapUs = 0 // What was sent before that may have been handled unseen.
-  #unnamed: { readonly sinceUs: number; messages: number } | undefined // What was said by those whose names are forgotten.
+  #slotsLeft = slotsSavedMax // The remaining read budget. It is negative if it was overspent.
+  #wanted = 0 // The most slots that a thread may have written at this reader's request.
+  #untilUs = 0 // The time up to which the current poll emits records.
+  #gapUs = 0 // The end of the latest gap. A message sent before it may have been handled without a record.
+  /** Counts the messages that were skipped because their names have been overwritten. */
+  #unnamed: { readonly sinceUs: number; messages: number } | undefined
   #isOver = true
 
-  /** Whether all is told that was there when it last looked: then it is to look again. */
+  /** Whether all records of the last poll have been taken, so that it is time to poll again. */
   get isOver(): boolean {
     return this.#isOver && this.#told.length === 0
   }
 
-  /** Copies what the threads noted since. */
+  /** Copies the events that the threads have recorded since the last poll. */
   look({ nowUs, threads, states, progress }: Recollection, isWatched: boolean): void {
     if (this.#names.size > namesMax) this.#forget()
     for (const thread of threads) this.#threads.add(new ThreadReader(thread, name => this.#named(name)))
@@ -101,7 +103,7 @@ export class Recall {
     return limit
   }
 
-  /** Says to each thread how much of what comes will be read: who holds back waits until there is enough for a piece. */
+  /** Sets how many more slots each thread may write. A throttled thread gets none until the budget allows at least `pieceMin`. */
   #want(nowUs: number): void {
     const threads = [...this.#threads].map(thread => ({ thread, holdsBack: thread.holdsBack(nowUs) }))
     const wishes = threads.map(({ thread, holdsBack }) => (holdsBack ? slotsMax : thread.slots.unread))
@@ -116,13 +118,13 @@ export class Recall {
     this.#wanted = 0
   }
 
-  /** The next that happened, at most so many. */
+  /** Returns up to `recordsMax` of the next records. */
   tell(recordsMax: number): TraceRecord[] {
     while (this.#told.length < recordsMax && !this.#isOver) this.#goOn(recordsMax)
     return this.#told.splice(0, recordsMax)
   }
 
-  // With the thread that has the earliest, for as long as it has.
+  // Processes the slots of the thread with the earliest event, until another thread has an earlier one.
   #goOn(recordsMax: number): void {
     let first: ThreadReader<Name> | undefined
     let firstUs = Number.POSITIVE_INFINITY
@@ -195,7 +197,7 @@ export class Recall {
     }
   }
 
-  /** Others may come of it: also of what reached nobody, since whoever asked is told so. */
+  /** Indexes a message as a possible cause of later ones. An undeliverable request counts too, because it causes a failure reply. */
   #remember({ arrivals, slots }: ThreadReader<Name>, record: MessageRecord, from: Name): MessageRecord {
     arrivals.add(slots.more, record.id, from.number)
     return record
@@ -205,7 +207,7 @@ export class Recall {
     const { slots, because } = thread
     const kind = kinds[slots.kind] as Kind
     thread.because = 0
-    if (kind === 'monitor' || kind === 'demonitor') return // No turn handles them.
+    if (kind === 'monitor' || kind === 'demonitor') return // No turn handles these kinds, so they would appear to be lost.
     const last = from.stretch === thread.stretch ? from.cause : 0
     const cause = because === 0 ? last : thread.arrivals.id(because, to.number)
     const key = keyOf(from.number, slots.stamp)
@@ -238,7 +240,7 @@ export class Recall {
     return flight
   }
 
-  /** It is no longer under way. */
+  /** Removes and returns a message in flight. If two have the same key, the receiver decides between them. */
   #land(key: number, to: string): Flight | undefined {
     const flight = this.#flights.get(key)
     if (flight === undefined) return undefined
@@ -256,7 +258,7 @@ export class Recall {
     this.#told.push({ ...record, isLost: true })
   }
 
-  // What is missing ---------------------------------------------------------------------------------
+  // Lost messages and gaps --------------------------------------------------------------------------
 
   #tellLost(): void {
     const untilUs = this.#untilUs
@@ -275,7 +277,9 @@ export class Recall {
   #tellLostOne(flight: Flight): void {
     const twin = this.#twins.get(flight)
     if (twin !== undefined) this.#tellLostOne(twin)
-    if (flight.sentUs <= this.#gapUs || flight.kind === 'down') return // It may have been handled unseen; who need not hear of a death does not.
+    // Do not report a loss if the message may have been handled during a gap, or if it is a `down`, which is dropped
+    // when the receiver does not need it.
+    if (flight.sentUs <= this.#gapUs || flight.kind === 'down') return
     this.#tellLostMessage({ ...flight, atUs: this.#untilUs, id: ++this.#idLast })
   }
 
@@ -286,7 +290,7 @@ export class Recall {
     return { what: 'gap', atUs, sinceUs: Math.min(...skipped.map(skip => skip.sinceUs)), messages }
   }
 
-  /** What its writer did not note, until then. */
+  /** Emits a gap for the events that a throttled thread did not record before `atUs`. */
   #tellHeldBack(thread: ThreadReader<Name>, atUs: number): void {
     const { more: messages, lastUs } = thread.slots
     thread.stretch = {}
@@ -326,7 +330,7 @@ export class Recall {
   }
 }
 
-/** Its id and when it arrives are filled in when it does. */
+/** Creates the record of a sent message. Its ID and arrival time are filled in when it arrives. */
 function flightOf(slots: SlotReader, sentUs: number, cause: number, from: Name, to: Name, type: string, text: string): Flight {
   const kind = kinds[slots.kind] as Kind
   const flight: Flight = { what: 'message', atUs: 0, sentUs, id: 0, cause, from: from.text, to: to.text, kind, type, text }
@@ -335,7 +339,10 @@ function flightOf(slots: SlotReader, sentUs: number, cause: number, from: Name, 
   return flight
 }
 
-/** At most how much each may take, so that all of them take `total`: who wants less leaves it to the others. */
+/**
+ * Returns the per-thread limit that divides `total` fairly (max-min fairness). A thread that needs less leaves the rest
+ * to the others.
+ */
 function levelOf(wishes: readonly number[], total: number): number {
   let left = total
   let others = wishes.length
@@ -349,10 +356,10 @@ function levelOf(wishes: readonly number[], total: number): number {
 
 const none: ReturnType<typeof streamOf> = {}
 
-/** A stamp is below an epoch, but for a little. */
+/** Combines a sender's ID and a stamp into one key. The factor of 2 is needed because a stamp can slightly exceed `epochUs`. */
 const keyOf = (number: number, stamp: number): number => number * 2 * epochUs + stamp
 
-/** Between two stamps, of which the second may be of the epoch before. 0: it has none. */
+/** Returns the time from `sent` to `stamp`, where `sent` may be in the previous epoch. Returns 0 if the message has no send stamp. */
 function delayOf(stamp: number, sent: number): number {
   if (sent === 0) return 0
   const delay = stamp - sent

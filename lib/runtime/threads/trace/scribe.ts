@@ -1,14 +1,22 @@
-// Scribe: notes what the actors of one thread tell each other, as it happens, in the thread's memory.
+// Records the messages that the actors of one thread send and handle, in the thread's shared trace memory.
 //
-// A slot has four words: the time; who to whom; what happened, its kind, its type or else the number of its request, and the epoch of that time;
-// and a word more, see `Op`. Times are Lamport's: no thread gives two messages the same, and a message is handled later than it was sent, whatever
-// the clocks say. What a message says is noted only while somebody watches; of an election always.
+// Each event takes a slot of four words:
+// - The time within the current epoch.
+// - The IDs of the two actors.
+// - The event type, the envelope kind, the message name or request ID, and the epoch.
+// - An extra word whose meaning depends on the event type (see `Op`).
 //
-// It notes no more than somebody will read: while somebody watches, as much as they want; else as much as tells the last half minute, however much
-// happens. Then it holds back until there is room for more, and says how many messages there were.
+// Times are Lamport timestamps. A thread never gives two messages the same time, and a message is always handled later
+// than it was sent, regardless of the clocks. Message bodies are summarized only while a reader is watching, except for
+// Raft election messages, which always are.
 //
-// Measured: to look at the clock costs more than all else that is done here. So the last look that anybody took is good enough, and of turns
-// in which nobody looked only every fourth does; and who talks to whom is mostly who did before.
+// Recording is throttled. A watching reader sets the limit. Otherwise the rate is limited so that the ring covers at
+// least the last half minute. A throttled writer skips events until it has budget again, and then records how many
+// messages it skipped.
+//
+// In measurements, reading the clock costs more than everything else here. The writer therefore reuses the thread's
+// latest reading, and without a new one reads the clock only every fourth turn. It also caches the IDs of the last pair
+// of actors, which usually repeats.
 
 import { getHeapStatistics } from 'node:v8'
 import type { Dispatcher, Envelope, Kind, Occasion, Tracer } from '../../actor/index.js'
@@ -18,21 +26,24 @@ import type { TraceSetup } from './archive.js'
 import { handledAt, headAt, holdsAt, type Memory, memoryIn, slotsMax, untilAt, watchedAt, watchUnitUs } from './memory.js'
 import { NameBook } from './name-book.js'
 
-/** What happened. 0: nothing yet. */
+/** The event types of a slot. 0 means that the slot has not been written yet. */
 export const Op = {
-  /** A turn that handles no message. With the stamp of its cause. Of nobody: nothing was noted until then. With how many messages were handled. */
+  /**
+   * A turn started that handles no message, and the extra word is the stamp of its cause. Without an actor, the slot
+   * instead marks the end of a gap, and the extra word is the number of skipped messages.
+   */
   began: 1,
-  /** The next message comes of the one with that stamp, not of what its sender handled last. */
+  /** The next message was not caused by the one that its sender handled last. The extra word is the stamp of the actual cause. */
   because: 2,
-  /** With the place of its text. */
+  /** A message was sent. The extra word is the position of its summary text. */
   sent: 3,
-  /** With its stamp. */
+  /** A message was handled. The extra word is its stamp. */
   handled: 4,
-  /** Handled, and from outside of any turn. With the place of its text. */
+  /** A message that was sent from outside any turn was handled. The extra word is the position of its summary text. */
   arrived: 5,
-  /** With its stamp. */
+  /** A message could not be delivered. The extra word is its stamp. */
   lost: 6,
-  /** It has the other started, in another thread. */
+  /** The first actor spawned the second in another thread. */
   spawned: 7
 } as const
 
@@ -48,34 +59,35 @@ export const nameBits = 14
 const idMask = (1 << nameBits) - 1
 const kindShift = 25
 export const epochBits = 11
-/** What the time is counted from anew, so that a stamp is a small integer: 18 minutes. */
+/** Time restarts from zero after each epoch of about 18 minutes, so that stamps remain small integers. */
 export const epochUs = 2 ** 30
 
-const lookEvery = 4 // Turns.
-const aheadUsMax = 1_000_000 // A sender's clock is never that much ahead: its stamp is of another epoch.
+const lookEvery = 4
+const aheadUsMax = 1_000_000 // A sender's clock is never this far ahead, so such a stamp must be from another epoch.
 const textsPerTick = 32
-const textsSavedMax = 256 // Its memory holds not many more.
+const textsSavedMax = 256 // Limits a burst of message summaries, because the text ring cannot hold many more.
 const tickUs = 1 << 14
 /**
- * While nobody watches, a thread has so many slots in each such time, and saves what it does not need: who has little to do, and then much, notes all
- * of it. The time begins at the same moment for all threads: so what is noted of those that talk without end holds whole requests.
+ * While no reader is watching, a thread earns `share` slots per period and saves the unused ones, so a burst after an
+ * idle time is recorded in full. Periods start at the same moment in all threads, so the samples from busy threads
+ * contain whole requests.
  */
 const shareUs = 1 << 21
-const share = 1_024 // Slots.
+const share = 1_024
 const loadEveryUs = 1_000_000
 
 export const note = { logged: 0, load: 1 } as const
 
-/** `[turns, busyMs, waiting, heapBytes]` of a thread. */
+/** A thread's load, as `[turns, busyMs, waiting, heapBytes]`. */
 export type Load = readonly [number, number, number, number]
 
-/** A thread's `performance`, or what a test makes of time. */
+/** The time source, which is `performance` or a fake clock in tests. */
 export interface Clock {
   now(): number
 }
 
 export class Scribe implements Tracer {
-  /** What the clock showed when anybody in this thread last looked, and when a turn's time was last told by it. */
+  /** Index 0 holds the latest clock reading by any code in this thread. Index 1 holds the reading that was last used to time a turn. */
   readonly looks = new Float64Array(2)
   readonly #memory: Memory
   readonly #header: Int32Array
@@ -86,13 +98,16 @@ export class Scribe implements Tracer {
   #originMs: number // The start of this epoch.
   #epoch = 0
   #epochBits = 0
-  #at = 0 // Microseconds since.
+  #at = 0 // The current time in microseconds since the start of the epoch.
   #head = 0
-  #unseen = 0 // Turns since the clock was looked at.
+  #unseen = 0
   #handled = 0
-  #until = slotsMax // The slot with which it begins to hold back.
-  #shares = 0 // How many it has had.
-  /** Whether it has held back since it last noted something; how many messages were handled meanwhile, and when that was. */
+  #until = slotsMax // The slot at which throttling starts.
+  #shares = 0 // The last period whose slots were added to the budget.
+  /**
+   * Whether events have been skipped since the last recorded one. The next two fields hold the number of skipped
+   * messages and the time of the last skip.
+   */
   #isHolding = false
   #missed = 0
   #missedAt = 0
@@ -100,7 +115,7 @@ export class Scribe implements Tracer {
   #tickAt = 0
   #loadAtUs = 0
   #textsLeft = 0
-  // Who spoke last, to whom, and of what.
+  // Cache the actors and message type of the last event, with their encoded IDs.
   #self = ''
   #other = ''
   #pair = 0
@@ -108,7 +123,7 @@ export class Scribe implements Tracer {
   #typeBits = 0
   #generation = 0 // The name table generation that these numbers belong to.
 
-  /** `originMs`: what this thread's `performance.now()` was when the trace began. */
+  /** `originMs` is the value of this thread's `performance.now()` when the trace started. */
   constructor(memory: Memory, originMs: number, load: () => Load, clock: Clock = performance) {
     this.#memory = memory
     this.#header = memory.header
@@ -119,7 +134,7 @@ export class Scribe implements Tracer {
     this.#clock = clock
   }
 
-  /** Since the trace began. */
+  /** Reads the clock and returns the microseconds since the trace started. */
   nowUs(): number {
     this.looks[0] = this.#clock.now()
     this.#look()
@@ -149,7 +164,7 @@ export class Scribe implements Tracer {
   }
 
   began(address: string, occasion: Occasion, cause: number): void {
-    if (occasion === 'settled') return // It goes on with what was handled.
+    if (occasion === 'settled') return // A `settled` turn keeps the cause of the preceding turn.
     this.looks[0] = this.#clock.now()
     this.#look()
     this.#stamp = 0
@@ -164,19 +179,22 @@ export class Scribe implements Tracer {
     this.#write(Op.lost, to, from, kind, type, stamp, id)
   }
 
-  /** What that actor does first comes of what its parent does now. */
+  /** Records a spawn, so that the child's first turn inherits the cause of the parent's current turn. */
   spawned(parent: string, address: string): void {
     if (!this.#holds()) this.#write(Op.spawned, parent, address, 'tell', '', 0)
   }
 
-  /** `line`: all of it, as JSON. */
+  /** Records a log entry. `line` is the whole entry as JSON. If it is too long, the entry is recorded without its fields. */
   logged(address: string, event: string, line: string): void {
     const { notes } = this.#memory
     const atUs = this.nowUs()
     if (notes.write(note.logged, atUs, line) < 0) notes.write(note.logged, atUs, JSON.stringify({ actor: address, event, fields: {} }))
   }
 
-  /** Whether that is not noted: nobody would read it. Votes are: without them nobody understands why there was no leader. */
+  /**
+   * Returns whether to skip an event because the write limit is reached. Raft election messages are never skipped,
+   * because they explain why there was no leader.
+   */
   #holds(envelope?: Envelope): boolean {
     if (((this.#head - this.#until) | 0) < 0) return false
     if (!this.#isHolding) this.#header[holdsAt] = 1
@@ -213,7 +231,7 @@ export class Scribe implements Tracer {
     this.#at = at > this.#at ? at : this.#at + 1
   }
 
-  // What need not be looked at in every turn.
+  // Does the periodic work that is not needed in every turn: it updates the epoch and the budgets, and reports the load.
   #tick(us: number): void {
     const at = Math.max(Math.floor(us), this.#at + 1)
     const epochs = Math.floor(at / epochUs)
@@ -234,7 +252,7 @@ export class Scribe implements Tracer {
     this.#memory.notes.write(note.load, atUs, JSON.stringify(this.#load()))
   }
 
-  /** How far it notes what nobody has asked for yet. */
+  /** Returns the slot up to which the thread may write while no reader is watching. */
   #ownUntil(atUs: number): number {
     const shares = Math.floor(atUs / shareUs)
     const more = (shares - this.#shares) * share
@@ -249,7 +267,7 @@ export class Scribe implements Tracer {
     return text === '' ? 0 : this.#memory.texts.write(0, 0, text) | 1
   }
 
-  /** `self` is an actor of this thread: who sends, or who handles. */
+  /** Writes an event. `self` is the actor in this thread that sends or handles the message. */
   #write(op: number, self: string, other: string, kind: Kind, type: string, more: number, id = 0): void {
     if (self !== this.#self || other !== this.#other || (type !== '' && type !== this.#type)) this.#turnTo(self, other, type)
     const what = (op << 29) | codeOf(kind) | (type === '' ? (id & idMask) << epochBits : this.#typeBits) | this.#epochBits
@@ -288,13 +306,13 @@ export class Scribe implements Tracer {
 export const scribeOf = ({ memory, beganMs }: TraceSetup, clock: ClusterClock, load: () => Load): Scribe =>
   new Scribe(memoryIn(memory), clock.hereMs(beganMs), load)
 
-/** Busy is a thread also with what comes from outside, before it is any actor's. */
+/** Measures a thread's load. The busy time covers the whole event loop, so it includes I/O handling outside of turns. */
 export function loadOf(dispatcher: Dispatcher, turns: number): Load {
   const waiting = dispatcher.metrics().reduce((sum, { mailbox }) => sum + mailbox, 0)
   return [turns >>> 0, Math.round(performance.eventLoopUtilization().active), waiting, getHeapStatistics().used_heap_size]
 }
 
-/** The usual ones without a search. */
+/** Encodes an envelope kind, avoiding a map lookup for the most common kinds. */
 function codeOf(kind: Kind): number {
   switch (kind) {
     case 'tell':

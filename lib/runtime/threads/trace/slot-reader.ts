@@ -1,15 +1,16 @@
-// SlotReader: what one thread noted of messages, slot by slot, from where its reader stopped to where the thread was when it copied them.
+// Iterates over the trace slots that one thread has written since the previous read.
 //
-// Guarantee: what it shows was written whole. What was written over meanwhile, and what is more than the reader takes at a time, is counted.
+// It only returns slots that were written completely. Slots that were overwritten, or that exceed the limit of one
+// read, are skipped, and their messages are counted.
 
 import { handledAt, headAt, type Memory, slotsMax, slotWords } from './memory.js'
 import { epochBits, epochUs, nameBits, Op } from './scribe.js'
 
-/** So many slots behind the writer's own word may already be other ones: processors let writes overtake each other. */
+/** This many slots past the writer's published position may already be overwritten, because processors can reorder writes. */
 const tornMax = 64
 const mask = slotsMax - 1
-const lapUs = epochUs * 2 ** epochBits // Then epochs are counted anew.
-const earlyUsMax = 60_000_000 // A slot is never that much later than now.
+const lapUs = epochUs * 2 ** epochBits // The epoch counter wraps around after this time.
+const earlyUsMax = 60_000_000 // A slot's time is never this far ahead of the current time.
 const nameMask = (1 << nameBits) - 1
 const wordOfOp = 2
 
@@ -20,16 +21,16 @@ export interface Skipped {
 }
 
 export class SlotReader {
-  /** When what is shown happened; Infinity: nothing is left. */
+  /** The time of the current slot, or Infinity if no slots remain. */
   atUs = Number.POSITIVE_INFINITY
-  /** How often something was skipped. */
+  /** The number of reads that have skipped slots. */
   skips = 0
   readonly #memory: Memory
-  #slot = -1 // The one that is shown, or will be.
+  #slot = -1 // The number of the current slot, or of the next one if none remain.
   #copy = new Int32Array(0)
   #place = 0 // The current slot's position in the copy.
   #handled = 0
-  /** When what was shown before happened; 0: nothing was. */
+  /** The time of the previous slot, or 0 if there was none. */
   lastUs = 0
   #nowUs = 0
 
@@ -37,7 +38,7 @@ export class SlotReader {
     this.#memory = memory
   }
 
-  /** Copies what is new, at most `slotsLimit`, the latest. Answers what it left out. */
+  /** Copies up to `slotsLimit` of the newest unread slots. Returns the range of skipped messages, if any. */
   take(slotsLimit: number, nowUs: number): Skipped | undefined {
     const { header, slots } = this.#memory
     const isFirst = this.#nowUs === 0
@@ -48,7 +49,7 @@ export class SlotReader {
     const from = isFirst ? (isYoung ? 0 : (end - slotsMax) | 0) : this.#slot
     const count = Math.min((end - from) | 0, slotsLimit, isYoung ? slotsMax : slotsMax - tornMax)
     const copy = copied(slots, (end - count) | 0, count)
-    // Whatever was written over while it was copied.
+    // Discard the slots that may have been overwritten during the copy.
     const torn = isYoung ? 0 : Math.max(0, Math.min(count, count + tornMax - slotsMax + ((Atomics.load(header, headAt) - end) | 0)))
     this.#copy = copy
     this.#place = torn * slotWords
@@ -62,7 +63,7 @@ export class SlotReader {
     return messages > 0 ? { sinceUs: this.lastUs, atUs: Math.min(this.atUs, nowUs), messages } : undefined
   }
 
-  /** How much its writer has written since. */
+  /** The number of slots that have been written but not read yet. */
   get unread(): number {
     const count = (Atomics.load(this.#memory.header, headAt) - this.#slot) | 0
     return count < 0 || count > slotsMax ? slotsMax : count
@@ -91,7 +92,7 @@ export class SlotReader {
     return (this.#word(2) >>> epochBits) & nameMask
   }
 
-  /** An actor of the thread: who sent it, or handled it. */
+  /** The ID of the actor in the traced thread that sent or handled the message. */
   get self(): number {
     return this.#word(1) >>> 16
   }
@@ -100,7 +101,7 @@ export class SlotReader {
     return this.#word(1) & 0xffff
   }
 
-  /** Its time within the epoch; of what was sent, its stamp. */
+  /** The slot's time within its epoch. For a sent message, this is also the message's stamp. */
   get stamp(): number {
     return this.#word(0)
   }

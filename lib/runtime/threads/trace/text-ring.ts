@@ -1,13 +1,14 @@
-// TextRing: the last texts that one thread wrote, in a fixed piece of shared memory. Any thread reads them.
+// A fixed-size ring buffer of strings in shared memory. One thread writes it, and any thread can read it.
 //
-// Guarantee: what is read is whole: a text that was written over while somebody copied it is left out. An entry is a head of four words
-// (its bytes, its kind, two for its time), then the text; none goes around the end. Positions count bytes, modulo 2^32.
+// Readers never see a partial entry, because entries that were overwritten during a copy are omitted. An entry has a
+// header of four words (length, kind, and two for the time), followed by the text. Entries never wrap around the end of
+// the buffer. Positions count bytes, modulo 2^32.
 
 export const textRingHeaderWords = 2
-const tailAt = 0 // Where the oldest entry begins.
-const headAt = 1 // Where the next one will.
+const tailAt = 0 // This word holds the position of the oldest entry.
+const headAt = 1 // This word holds the position of the next entry to write.
 const entryHeadBytes = 16
-const turnsBack = -1 // In place of a length: the next entry is at the beginning.
+const turnsBack = -1 // Stored in place of a length, this means that the next entry is at the start of the buffer.
 const entryShareMax = 1 / 4
 
 export interface TextEntry {
@@ -22,7 +23,7 @@ export class TextRing {
   readonly #bytes: Buffer
   readonly #size: number
 
-  /** `size` is a power of 2. */
+  /** `size` must be a power of 2. */
   constructor(shared: SharedArrayBuffer, headerOffset: number, offset: number, size: number) {
     this.#ends = new Int32Array(shared, headerOffset, textRingHeaderWords)
     this.#words = new Int32Array(shared, offset, size / 4)
@@ -30,12 +31,12 @@ export class TextRing {
     this.#size = size
   }
 
-  /** Where the next text will stand. */
+  /** The position at which the next entry will be written. */
   get head(): number {
     return Atomics.load(this.#ends, headAt)
   }
 
-  /** Answers its position, which is even. -1: it is too long, and was left out. */
+  /** Appends an entry and returns its position, which is always even. Returns -1 without writing if the text is too long. */
   write(kind: number, atUs: number, text: string): number {
     const length = Buffer.byteLength(text)
     const bytes = entryHeadBytes + ((length + 3) & ~3)
@@ -60,14 +61,14 @@ export class TextRing {
     return at
   }
 
-  // The tail first: a reader that finds it unmoved has not read what is written now.
+  // Advance the tail before overwriting entries, so that a reader can detect which ones it must discard.
   #makeRoom(at: number, bytes: number): void {
     let tail = this.#ends[tailAt] as number
     while (((at + bytes - tail) | 0) > this.#size) tail = (tail + bytesAt(this.#words, tail & (this.#size - 1), this.#size)) | 0
     Atomics.store(this.#ends, tailAt, tail)
   }
 
-  /** As it is now. */
+  /** Returns a copy of the ring's current contents. */
   copy(): TextCopy {
     const head = this.head
     const bytes = Buffer.allocUnsafeSlow(this.#size)
@@ -94,7 +95,7 @@ export class TextCopy {
     this.head = head
   }
 
-  /** What was written since that position, the oldest first. */
+  /** Yields the entries written since `position`, oldest first. */
   *since(position: number): Generator<TextEntry> {
     const size = this.#bytes.length
     let at = ((position - this.#tail) | 0) > 0 ? position : this.#tail
@@ -105,7 +106,7 @@ export class TextCopy {
     }
   }
 
-  /** The text at that position; empty: it was written over. */
+  /** Returns the text at a position, or an empty string if it has been overwritten. */
   at(position: number): string {
     const isThere = ((position - this.#tail) | 0) >= 0 && ((this.head - position) | 0) > 0
     return isThere ? this.#entry(position & (this.#bytes.length - 1)).text : ''

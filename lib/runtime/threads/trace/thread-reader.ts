@@ -1,4 +1,5 @@
-// ThreadReader: what one reader has of one thread's memory: the slots that it has not told yet, the names in them, texts and notes.
+// Holds one reader's view of one thread's trace memory: the unprocessed slots, their names, message summaries, log
+// entries and load reports.
 
 import type { LoadRecord, NoteRecord } from '../../trace/index.js'
 import type { Remembered } from './archive.js'
@@ -9,16 +10,16 @@ import { type Load, note } from './scribe.js'
 import { type Skipped, SlotReader } from './slot-reader.js'
 import type { TextCopy, TextEntry } from './text-ring.js'
 
-const watchedUs = 5_000_000 // After somebody who watches has looked.
+const watchedUs = 5_000_000 // A thread counts as watched for this long after a watching reader has polled it.
 
 export class ThreadReader<N> {
   readonly ordinal: number
   readonly slots: SlotReader
   readonly names: NameReader<N>
   readonly arrivals = new Arrivals()
-  /** Another one after each gap: who handled what before is not known after it. */
+  /** This token is replaced after each gap in the trace. That invalidates the record of which message each actor handled last. */
   stretch = {}
-  /** The stamp of the message of which the next one comes; 0: of what its sender handled last. */
+  /** The stamp of the message that caused the next send. 0 means the message that the sender handled last. */
   because = 0
   readonly #name: string
   readonly #memory: Memory
@@ -35,36 +36,36 @@ export class ThreadReader<N> {
     this.#texts = this.#memory.texts.copy()
   }
 
-  /** Whether the thread is gone, and all was told. */
+  /** Whether the thread has exited and all its slots have been processed. */
   get isOver(): boolean {
     return this.#hasEnded && this.slots.atUs === Number.POSITIVE_INFINITY
   }
 
-  /** Whether the thread notes nothing until somebody wants more. */
+  /** Returns whether the thread has used up its granted slots and stopped recording. */
   holdsBack(nowUs: number): boolean {
     const { header } = this.#memory
     const isWatched = (header[watchedAt] as number) * watchUnitUs > nowUs
     return isWatched && ((Atomics.load(header, headAt) - (header[untilAt] as number)) | 0) >= 0
   }
 
-  /** Whether it has handled something since that it did not note. If it ends now, it never says what. */
+  /** Whether the thread has skipped events and not recorded the gap yet. If it exits first, it never will. */
   get hasMissed(): boolean {
     return Atomics.load(this.#memory.header, holdsAt) === 1
   }
 
-  /** Somebody watches, and will read so many slots more. Undefined: none until then. */
+  /** Marks the thread as watched and lets it write `slots` more slots. Undefined leaves its write limit unchanged. */
   want(slots: number | undefined, nowUs: number): void {
     const { header } = this.#memory
     if (slots !== undefined) Atomics.store(header, untilAt, (Atomics.load(header, headAt) + slots) | 0)
     Atomics.store(header, watchedAt, Math.ceil((nowUs + watchedUs) / watchUnitUs))
   }
 
-  /** Nobody watches any more: it notes everything again. */
+  /** Marks the thread as unwatched, so that it records according to its own budget again. */
   leave(): void {
     Atomics.store(this.#memory.header, watchedAt, 0)
   }
 
-  /** Copies what is new. Answers what was skipped. */
+  /** Copies the new trace data. Returns the range of skipped messages, if any. */
   look(slotsLimit: number, nowUs: number): Skipped | undefined {
     const { header, texts } = this.#memory
     this.#hasEnded = Atomics.load(header, overAt) === 1
@@ -76,7 +77,7 @@ export class ThreadReader<N> {
     return skipped
   }
 
-  /** What was logged since, and how busy the thread was. */
+  /** Returns the log entries and load reports written since the last call. */
   notes(): (NoteRecord | LoadRecord)[] {
     const { notes } = this.#memory
     if (notes.head === this.#notesTo) return []

@@ -45,10 +45,7 @@ function guard<S>(accessOf: AccessLookup<S>, type: string, handler: Handler<S>):
   const required = openToAllUsers.has(type) ? 'user' : 'root'
   const isCheckedByHandler = checkedByHandler.has(type)
 
-  /**
-   * Waits by a linearizable read until this member has applied the token's login, and then resends the request to
-   * itself.
-   */
+  /** Uses a linearizable read to wait until this member has applied the token's login, and then resends the request to this member. */
   function* retryAfterCatchUp(ctx: RequestContext<unknown>, state: S, body: StoreAsked, token: string): Flow<unknown> {
     const { leftMs } = ctx
     // A watch opens a stream, so it cannot be resent with `ask`.

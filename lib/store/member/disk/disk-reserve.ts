@@ -26,7 +26,7 @@ export class DiskReserve {
   #availableBytes = 0
   /** The size of the entries that Raft has accepted and that the current batch will save. */
   #claimedBytes = 0
-  /** The largest demand that did not fit since the last refill started. */
+  /** The size of the largest request for space that could not be met since the last refill started. */
   #requestedBytes = 0
   /** The number of bytes saved since the last refill started. */
   #spentBytes = 0

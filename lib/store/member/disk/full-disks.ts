@@ -15,7 +15,7 @@ interface Dependencies {
   readonly reserve: Pick<DiskReserve, 'isDiskFull'>
 }
 
-/** A report outlasts several repetitions, because some may be lost or delayed by a slow disk. */
+/** A report stays valid for several reporting intervals, because the next reports may be lost or delayed by a slow disk. */
 const reportTtlMs = 5_000
 
 export class FullDisks {

@@ -25,8 +25,8 @@ const historyBytesMaxDefault = 256 << 20
 /** With a small quota, the history is limited to an eighth of the quota, but not to less than this. */
 const historyBytesMin = 16 << 20
 /**
- * Above this size, the history also ages by the cluster's clock. Half of this size remains for clients, which use real
- * time.
+ * Above this size, the history is also compacted by its age on the cluster's clock, which may run faster than real
+ * time. Half of this size is retained for clients, which run in real time.
  */
 const agedHistoryBytesMax = 8 << 20
 

@@ -16,8 +16,8 @@ import { placeMembers } from './placement.js'
 
 interface Tombstone {
   /**
-   * The members at the time of the removal, by which a cluster whose founders are all gone finds their successors. The
-   * list is empty if the member had lost its log.
+   * The members at the time of the removal. If all founding members have been removed, a restarted cluster uses this
+   * list to find their successors. The list is empty if the member had lost its log.
    */
   readonly members: readonly string[]
   /**

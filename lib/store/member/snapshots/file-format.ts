@@ -42,7 +42,7 @@ export interface SnapshotContent {
 
 export const snapshotFormatVersion = 3
 const jointVersion = 2
-const magic = [0x6b, 0x61, 0x62, 0x75, 0x6b, 0x69, 0x53, 0x4e] as const // kabukiSN
+const magic = [0x6b, 0x61, 0x62, 0x75, 0x6b, 0x69, 0x53, 0x4e] as const // These bytes spell "kabukiSN".
 const preambleBytes = 16
 const frameBytes = 8
 const paddedTo = 512

@@ -1,8 +1,9 @@
 // Checks that evictions never take more pods than a PodDisruptionBudget allows.
 //
-// The controller computes the allowance from a possibly stale view of the pods, and must subtract the evictions since then. So each value
-// must be true for some state of the pods, no older than the state behind its previous value, without the pods evicted by then. Each
-// eviction also decrements the allowance in its own transaction.
+// The controller computes `disruptionsAllowed` from a possibly stale view of the pods, and must subtract the evictions
+// since then. So each value must be justified by some past state of the pods, without the pods evicted so far. That
+// state must be no older than the one that justified the previous value. Each eviction must also decrement
+// `disruptionsAllowed` in its own transaction.
 
 import type { Pod, PodDisruptionBudget } from '../../../kubernetes/kinds/index.js'
 import { isConditionTrue, matchesLabels, parseTime, selectorOf } from '../../../kubernetes/object/index.js'
@@ -12,7 +13,7 @@ import type { Changes, Keeping } from './promise.js'
 
 export const spared = 'evictions leave as many healthy pods as their budget asks for'
 
-/** An eviction that came to nothing for so long is forgotten, as upstream. */
+/** As upstream, an admitted eviction stops counting against the budget if the pod is not deleted within this time. */
 const confirmedWithinMs = 120_000
 
 interface Charge {
@@ -77,22 +78,22 @@ const isHealthy = ({ metadata, status }: Pod, labels: Readonly<Record<string, st
   isConditionTrue(status?.conditions, 'Ready') &&
   matchesLabels(selectorOf({ matchLabels: labels }), metadata.labels)
 
-/** The evictions that a budget was charged for and that came to something in time. */
+/** Returns the evictions that were counted against the budget and that deleted their pod within the timeout. */
 function chargesOf(
   key: string,
   states: readonly { readonly revision: number; readonly state: PodDisruptionBudget | undefined }[],
   pods: ReturnType<typeof podsOf>
 ): readonly Charge[] {
   const namespace = key.split('/')[1]
-  const ends = new Map<string, number>() // By uid, when it was deleted.
+  const ends = new Map<string, number>() // Maps a pod's uid to the time when its deletion was requested.
   for (const { state } of pods) {
     const endMs = parseTime(state?.metadata.deletionTimestamp ?? '')
     const { uid = '' } = state?.metadata ?? {}
-    // The time of deletion is that by which it has to be over.
+    // `deletionTimestamp` is the end of the grace period, so subtract the period to get the time of the request.
     if (endMs !== undefined && !ends.has(uid)) ends.set(uid, endMs - (state?.metadata.deletionGracePeriodSeconds ?? 0) * 1000)
   }
   const charges: Charge[] = []
-  const current = new Map<string, string>() // Uids of pods by key.
+  const current = new Map<string, string>() // Maps a pod's key to its current uid.
   let at = 0
   let known: Readonly<Record<string, string>> = {}
   for (const { revision, state } of states) {
@@ -113,7 +114,7 @@ function chargesOf(
 
 const podsOf = (history: Changes) => history.objects<Pod>('pods')
 
-/** The pods as they were, one change after the other. */
+/** Replays the pod changes one at a time, to reconstruct past states. */
 class PodView {
   readonly #changes: ReturnType<typeof podsOf>
   readonly #pods = new Map<string, Pod>()
@@ -123,7 +124,7 @@ class PodView {
     this.#changes = changes
   }
 
-  /** Goes on to the first state that `suits`, not beyond that revision. False: there was none. */
+  /** Advances to the first state that satisfies `suits`, but not beyond `revision`. Returns false if there is no such state. */
   advance(revision: number, suits: (pods: Iterable<Pod>) => boolean): boolean {
     while (!suits(this.#pods.values())) {
       const next = this.#changes[this.#at]

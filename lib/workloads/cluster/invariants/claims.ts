@@ -9,8 +9,8 @@ export const boundToOne = 'a claim is bound to one volume, and a volume to one c
 export const keepClaims: Keeping = history => {
   const violations: RunViolation[] = []
   const say = (excerpt: string): unknown => violations.push({ guarantee: boundToOne, excerpt })
-  const volumeOf = new Map<string, string>() // By uid of the claim.
-  const claimOf = new Map<string, string>() // By name of the volume, the key of the claim that has it.
+  const volumeOf = new Map<string, string>() // Maps a claim's uid to the name of its volume.
+  const claimOf = new Map<string, string>() // Maps a volume's name to the key of the claim that uses it.
   for (const { key, revision, state: claim } of history.objects<PersistentVolumeClaim>('persistentvolumeclaims')) {
     const { volumeName = '' } = claim?.spec ?? {}
     for (const [volume, other] of claimOf) if (other === key && volume !== volumeName) claimOf.delete(volume)
@@ -23,7 +23,7 @@ export const keepClaims: Keeping = history => {
     if (other !== key) say(`${volumeName} at ${revision}: used by ${other} and by ${key}`)
     claimOf.set(volumeName, key)
   }
-  const holder = new Map<string, string>() // By uid of the volume, the uid of the claim that it was bound to.
+  const holder = new Map<string, string>() // Maps a volume's uid to the uid of the claim that it was bound to.
   for (const { key, revision, state: volume } of history.objects<PersistentVolume>('persistentvolumes')) {
     if (volume?.status?.phase !== 'Bound') continue
     const claim = volume.spec.claimRef?.uid ?? ''

@@ -12,7 +12,7 @@ import { keepBound, keepNames } from './pods.js'
 import type { Changes, ControllerFacts, Keeping } from './promise.js'
 import { keepAddresses } from './services.js'
 
-/** Per guarantee. The first few violations are enough. */
+/** The most violations that are reported per guarantee. The first few are enough for debugging. */
 const violationsMax = 10
 
 const promises: readonly Keeping[] = [

@@ -10,7 +10,7 @@ export const countedOnce = 'a job counts each pod that succeeded once, and is co
 export const lingers = 'a job that is over stays for as long as it says'
 
 export const keepCounts: Keeping = history => {
-  const succeeded = new Map<string, Set<string>>() // By uid of the Job: uids of pods.
+  const succeeded = new Map<string, Set<string>>() // Maps a Job's uid to the uids of its succeeded pods.
   for (const { state: pod } of history.objects<Pod>('pods')) {
     const owner = pod === undefined ? undefined : controllerOf(pod)
     if (pod?.status?.phase !== 'Succeeded' || owner?.kind !== 'Job') continue
@@ -28,7 +28,7 @@ export const keepCounts: Keeping = history => {
   return [...violations.values()]
 }
 
-/** Nobody but a controller deletes a Job with such a time. */
+/** Checks that no Job is deleted before its TTL expires. Users never delete Jobs with a TTL, so every deletion is the controller's. */
 export const keepLingering: Keeping = history => {
   const violations: RunViolation[] = []
   const marked = new Set<string>()

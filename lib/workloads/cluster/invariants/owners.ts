@@ -6,10 +6,10 @@ import type { Keeping } from './promise.js'
 
 export const owned = 'nothing is deleted whose owner lives'
 
-/** What users make with owners, and only the garbage collector deletes. Their owners are config maps. */
+/** The resources that users create with ConfigMaps as owners. Only the garbage collector deletes them. */
 const collected = ['secrets', 'namespaces']
 
-/** By the store's order: at the revision of a deletion, none of the references of what is deleted is to an owner that lives. */
+/** Checks that at the revision at which a dependent is deleted, none of its owners exists. */
 export const keepOwned: Keeping = history => {
   const violations: RunViolation[] = []
   const configMaps = history.objects<ApiObject>('configmaps')
@@ -34,16 +34,19 @@ export const keepOwned: Keeping = history => {
   return violations
 }
 
-/** It does, or nobody can say: what has no namespace cannot have such an owner, and other kinds are not served. */
+/**
+ * Returns true if the owner exists, or if the garbage collector cannot tell. It cannot tell if the owner's kind is not
+ * served, or if a cluster-scoped object refers to a namespaced owner.
+ */
 export function mayLive(
   { apiVersion, kind, name, uid }: OwnerReference,
   namespace: string | undefined,
   owners: ReadonlyMap<string, ApiObject>
 ): boolean {
-  if (apiVersion === 'v1' && kind === 'Secret') return false // Users name none that there is.
+  if (apiVersion === 'v1' && kind === 'Secret') return false // Users never refer to a Secret that exists.
   if (apiVersion !== 'v1' || kind !== 'ConfigMap' || namespace === undefined) return true
   const owner = owners.get(`configmaps/${namespace}/${name}`)?.metadata
-  // One that is deleted in the foreground takes its dependents along.
+  // An owner in foreground deletion counts as gone, because its dependents must be deleted first.
   const waits = owner?.deletionTimestamp !== undefined && owner.finalizers?.includes('foregroundDeletion') === true
   return owner?.uid === uid && !waits
 }

@@ -1,8 +1,10 @@
-// Checks that no controller creates more pods than requested, which is the purpose of upstream's expectations.
+// Checks that no controller creates more pods than requested. Upstream's controller expectations exist to guarantee
+// this.
 //
-// A controller creates a pod only once it has seen all its earlier creations, so live pods never exceed the highest requested count,
-// however stale its view. Two things that a view cannot show are not counted: creations with an unknown outcome, and pods of an earlier
-// owner with the same name, which may be mistaken for awaited ones.
+// A controller creates a pod only after it has observed all its earlier creations, so live pods never exceed the
+// highest requested count, however stale its cache is. The check allows for two exceptions: creations with an unknown
+// outcome, and pods of an earlier owner with the same name, which the controller may mistake for the ones that it
+// expects.
 
 import type { DaemonSet, Job, Pod, ReplicaSet } from '../../../kubernetes/kinds/index.js'
 import { type ApiObject, controllerOf } from '../../../kubernetes/object/index.js'
@@ -19,11 +21,11 @@ interface Rule<T extends ApiObject> {
   readonly controller: string
   readonly guarantee: string
   readonly asked: (owner: T) => number
-  /** Where it counts, if not in all. */
+  /** Returns the scope in which the limit applies, such as the pod's node. By default, the limit covers all pods of an owner. */
   readonly placeOf?: (pod: Pod) => string
 }
 
-/** Where the pod of a daemon set runs, or will. */
+/** Returns the node that a DaemonSet pod targets, even if the pod is not scheduled yet. */
 const nodeOf = ({ spec }: Pod): string =>
   spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms?.[0]?.matchFields?.[0]?.values?.[0] ?? ''
 
@@ -54,7 +56,7 @@ export const keepReplicas: Keeping = (history, facts) => count(history, facts, r
 export const keepDaemons: Keeping = (history, facts) => count(history, facts, daemonSets)
 export const keepParallelism: Keeping = (history, facts) => count(history, facts, jobs)
 
-/** As a controller counts them: neither over nor on its way out. */
+/** Controllers count a pod as active if it has not finished and is not terminating. */
 const isPodActive = ({ metadata, status }: Pod): boolean =>
   metadata.deletionTimestamp === undefined && status?.phase !== 'Succeeded' && status?.phase !== 'Failed'
 
@@ -65,12 +67,13 @@ function count<T extends ApiObject>(
 ): readonly RunViolation[] {
   const violations: RunViolation[] = []
   const until = firstLifeOf(controller)
-  const mostOf = new Map<string, number>() // By uid of the owner, the most so far; revisions of both kinds are of one order.
+  // Maps an owner's uid to the highest pod count that it has requested so far. Owners and pods share one revision order.
+  const mostOf = new Map<string, number>()
   const owners = history.objects<T>(plural)
   let at = 0
-  const live = new Map<string, string>() // By pod key: its owner's uid and its place.
-  const made = new Map<string, Map<string, number>>() // By name of the owner and by uid: pods there ever were.
-  const counts = new Map<string, number>() // Live pods, by owner and place.
+  const live = new Map<string, string>() // Maps the key of an active pod to its owner's uid and its scope.
+  const made = new Map<string, Map<string, number>>() // The number of pods ever created, by owner name and then by owner uid.
+  const counts = new Map<string, number>() // The number of active pods, by owner uid and scope.
   for (const { key, revision, state: pod } of history.objects<Pod>('pods')) {
     if (revision > until) break
     for (let next = owners[at]; next !== undefined && next.revision <= revision; next = owners[++at]) {

@@ -11,7 +11,7 @@ export const oneOfName = 'a pod of a stateful set is gone only once its containe
 
 export const keepBound: Keeping = history => {
   const violations: RunViolation[] = []
-  const nodes = new Map<string, string>() // By pod uid.
+  const nodes = new Map<string, string>() // Maps a pod's uid to the node that it is bound to.
   for (const { key, state: pod } of history.objects<Pod>('pods')) {
     if (pod === undefined) continue
     const uid = pod.metadata.uid ?? ''
@@ -23,7 +23,10 @@ export const keepBound: Keeping = history => {
   return violations
 }
 
-/** Else there would be two of one name: the one that runs where nobody can look, and the next. */
+/**
+ * Checks that pods are not removed too early while their node exists. Otherwise a StatefulSet pod could still run on an
+ * unreachable node while its replacement starts under the same name.
+ */
 export const keepNames: Keeping = history => {
   const violations: RunViolation[] = []
   const nodes = new Set<string>()

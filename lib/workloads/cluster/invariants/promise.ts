@@ -5,11 +5,14 @@ import type { ClusterHistory } from '../history.js'
 
 export type Changes = Pick<ClusterHistory, 'objects'>
 
-/** What is known of controllers beside what the store tells. */
+/** Information about the controllers that the store's history does not contain. */
 export interface ControllerFacts {
-  /** The revision up to which that controller was in its first life: what the next one does not know of, it makes again. */
+  /**
+   * Returns the revision at which the controller first restarted, or infinity. After a restart it may repeat creations
+   * that it has not observed.
+   */
   readonly firstLifeOf: (controller: string) => number
-  /** Creations of pods of which a controller was not told whether they were made; by `namespace/name` of their owner. */
+  /** The number of pod creations whose outcome the controller never learned, keyed by the owner's `namespace/name`. */
   readonly inDoubt: ReadonlyMap<string, number>
 }
 

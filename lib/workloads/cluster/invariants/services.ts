@@ -1,4 +1,4 @@
-// Checks that no two Services share an address or a node port.
+// Checks that no two Services share a cluster IP.
 
 import type { Service } from '../../../kubernetes/kinds/index.js'
 import type { RunViolation } from '../../run.js'

@@ -18,7 +18,8 @@ export const budgets: ManagedKind<PodDisruptionBudget> = {
   missing(budget, { pods }) {
     const { selector, minAvailable } = budget.spec
     const selected = pods.filter(pod => matchesLabels(selectorOf(selector), pod.metadata.labels) && !isBeingDeleted(pod))
-    // An eviction that was charged and never carried out counts for two minutes, as upstream: longer than a cluster has to recover.
+    // As upstream, a pod whose eviction was admitted but never carried out counts as disrupted for two minutes. That
+    // exceeds the recovery limit, so such pods are not counted as healthy.
     const { currentHealthy, disruptionsAllowed, disruptedPods = {} } = budget.status ?? {}
     const healthy = selected.filter(pod => isReady(pod) && !Object.hasOwn(disruptedPods, pod.metadata.name ?? '')).length
     const allowed = Math.max(0, healthy - Number(minAvailable))

@@ -23,11 +23,11 @@ export const managedKinds: readonly ManagedKind[] = [
 /** The existing objects of each kind, in the order of `managedKinds`. */
 export type KeptObjects = readonly (readonly ApiObject[])[]
 
-/** Empty: everything is as asked for. */
+/** Returns a message for each managed object that has not reached its desired state. */
 export const managedMissing = (kept: KeptObjects, calm: Calm): string[] =>
   managedKinds.flatMap((one, at) => ofOne(one, kept[at] ?? []).flatMap(object => one.missing(object, calm)))
 
-/** Several entries may share a kind, so each takes only the objects that end in its name. */
+/** Several entries can share a Kubernetes kind, so each selects only the objects whose names end with the entry's name. */
 const ofOne = ({ name }: ManagedKind, objects: readonly ApiObject[]): readonly ApiObject[] =>
   objects.filter(({ metadata }) => metadata.name?.endsWith(`-${name}`))
 

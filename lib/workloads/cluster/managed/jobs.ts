@@ -14,7 +14,7 @@ export const isComplete = ({ status }: Job): boolean => isConditionTrue(status?.
 function workOf(app: string, below: Below): object {
   const { metadata, spec } = podTemplateOf(app, imageOf(below))
   const annotations = { 'kabuki.dev/run-seconds': String(1 + below(5)) }
-  // A pod that a fault takes is a failure, and there are many.
+  // The backoff limit is high, because every pod that a fault kills counts as a failure.
   const template = { metadata: { ...metadata, annotations }, spec: { ...spec, restartPolicy: 'Never' } }
   return { completions, parallelism: 1 + below(completions), backoffLimit: 1000, template }
 }
@@ -27,7 +27,7 @@ export const jobs: ManagedKind<Job> = {
   patch: below => ({ spec: { parallelism: 1 + below(completions) } }),
   missing(job, { pods }) {
     const { succeeded = 0, failed = 0 } = job.status ?? {}
-    // After failures a Job waits for up to ten minutes.
+    // A Job with failures need not be complete yet, because it backs off for up to ten minutes.
     if (isComplete(job) || failed > 0) return []
     const phases = pods.filter(pod => isPodOf(pod, job)).map(({ status }) => status?.phase)
     return [`job ${job.metadata.name}: ${succeeded} of ${completions}, pods: ${phases.join(' ')}`]

@@ -5,20 +5,20 @@ import type { Node, PersistentVolume, Pod } from '../../../kubernetes/kinds/inde
 import { type ApiObject, controllerOf, isConditionTrue } from '../../../kubernetes/object/index.js'
 import { images } from '../user-objects.js'
 
-/** Draws a number below a bound. */
+/** Returns a random integer that is at least 0 and less than `bound`. */
 export type Below = (bound: number) => number
 
-/** One of each user's, called `USER-name`. */
+/** Each user creates at most one object per entry, named `<user>-<name>`. */
 export interface ManagedKind<T extends ApiObject = ApiObject> {
   readonly resource: Resource<T>
   readonly name: string
   readonly make: (name: string, below: Below) => object
   readonly patch: (below: Below) => object
-  /** Nobody but controllers deletes it. */
+  /** If set, users never delete the object. Only a controller does. */
   readonly isLeft?: true
-  /** Its pods are over one day, and stay to be looked at. */
+  /** If set, the object's pods terminate and are then kept for inspection. */
   readonly isWork?: true
-  /** Empty: it is as asked for. */
+  /** Lists how the object differs from its desired state. An empty list means that it has converged. */
   readonly missing: (object: T, calm: Calm) => readonly string[]
 }
 
@@ -34,7 +34,7 @@ export const changedImage = (image: string): object => ({ spec: { template: { sp
 export const isPodOf = (pod: Pod, owner: ApiObject): boolean => controllerOf(pod)?.uid === owner.metadata.uid
 export const isReady = (pod: Pod): boolean => isConditionTrue(pod.status?.conditions, 'Ready')
 
-/** Ready pods of its newest template. */
+/** Returns the owner's Ready pods that run the image of its current template. */
 export const goodPods = (
   pods: readonly Pod[],
   owner: ApiObject & { readonly spec: { readonly template: { readonly spec: Pod['spec'] } } }
@@ -43,6 +43,6 @@ export const goodPods = (
 
 export const sorted = (names: readonly (string | undefined)[]): string => [...names].sort().join(' ')
 
-/** A complaint, unless both say the same. */
+/** Returns one error message if the two values differ, and none if they are equal. */
 export const differing = ({ kind, metadata }: ApiObject, found: string, wanted: string): readonly string[] =>
   found === wanted ? [] : [`${kind ?? ''} ${metadata.name}: ${found}, not ${wanted}`]

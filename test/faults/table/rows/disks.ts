@@ -11,7 +11,7 @@ import { writes } from '../works.js'
 const statusOf = (dataDir: string) =>
   callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, 60_000) as Promise<ClusterStatus>
 
-/** As `kabuki status --all` shows them. */
+/** Returns a store member's facts, as `kabuki status --all` shows them. */
 async function factsOf({ threads, simulated }: Subject, machine: string): Promise<Readonly<Record<string, unknown>>> {
   const address = `${machine}/store`
   if (threads !== undefined) return (await statusOf(threads.dataDir)).actors.find(actor => actor.address === address) ?? {}
@@ -26,7 +26,7 @@ async function hasNoAlarm(cluster: Subject, machine: string): Promise<boolean> {
   return !String(facts.alarms).includes('NOSPACE') && votes(facts) && writes(cluster)
 }
 
-/** The segments in which the members' logs ended before. One that rejoins begins a new log behind its damaged one. */
+/** The last journal segment of each member before the fault. A member that rejoins starts a new segment after its damaged log. */
 const segments = new Map<string, number | undefined>()
 
 function segmentOf({ threads, simulated }: Subject, machine: string): number | undefined {
@@ -37,7 +37,7 @@ function segmentOf({ threads, simulated }: Subject, machine: string): number | u
 
 const machines = ['control-0', 'control-1', 'control-2']
 
-/** Until all members are whole, a corruption would be refused. */
+/** Waits until all members are healthy, because corrupt-disk is rejected otherwise, and then records their last segments. */
 async function noteLogs(cluster: Subject): Promise<void> {
   const areAllWhole = async () => (await Promise.all(machines.map(machine => factsOf(cluster, machine)))).every(votes) && writes(cluster)
   if (!(await becomes(cluster, areAllWhole, 60_000))) throw new Error('a member does not vote')

@@ -7,7 +7,7 @@ import type { Row } from '../row.js'
 import { becomes, type Subject } from '../subject.js'
 import { works } from '../works.js'
 
-/** The ways on which the host doubles or reorders messages now. */
+/** Returns the links on which the host currently duplicates or reorders messages. */
 async function waysThat({ simulated, threads }: Subject, fate: 'duplicate' | 'reorder'): Promise<string[]> {
   if (threads === undefined)
     return [...(simulated?.world.network.lanes() ?? [])].flatMap(lane => (lane[fate] > 0 ? [`${lane.from}>${lane.to}`] : []))
@@ -16,8 +16,8 @@ async function waysThat({ simulated, threads }: Subject, fate: 'duplicate' | 're
 }
 
 /**
- * Components are made to hide these two faults, so here the work has to be done all the same, and the host is asked whose links have them.
- * What they do to messages is tested on both hosts in test/runtime/actor/faults.ts.
+ * Components are designed to tolerate duplication and reordering, so the victim must keep working, and we ask the host
+ * which links have the fault. test/runtime/actor/faults.ts tests the effect on messages, on both hosts.
  */
 const isSpared = (fate: 'duplicate' | 'reorder') => async (cluster: Subject, victim: string) => {
   const ways = await waysThat(cluster, fate)

@@ -8,10 +8,10 @@ import { works } from '../works.js'
 const addressOf = (victim: string): string =>
   victim.startsWith('worker-') ? `${victim}/kubelet` : victim.startsWith('control-') ? `${victim}/store` : `control-0/${victim}`
 
-/** The life in which each actor was first seen since the last kill. */
+/** The first incarnation seen of each actor since the last kill. */
 const lives = new Map<string, number>()
 
-/** What its supervisor brings back is down too briefly to be caught at it, so the kill shows as its next life. */
+/** A supervisor restarts an actor too quickly to observe it down, so a kill is detected by the new incarnation number. */
 async function worksInSameLife(cluster: Subject, victim: string): Promise<boolean | undefined> {
   const doesWork = await works(cluster, victim)
   const now = await cluster.lives()

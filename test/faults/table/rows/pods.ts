@@ -8,7 +8,10 @@ import { podsPath } from '../works.js'
 const statusOf = async (cluster: Subject, name: string): Promise<any> =>
   (await cluster.request('GET', `${podsPath}/${name}`)).body?.status?.containerStatuses?.[0] ?? {}
 
-/** Well is to be ready, and not well is to show that very fault. In between the answer is neither, and the row goes on waiting. */
+/**
+ * Builds a check that returns false if the container has the symptom, and true if it is ready. Otherwise it returns
+ * undefined, and the row keeps waiting.
+ */
 const unless = (shows: (status: any) => boolean) => async (cluster: Subject, name: string) => {
   const status = await statusOf(cluster, name)
   return shows(status) ? false : status.ready === true || undefined
@@ -18,14 +21,14 @@ const backsOff = (exitCode?: number) => (status: any) =>
   status.state?.waiting?.reason === 'CrashLoopBackOff' &&
   (exitCode ?? status.lastState.terminated.exitCode) === status.lastState.terminated.exitCode
 
-/** The pods whose kill was seen. */
+/** The pods whose kill has already been observed. */
 const seen = new Set<string>()
 const wasKilled = async (cluster: Subject, name: string) =>
   unless(({ lastState }) => lastState?.terminated?.exitCode === 137 && !seen.has(name))(cluster, name)
 
 let tag = 0
 
-/** Only a container that starts pulls, so it is given another image. */
+/** A container only pulls when it starts, so this changes its image. */
 async function pulls(cluster: Subject, name: string): Promise<boolean | undefined> {
   const path = `${podsPath}/${name}`
   const image = `nginx:1.${++tag}`
@@ -42,7 +45,7 @@ async function pulls(cluster: Subject, name: string): Promise<boolean | undefine
   return verdict
 }
 
-/** The back-off outlasts the fault. */
+/** Advances the clock, because the restart back-off lasts longer than the fault. */
 const afterwards = (cluster: Subject) => cluster.advance(10_000)
 
 export const podRows: readonly Row[] = [

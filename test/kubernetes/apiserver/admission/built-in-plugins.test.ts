@@ -1,4 +1,4 @@
-// What admission makes of objects by other objects: limits, classes, the labels of a namespace, who asks.
+// Tests the built-in admission plugins that depend on other objects or on the user, such as limit ranges, classes and owner references.
 
 import t from 'tap'
 import { controller } from '../../../../actors/controller.js'
@@ -28,7 +28,7 @@ async function make(path: string, object: object): Promise<any> {
   return body
 }
 
-t.test('priority classes', async t => {
+t.test('a pod gets the priority of its class or of the single default class', async t => {
   const [pods, classes] = [await namespace('priorities'), '/apis/scheduling.k8s.io/v1/priorityclasses']
   t.strictSame(
     (await cluster.get(classes)).body.items.map(({ metadata, value }: any) => [metadata.name, value]),
@@ -48,7 +48,7 @@ t.test('priority classes', async t => {
   t.equal(said(await cluster.remove(system)), 'this is a system priority class and cannot be deleted')
 })
 
-t.test('limit ranges', async t => {
+t.test('a LimitRange sets defaults and enforces limits for pods and claims', async t => {
   const pods = await namespace('ranges')
   const limits = [
     { type: 'Container', default: { cpu: '1' }, defaultRequest: { cpu: '100m', memory: '64Mi' }, max: { cpu: '2' }, min: { cpu: '50m' } },
@@ -82,7 +82,7 @@ t.test('limit ranges', async t => {
   t.equal(said(await cluster.post(claims, claim('2Gi'))), 'ok')
 })
 
-t.test('runtime classes', async t => {
+t.test('a pod gets the overhead and scheduling constraints of its RuntimeClass', async t => {
   const pods = await namespace('runtimes')
   const toleration = { key: 'vm', operator: 'Exists', effect: 'NoSchedule' }
   await make('/apis/node.k8s.io/v1/runtimeclasses', {
@@ -101,7 +101,7 @@ t.test('runtime classes', async t => {
   for (const [more, why] of rows) t.equal(said(await cluster.post(pods, pod('b', { runtimeClassName: 'vm', ...more }))), why)
 })
 
-t.test('classes that are the default', async t => {
+t.test('claims and Ingresses get the default class, and a claim only grows if its class allows it', async t => {
   await namespace('classes')
   const marked = (name: string, annotation: string): object => ({ name, annotations: { [annotation]: 'true' } })
   const storage = '/apis/storage.k8s.io/v1/storageclasses'
@@ -110,7 +110,8 @@ t.test('classes that are the default', async t => {
     metadata: { name },
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, ...spec }
   })
-  await cluster.patch(`${storage}/standard`, 'merge-patch+json', { metadata: { annotations: null } }) // It would be the default.
+  // The standard class would otherwise be the default.
+  await cluster.patch(`${storage}/standard`, 'merge-patch+json', { metadata: { annotations: null } })
   t.equal((await make(claims, claim('early'))).spec.storageClassName, undefined)
   await make(storage, { metadata: { name: 'slow' }, provisioner: 'x.io/y' })
   await make(storage, {
@@ -123,7 +124,7 @@ t.test('classes that are the default', async t => {
   const grow = (name: string): Promise<Answer> =>
     cluster.patch(`${claims}/${name}`, 'merge-patch+json', { spec: { resources: { requests: { storage: '2Gi' } } } })
   await make(claims, claim('stiff', { storageClassName: 'slow', volumeName: 'v' }))
-  t.match(said(await grow('late')), /spec is immutable after creation except resources.requests/, 'it is not bound')
+  t.match(said(await grow('late')), /spec is immutable after creation except resources.requests/, 'an unbound claim cannot be resized')
   for (const name of ['late', 'stiff']) await cluster.patch(`${claims}/${name}/status`, 'merge-patch+json', { status: { phase: 'Bound' } })
   const fixed = 'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize'
   t.equal(said(await grow('stiff')), fixed)
@@ -138,7 +139,7 @@ t.test('classes that are the default', async t => {
   t.equal(ingress.spec.ingressClassName, 'door')
 })
 
-t.test('claims and volumes stay while they are used', async t => {
+t.test('storage objects are not deleted while they are in use', async t => {
   const pods = await namespace('volumes')
   const claims = at('volumes', 'persistentvolumeclaims')
   const spec = { accessModes: ['ReadWriteOnce'], storageClassName: '', resources: { requests: { storage: '1Gi' } } }
@@ -158,28 +159,28 @@ t.test('claims and volumes stay while they are used', async t => {
   await cluster.remove('/api/v1/persistentvolumes/v')
   await cluster.remove(`${classes}/fast`)
   await cluster.until('the volume is gone', async () => (await cluster.get('/api/v1/persistentvolumes/v')).status === 404)
-  t.equal((await cluster.get(`${claims}/data`)).status, 200, 'a pod has it')
-  t.equal((await cluster.get(`${classes}/fast`)).status, 200, 'a claim names it')
+  t.equal((await cluster.get(`${claims}/data`)).status, 200, 'a claim that a pod uses still exists')
+  t.equal((await cluster.get(`${classes}/fast`)).status, 200, 'a class that a claim references still exists')
   await cluster.remove(`${claims}/classy`)
   await cluster.until('the class is gone', async () => (await cluster.get(`${classes}/fast`)).status === 404)
   await cluster.remove(`${pods}/user`, { gracePeriodSeconds: 0 })
   await cluster.until('the claim is gone', async () => (await cluster.get(`${claims}/data`)).status === 404)
 })
 
-t.test('nodes that are not ready yet', async t => {
+t.test('a new node is tainted unless it registers as ready', async t => {
   const taint = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }
   t.strictSame((await make('/api/v1/nodes', { metadata: { name: 'new' } })).spec.taints, [taint])
   const ready = { metadata: { name: 'ready' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
   t.equal((await make('/api/v1/nodes', ready)).spec.taints, undefined)
 })
 
-t.test('who depends on an owner must be allowed to', async t => {
+t.test("setting blockOwnerDeletion requires permission on the owner's finalizers", async t => {
   const strict = await TestCluster.start()
   t.teardown(() => strict.close())
   const name = 'OwnerReferencesPermissionEnforcement'
   const { registry, pluginContext } = strict.servers[0].parts
   Object.assign(registry, { admission: new AdmissionChain(plugins, pluginContext, { wanted: [name] }) })
-  const user = 'control-0/replicaset-controller' // It may delete pods and change them, but nothing of their owners.
+  const user = 'control-0/replicaset-controller' // This user may update and delete pods, but has no permissions on Nodes.
   const pods = at('default', 'pods')
   await strict.admitPods()
   t.equal((await strict.post(pods, pod('p'))).status, 201)
@@ -203,7 +204,7 @@ const masters = [
   '-----END CERTIFICATE REQUEST-----'
 ].join('\n')
 
-t.test('certificates', async t => {
+t.test('a CSR records its requester and approval time, and cannot request system:masters as an API client', async t => {
   const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
   const request = (name: string, signerName: string): object => ({
     metadata: { name },

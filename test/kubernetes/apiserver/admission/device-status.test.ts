@@ -1,4 +1,4 @@
-// Who may write which part of a ResourceClaim's status.
+// Tests which permissions are needed to write each part of a ResourceClaim's status.
 
 import t from 'tap'
 import { deviceStatus } from '../../../../lib/kubernetes/apiserver/admission/plugins/device-status.js'

@@ -1,4 +1,4 @@
-// Resizes, bindings and evictions of pods on 1.37.
+// Tests the resize, binding and eviction of pods on Kubernetes 1.37.
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
@@ -17,14 +17,14 @@ async function create(spec: object): Promise<any> {
   return (await cluster.post(pods, { metadata: { generateName: 'p' }, spec })).body
 }
 
-t.test('pod-level resources are completed', async t => {
+t.test('missing pod-level resources are defaulted from the containers', async t => {
   const containers = [{ name: 'c', image: 'a', resources: { limits: { cpu: '1', memory: '1Gi' } } }]
   const both = { cpu: '2', memory: '1Gi' }
   t.strictSame((await create({ containers, ...asking('2') })).spec.resources, { limits: both, requests: both })
   t.equal((await create({ containers, resources: {} })).status.qosClass, 'Guaranteed')
 })
 
-t.test('resizes', async t => {
+t.test("a resize is rejected if the pod's node cannot carry it out", async t => {
   const list = (name: string, cpu: string) => [{ name, image: 'a', ...asking(cpu) }]
   const ofInit = { initContainers: list('i', '2') }
   const rows: [nodeName: string, change: object, said: RegExp][] = [
@@ -45,7 +45,7 @@ t.test('resizes', async t => {
   }
 })
 
-t.test('bindings and evictions say more of what is wrong', async t => {
+t.test('invalid bindings and blocked evictions get detailed errors', async t => {
   const pod = await create({ containers: [{ name: 'c', image: 'a' }] })
   const { name } = pod.metadata
   const bind = async (node: string, more = {}) =>

@@ -1,5 +1,5 @@
-// Mutations: what MutatingAdmissionPolicies make of one Deployment, as a real kube-apiserver 1.34 does. `shown` is a path of the result and what
-// stands there, or why it is refused.
+// Lists how MutatingAdmissionPolicies change one Deployment on a real kube-apiserver 1.34. Each case has a path in the
+// result and its expected value. A case without a path has the expected error message instead.
 
 export const deployment = {
   apiVersion: 'apps/v1',
@@ -28,7 +28,12 @@ export interface Mutation {
 }
 
 export const mutations: readonly Mutation[] = [
-  { name: 'a field', spec: apply('Object{spec: Object.spec{replicas: object.spec.replicas + 2}}'), at: 'spec.replicas', shown: 3 },
+  {
+    name: 'an apply configuration sets a field',
+    spec: apply('Object{spec: Object.spec{replicas: object.spec.replicas + 2}}'),
+    at: 'spec.replicas',
+    shown: 3
+  },
   {
     name: 'labels',
     spec: apply('Object{metadata: Object.metadata{labels: Object.metadata.labels{team: "red"}}}'),
@@ -36,7 +41,7 @@ export const mutations: readonly Mutation[] = [
     shown: { app: 'web', team: 'red' }
   },
   {
-    name: 'a container by its name, and one more',
+    name: 'containers are merged by name',
     spec: apply(within(`containers: [${containers}{name: "c", image: "httpd"}, ${containers}{name: "d", image: "busybox"}]`)),
     at: 'spec.template.spec.containers',
     shown: [
@@ -45,46 +50,54 @@ export const mutations: readonly Mutation[] = [
     ]
   },
   {
-    name: 'a list that has no identities',
+    name: 'an atomic list cannot be mutated',
     spec: apply(within(`containers: [${containers}{name: "c", args: ["x"]}]`)),
     shown: 'may not mutate atomic'
   },
-  { name: 'an unknown field', spec: apply('Object{spec: Object.spec{replicaz: 1}}'), shown: 'field not declared in schema' },
-  { name: 'a wrong name', spec: apply('Object{spec: Object.status{replicas: 1}}'), shown: 'type mismatch: unexpected type name' },
-  { name: 'a part that fails', spec: apply('Object{spec: Object.spec{replicas: object.spec.nothing}}'), shown: 'no such key: nothing' },
+  { name: 'an unknown field is rejected', spec: apply('Object{spec: Object.spec{replicaz: 1}}'), shown: 'field not declared in schema' },
   {
-    name: 'a part that may fail',
+    name: 'a wrong type name is rejected',
+    spec: apply('Object{spec: Object.status{replicas: 1}}'),
+    shown: 'type mismatch: unexpected type name'
+  },
+  {
+    name: 'an evaluation error rejects the request',
+    spec: apply('Object{spec: Object.spec{replicas: object.spec.nothing}}'),
+    shown: 'no such key: nothing'
+  },
+  {
+    name: 'an evaluation error is ignored with failurePolicy Ignore',
     spec: { failurePolicy: 'Ignore', ...apply('Object{spec: Object.spec{replicas: object.spec.nothing}}') },
     at: 'spec.replicas',
     shown: 1
   },
   {
-    name: 'a patch',
+    name: 'a JSON patch adds a label',
     spec: patch('[JSONPatch{op: "add", path: "/metadata/labels/" + jsonpatch.escapeKey("a/b"), value: "c"}]'),
     at: 'metadata.labels',
     shown: { app: 'web', 'a/b': 'c' }
   },
   {
-    name: 'a patch with an object',
+    name: 'a JSON patch adds an object',
     spec: patch(`[JSONPatch{op: "add", path: "/spec/template/spec/containers/-", value: ${containers}{name: "e", image: "i"}}]`),
     at: 'spec.template.spec.containers.1',
     shown: { name: 'e', image: 'i' }
   },
   {
-    name: 'a patch under a condition',
+    name: 'an empty conditional patch changes nothing',
     spec: patch('object.spec.replicas > 5 ? [JSONPatch{op: "remove", path: "/spec"}] : []'),
     at: 'spec.replicas',
     shown: 1
   },
   {
-    name: 'a test that fails',
+    name: 'a failed test operation skips the patch',
     spec: patch('[JSONPatch{op: "test", path: "/spec/replicas", value: 7}, JSONPatch{op: "remove", path: "/spec/replicas"}]'),
     at: 'spec.replicas',
     shown: 1
   },
-  { name: 'a patch of nothing', spec: patch('[JSONPatch{op: "remove", path: "/spec/nothing"}]'), shown: 'JSON Patch: ' },
+  { name: 'removing a missing field is rejected', spec: patch('[JSONPatch{op: "remove", path: "/spec/nothing"}]'), shown: 'JSON Patch: ' },
   {
-    name: 'one after the other, with variables',
+    name: 'variables are evaluated again for each mutation',
     spec: {
       variables: [{ name: 'more', expression: 'object.spec.replicas + 1' }],
       mutations: [1, 2].flatMap(() => apply('Object{spec: Object.spec{replicas: variables.more}}').mutations)
@@ -93,7 +106,7 @@ export const mutations: readonly Mutation[] = [
     shown: 3
   },
   {
-    name: 'a condition that does not hold',
+    name: 'a false match condition skips the policy',
     spec: {
       matchConditions: [{ name: 'c', expression: 'object.metadata.name == "no"' }],
       ...apply('Object{spec: Object.spec{replicas: 9}}')
@@ -103,7 +116,7 @@ export const mutations: readonly Mutation[] = [
   }
 ]
 
-/** Such a policy cannot be made. */
+/** These policies are rejected on creation. */
 export const wrongMutations: readonly { readonly spec: object; readonly why: string }[] = [
   { spec: {}, why: 'spec.mutations: Required value: mutations must contain at least one item' },
   { spec: apply('1'), why: 'must evaluate to Object' },

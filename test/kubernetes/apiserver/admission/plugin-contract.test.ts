@@ -1,4 +1,5 @@
-// What the lists of a request take: an admission plugin that waits, one that adds to the transaction, an authorizer that denies.
+// Tests the extension points of request handling, with an admission plugin that waits, one that adds to the
+// transaction, and an authorizer that denies.
 
 import t from 'tap'
 import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/admission.js'
@@ -18,7 +19,7 @@ async function clusterWith(t, ...added) {
   return cluster
 }
 
-t.test('a plugin may wait; it sees what is asked, and what it fills in is stored', async t => {
+t.test('an asynchronous plugin sees the request, and its mutations are stored', async t => {
   const seen = []
   const cluster = await clusterWith(t, {
     name: 'Waiting',
@@ -49,7 +50,7 @@ t.test('a plugin may wait; it sees what is asked, and what it fills in is stored
   ])
 })
 
-t.test('subresources and connections are admitted by their own names', async t => {
+t.test('plugins match subresources and connect requests by their subresource names', async t => {
   const seen = []
   const resources = ['pods/binding', 'pods/eviction', 'pods/proxy', 'serviceaccounts/token']
   const cluster = await clusterWith(t, {
@@ -64,7 +65,8 @@ t.test('subresources and connections are admitted by their own names', async t =
   const target = { kind: 'Node', name: 'n' }
   t.equal((await cluster.post(`${at}/pods/a/binding`, { metadata: { name: 'a' }, target })).status, 403)
   t.equal((await cluster.post(`${at}/pods/a/eviction`, { metadata: { name: 'a' } })).status, 403)
-  await cluster.post(`${at}/serviceaccounts`, { metadata: { name: 'a' } }) // It is looked up before validating admission.
+  // The account must exist, because it is looked up before validating admission.
+  await cluster.post(`${at}/serviceaccounts`, { metadata: { name: 'a' } })
   t.equal((await cluster.post(`${at}/serviceaccounts/a/token`, {})).status, 403)
   t.equal((await cluster.get(`${at}/pods/a/proxy/`)).status, 403)
   t.strictSame(seen, [
@@ -75,12 +77,12 @@ t.test('subresources and connections are admitted by their own names', async t =
   ])
 })
 
-t.test('a part of the transaction is written with the object or not at all, and is asked anew when it is refused', async t => {
+t.test("a plugin's writes commit atomically with the object, and are recomputed after a conflict", async t => {
   const most = 2
   const key = '/registry/ranges/test/used'
   const used = { count: 0, revision: 0 }
   let attempts = 0
-  // A count that several servers keep: each guesses what it is, and the transaction decides.
+  // The plugin keeps a counter that several servers could share. It uses a cached value, which the transaction verifies.
   const cluster = await clusterWith(t, {
     name: 'Counting',
     handles: [{ operations: ['CREATE'], group: '', resources: ['configmaps'] }],
@@ -101,11 +103,11 @@ t.test('a part of the transaction is written with the object or not at all, and 
   })
   const statuses = []
   for (const name of ['a', 'b', 'c', 'd']) statuses.push((await cluster.post(path, named(name))).status)
-  t.strictSame([statuses, attempts], [[201, 201, 403, 403], 6], 'the second guess of b is right, that of c is that there is no room')
+  t.strictSame([statuses, attempts], [[201, 201, 403, 403], 6], 'b succeeds on its retry, and c finds the quota exhausted on its retry')
   t.strictSame((await cluster.get(path)).body.items.length, most)
 })
 
-t.test('the first authorizer with an opinion decides, and its reason is told', async t => {
+t.test('the first authorizer with an opinion decides, and its reason reaches the client', async t => {
   const cluster = await clusterWith(t)
   const { authorization } = cluster.servers[0].parts
   const verdicts = { 'system:root': 'deny', 'system:kube-proxy': 'allow' }

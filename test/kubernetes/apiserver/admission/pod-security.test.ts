@@ -1,4 +1,4 @@
-// Pod security: each rule of the three levels, and what is done with a pod that breaks it.
+// Tests the rules of the Pod Security Standards, and how a pod that violates one is rejected.
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
@@ -29,7 +29,7 @@ async function refusal(path: string, spec: object): Promise<string> {
   return status === 201 ? '' : body.message.replace(/^pods "p" is forbidden: violates PodSecurity "[a-z]+:[a-z0-9.]+": /, '')
 }
 
-t.test('baseline', async t => {
+t.test('the baseline level rejects each known privilege escalation', async t => {
   const pods = await namespace('baseline', { [`${label}/enforce`]: 'baseline' })
   const containers = [{ name: 'c', image: 'nginx' }]
   const probe = { httpGet: { port: 80, host: '10.0.0.1' } }
@@ -72,7 +72,7 @@ t.test('baseline', async t => {
   for (const [spec, why] of rows) t.equal(await refusal(pods, spec), why)
 })
 
-t.test('restricted', async t => {
+t.test('the restricted level rejects pods that are not hardened', async t => {
   const pods = await namespace('restricted', { [`${label}/enforce`]: 'restricted' })
   const rows: readonly (readonly [object, string])[] = [
     [withContext(safe), ''],
@@ -99,14 +99,14 @@ t.test('restricted', async t => {
   for (const [spec, why] of rows) t.equal(await refusal(pods, spec), why)
 })
 
-t.test('rules count from the version that brought them', async t => {
+t.test('a namespace that pins a version gets the rules of that version', async t => {
   const old = await namespace('old', { [`${label}/enforce`]: 'baseline', [`${label}/enforce-version`]: 'v1.30' })
   const securityContext = { sysctls: [{ name: 'net.ipv4.tcp_rmem', value: '1' }] }
   const containers = [{ name: 'c', image: 'nginx', livenessProbe: { tcpSocket: { port: 80, host: 'x' } } }]
   t.equal(await refusal(old, { containers, securityContext }), 'forbidden sysctls (net.ipv4.tcp_rmem)')
 })
 
-t.test('labels of a namespace', async t => {
+t.test('a namespace with invalid pod security labels is rejected', async t => {
   const make = (labels: object) => cluster.post('/api/v1/namespaces', { metadata: { name: 'odd', labels } })
   const { status, body } = await make({ [`${label}/enforce`]: 'strict', [`${label}/warn-version`]: '1.30' })
   t.match(

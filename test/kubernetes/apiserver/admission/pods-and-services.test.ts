@@ -1,4 +1,4 @@
-// Admission: what the server makes of pods and services beyond what their kinds say, on a cluster without controllers.
+// Tests how admission defaults and validates pods and Services, on a cluster without controllers.
 
 import t from 'tap'
 import { type Answer, TestCluster } from '../fixture-cluster.js'
@@ -17,7 +17,7 @@ const pod = (name: string, spec: object = {}, metadata: object = {}) => ({
   spec: { containers: [{ name: 'c', image: 'nginx' }], ...spec }
 })
 
-t.test('a pod runs as an account that exists', async t => {
+t.test('a pod requires an existing service account and inherits its pull secrets', async t => {
   const pods = inNamespace('accounts', 'pods')
   await makeNamespace('accounts')
   const early = cluster.post(pods, pod('early'))
@@ -49,7 +49,7 @@ t.test('a pod runs as an account that exists', async t => {
   })
 })
 
-t.test('an account may limit the secrets of its pods', async t => {
+t.test('a service account can restrict which secrets its pods use', async t => {
   const metadata = { name: 'strict', annotations: { 'kubernetes.io/enforce-mountable-secrets': 'true' } }
   await makeNamespace('limits')
   await makeAccount('limits', 'strict', { metadata, secrets: [{ name: 'known' }], imagePullSecrets: [{ name: 'registry' }] })
@@ -75,7 +75,7 @@ t.test('an account may limit the secrets of its pods', async t => {
   }
 })
 
-t.test('priorities and mirror pods', async t => {
+t.test('pods with an invalid priority and mirror pods with API references are rejected', async t => {
   await makeNamespace('rules')
   await makeAccount('rules', 'default')
   const computed = 'must not be provided in pod spec; priority admission controller computed'
@@ -110,7 +110,7 @@ t.test('priorities and mirror pods', async t => {
   t.hasStrict(critical.body.spec, { priority: 2_000_001_000, preemptionPolicy: 'PreemptLowerPriority' })
 })
 
-t.test('what was filled in stays when a manifest is sent again', async t => {
+t.test('values set by admission are preserved when the same manifest is sent again', async t => {
   const path = inNamespace('again', 'pods')
   await makeNamespace('again')
   await makeAccount('again', 'default')
@@ -121,14 +121,14 @@ t.test('what was filled in stays when a manifest is sent again', async t => {
   })
   const made = await cluster.post(path, manifest)
   t.equal(made.status, 201)
-  t.strictSame(await cluster.put(`${path}/p`, manifest), { status: 200, body: made.body }, 'nothing changes')
+  t.strictSame(await cluster.put(`${path}/p`, manifest), { status: 200, body: made.body }, 'the pod is unchanged')
   t.match(await cluster.put(`${path}/p`, pod('p', { ...manifest.spec, serviceAccountName: 'other' })), {
     status: 422,
     body: { message: /pod updates may not change fields other than/ }
   })
 })
 
-t.test('a service has addresses of the families the cluster has', async t => {
+t.test('a Service only gets addresses of the IP families that the cluster has', async t => {
   const path = inNamespace('default', 'services')
   const ports = [{ port: 80 }]
   const ordinary = { ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' }
@@ -162,16 +162,20 @@ t.test('a service has addresses of the families the cluster has', async t => {
     else t.hasStrict({ status, ...body.spec }, { status: 201, ...expected }, JSON.stringify(spec))
   }
   const turned = await cluster.put(`${path}/s5`, { metadata: { name: 's5' }, spec: { type: 'ClusterIP', ports } })
-  t.match(turned, { status: 200, body: { spec: { ...ordinary, clusterIP: /^10\.96\./ } } }, 'an external name becomes a service')
+  t.match(
+    turned,
+    { status: 200, body: { spec: { ...ordinary, clusterIP: /^10\.96\./ } } },
+    'an ExternalName Service gets an address when it becomes a ClusterIP Service'
+  )
 })
 
-t.test('a cluster of both families gives addresses of each', async t => {
+t.test('a dual-stack cluster allocates addresses of both IP families', async t => {
   const ranges = { serviceCidrs: ['10.96.0.0/16', 'fd00:10:96::/112'], nodePortFirst: 30_000, nodePortLast: 32_767 }
   const both = await TestCluster.start({ ranges })
   t.teardown(() => both.close())
   const path = inNamespace('default', 'services')
   const selector = { a: 'b' }
-  // As a kube-apiserver 1.34 answers, given what was there before.
+  // The rows run in order and build on each other. The results match kube-apiserver 1.34.
   const rows: readonly (readonly [name: string, spec: object, expected: string])[] = [
     ['plain', {}, 'SingleStack IPv4'],
     ['prefer', { ipFamilyPolicy: 'PreferDualStack' }, 'PreferDualStack IPv4 IPv6'],

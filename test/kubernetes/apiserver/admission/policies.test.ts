@@ -1,4 +1,4 @@
-// ValidatingAdmissionPolicies: what each refuses, in the words of a real kube-apiserver 1.34, with which these cases were compared.
+// Tests which requests admission policies reject. The cases and their messages were compared with a real kube-apiserver 1.34.
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
@@ -16,17 +16,22 @@ const spoken = (messageExpression: string) => has('false', { messageExpression }
 const parameter = (paramRef: object) => ({ paramRef: { parameterNotFoundAction: 'Deny', ...paramRef } })
 const noKey = (expression: string) => `expression '${expression}' resulted in error: no such key: spec`
 
-/** Without a text the object is made. */
+/** A case without a denial message expects the object to be created. */
 const cases: readonly [name: string, policy: object, binding: object, refusal?: string][] = [
-  ['a rule that holds', has('object.data.a == "b"'), {}],
-  ['a broken one', has('object.data.a == "c"'), {}, 'failed expression: object.data.a == "c"'],
-  ['its message', has('false', { message: 'no way' }), {}, 'no way'],
-  ['a message of the object', spoken('"a is " + object.data.a'), {}, 'a is b'],
-  ['a message that fails', has('false', { message: 'm', messageExpression: 'string(object.spec.x)' }), {}, 'm'],
-  ['a rule that fails', has('object.spec.x == 1'), {}, noKey('object.spec.x == 1')],
-  ['one that may fail', { failurePolicy: 'Ignore', ...has('object.spec.x == 1') }, {}],
+  ['a true validation allows the request', has('object.data.a == "b"'), {}],
+  ['a false validation denies the request', has('object.data.a == "c"'), {}, 'failed expression: object.data.a == "c"'],
+  ['a denial uses the message of the validation', has('false', { message: 'no way' }), {}, 'no way'],
+  ['a messageExpression can read the object', spoken('"a is " + object.data.a'), {}, 'a is b'],
   [
-    'variables',
+    'a failing messageExpression falls back to the message',
+    has('false', { message: 'm', messageExpression: 'string(object.spec.x)' }),
+    {},
+    'm'
+  ],
+  ['an evaluation error denies the request', has('object.spec.x == 1'), {}, noKey('object.spec.x == 1')],
+  ['an evaluation error is ignored with failurePolicy Ignore', { failurePolicy: 'Ignore', ...has('object.spec.x == 1') }, {}],
+  [
+    'a variable can reference an earlier variable',
     {
       variables: [
         { name: 'a', expression: 'object.data.a' },
@@ -38,56 +43,81 @@ const cases: readonly [name: string, policy: object, binding: object, refusal?: 
     'b!'
   ],
   [
-    'a variable that fails',
+    'an error in a variable denies the request',
     { variables: [{ name: 'a', expression: 'object.spec.x' }], ...has('variables.a == 1') },
     {},
     `expression 'variables.a == 1' resulted in error: composited variable "a" fails to evaluate: no such key: spec`
   ],
-  ['the namespace', has('namespaceObject.metadata.name == "default" && request.namespace == "default"'), {}],
-  ['another condition', { matchConditions: [{ name: 'c', expression: 'object.metadata.name == "no"' }], ...has('false') }, {}],
+  ['an expression can read the namespace', has('namespaceObject.metadata.name == "default" && request.namespace == "default"'), {}],
   [
-    'a condition that fails',
+    'a false match condition skips the policy',
+    { matchConditions: [{ name: 'c', expression: 'object.metadata.name == "no"' }], ...has('false') },
+    {}
+  ],
+  [
+    'an error in a match condition denies the request',
     { matchConditions: [{ name: 'c', expression: 'object.spec.x == 1' }], ...has('false') },
     {},
     noKey('object.spec.x == 1')
   ],
   [
-    'parameters',
+    'parameters are found by name',
     { paramKind: secrets, ...spoken('params.kind + "/" + params.metadata.name') },
     parameter({ name: 'limits' }),
     'Secret/limits'
   ],
   [
-    'parameters by label',
+    'parameters are found by label',
     { paramKind: secrets, ...spoken('string(params.metadata.name)') },
     parameter({ selector: { matchLabels: { x: 'y' } } }),
     'limits'
   ],
   [
-    'parameters that are not there',
+    'missing parameters deny the request with the action Deny',
     { paramKind: secrets, ...has('true') },
     parameter({ name: 'nobody' }),
     'failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction'
   ],
-  ['and need not be', { paramKind: secrets, ...has('false') }, parameter({ name: 'nobody', parameterNotFoundAction: 'Allow' })],
-  ['parameters that nobody names', { paramKind: secrets, ...has('params == null') }, {}],
-  ['who may', has('authorizer.group("").resource("pods").namespace("default").check("get").allowed()'), {}],
-  ['who may not', has('authorizer.serviceAccount("default", "x").path("/metrics").check("get").allowed()', { message: 'm' }), {}, 'm'],
   [
-    'too dear',
+    'missing parameters skip the policy with the action Allow',
+    { paramKind: secrets, ...has('false') },
+    parameter({ name: 'nobody', parameterNotFoundAction: 'Allow' })
+  ],
+  ['params is null if the binding has no paramRef', { paramKind: secrets, ...has('params == null') }, {}],
+  [
+    'an authorizer check passes for a permitted user',
+    has('authorizer.group("").resource("pods").namespace("default").check("get").allowed()'),
+    {}
+  ],
+  [
+    'an authorizer check fails for an account without permission',
+    has('authorizer.serviceAccount("default", "x").path("/metrics").check("get").allowed()', { message: 'm' }),
+    {},
+    'm'
+  ],
+  [
+    'an expression that exceeds the cost limit denies the request',
     has(Array(12).fill('authorizer.requestResource.check("get").allowed()').join(' && ')),
     {},
     `expression '${Array(12).fill('authorizer.requestResource.check("get").allowed()').join(' && ')}' resulted in error: operation cancelled: actual cost limit exceeded`
   ],
-  ['what is excluded', { matchConstraints: { resourceRules: [rule], excludeResourceRules: [rule] }, ...has('false') }, {}],
-  ['other names', { matchConstraints: { resourceRules: [{ ...rule, resourceNames: ['other'] }] }, ...has('false') }, {}],
-  ['where it is not bound', has('false'), { matchResources: { namespaceSelector: { matchLabels: { a: 'b' } } } }],
-  ['only a warning', has('false'), { validationActions: ['Warn'] }]
+  [
+    'an excluded resource skips the policy',
+    { matchConstraints: { resourceRules: [rule], excludeResourceRules: [rule] }, ...has('false') },
+    {}
+  ],
+  [
+    'a rule for other resource names skips the policy',
+    { matchConstraints: { resourceRules: [{ ...rule, resourceNames: ['other'] }] }, ...has('false') },
+    {}
+  ],
+  ['a binding for other namespaces skips the policy', has('false'), { matchResources: { namespaceSelector: { matchLabels: { a: 'b' } } } }],
+  ['the Warn action does not deny the request', has('false'), { validationActions: ['Warn'] }]
 ]
 
-t.test('each policy', async t => {
+t.test('each ValidatingAdmissionPolicy allows or denies a request as upstream does', async t => {
   const { parts } = cluster.servers[0] as (typeof cluster.servers)[0]
-  const known = () => cluster.until('it is known', () => parts.storage.cache.revision >= cluster.store.mvcc.revision)
+  const known = () => cluster.until('the cache has caught up', () => parts.storage.cache.revision >= cluster.store.mvcc.revision)
   await cluster.post('/api/v1/namespaces/default/secrets', { metadata: { name: 'limits', labels: { x: 'y' } } })
   for (const [name, policy, binding, refusal] of cases) {
     const made = await cluster.post(`${registration}/validatingadmissionpolicies`, {
@@ -114,7 +144,7 @@ t.test('each policy', async t => {
   }
 })
 
-t.test('whoever writes a policy is told where its types are wrong', async t => {
+t.test("a policy's status reports type errors in its expressions", async t => {
   const { body } = await cluster.post(`${registration}/validatingadmissionpolicies`, {
     metadata: { name: 'types' },
     spec: {
@@ -134,19 +164,19 @@ t.test('whoever writes a policy is told where its types are wrong', async t => {
   ])
 })
 
-t.test('policies change objects, where they are served', async t => {
+t.test('a MutatingAdmissionPolicy mutates objects when the feature is enabled', async t => {
   const beta = '/apis/admissionregistration.k8s.io/v1beta1'
-  t.equal((await cluster.get(`${beta}/mutatingadmissionpolicies`)).status, 404, 'as upstream, not by default')
+  t.equal((await cluster.get(`${beta}/mutatingadmissionpolicies`)).status, 404, 'as upstream, the resource is not served by default')
   const own = await TestCluster.start({ gates: { featureGates: { MutatingAdmissionPolicy: true }, runtimeConfig: { 'api/beta': true } } })
   t.teardown(() => own.close())
   for (const { spec, why } of wrongMutations) {
     const { status, body } = await own.post(`${beta}/mutatingadmissionpolicies`, policyOf('wrong', spec))
     t.equal(status, 422)
-    t.ok(body.message.includes(why), `${why}: ${body.message}`)
+    t.ok(body.message.includes(why), `the error contains "${why}": ${body.message}`)
   }
   for (const { name, spec, at, shown } of mutations) {
     const made = await own.post(`${beta}/mutatingadmissionpolicies`, policyOf('p', spec))
-    t.equal(made.status, 201, `${name}: ${made.body.message}`)
+    t.equal(made.status, 201, `${name}: the policy is created (${made.body.message})`)
     await own.post(`${beta}/mutatingadmissionpolicybindings`, bindingOf('p'))
     const { status, body } = await own.post('/apis/apps/v1/namespaces/default/deployments?dryRun=All', deployment)
     if (at === undefined)

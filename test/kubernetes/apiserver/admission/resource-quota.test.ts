@@ -1,4 +1,5 @@
-// Quotas: what a namespace may hold, also when many ask at once, at several apiservers. There is no controller at first: whoever counts is the test.
+// Tests resource quotas, including concurrent requests to several apiservers. Until the last test no quota controller
+// runs, so the tests initialize the quota status themselves.
 
 import t from 'tap'
 import { controller } from '../../../../actors/controller.js'
@@ -7,11 +8,11 @@ import { type Answer, TestCluster } from '../fixture-cluster.js'
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
 cluster.startServer(1)
-await cluster.until('two apiservers', () => cluster.facts('control-1/apiserver').ready === true)
+await cluster.until('the second apiserver is ready', () => cluster.facts('control-1/apiserver').ready === true)
 
 const at = (namespace: string, plural: string): string => `/api/v1/namespaces/${namespace}/${plural}`
 
-/** A namespace with an account for pods, and a quota that somebody has counted. */
+/** Creates a namespace with a default service account and an initialized quota. Returns a function that reads the quota's usage. */
 async function limited(namespace: string, hard: Record<string, string>, spec: object = {}): Promise<() => Promise<Record<string, string>>> {
   await cluster.post('/api/v1/namespaces', { metadata: { name: namespace } })
   await cluster.post(at(namespace, 'serviceaccounts'), { metadata: { name: 'default' } })
@@ -27,7 +28,7 @@ const container = (name: string, requests?: object, limits?: object): object => 
 const pod = (name: string, ...containers: object[]): object => ({ metadata: { name }, spec: { containers } })
 const said = ({ status, body }: Answer): string => (status < 300 ? 'ok' : body.message.replace(/^.* is forbidden: /, ''))
 
-t.test('many at once never exceed it', async t => {
+t.test('concurrent requests to two servers never exceed a quota', async t => {
   const used = await limited('crowd', { pods: '7', 'requests.cpu': '10', 'count/configmaps': '5' })
   const answers = await Promise.all(
     Array.from({ length: 60 }, (_, index) => {
@@ -46,10 +47,10 @@ t.test('many at once never exceed it', async t => {
   const names = answers.filter(({ status, body }) => status === 201 && body.kind === 'Pod').map(({ body }) => body.metadata.name)
   const gone = await Promise.all(names.map(name => cluster.remove(`${at('crowd', 'pods')}/${name}`, { gracePeriodSeconds: 0 })))
   t.strictSame(new Set(gone.map(({ status }) => status)), new Set([200]))
-  t.strictSame(await used(), { pods: '0', 'requests.cpu': '0', 'count/configmaps': '5' }, 'what is deleted gives back')
+  t.strictSame(await used(), { pods: '0', 'requests.cpu': '0', 'count/configmaps': '5' }, 'deleted pods release their usage')
 })
 
-t.test('what is refused or only tried takes nothing', async t => {
+t.test('rejected and dry-run requests use no quota', async t => {
   const used = await limited('tries', { configmaps: '2' })
   const path = at('tries', 'configmaps')
   t.equal((await cluster.post(path, { metadata: { name: 'a' } })).status, 201)
@@ -64,7 +65,7 @@ t.test('what is refused or only tried takes nothing', async t => {
   t.strictSame(await used(), { configmaps: '0' })
 })
 
-t.test('pods say what they take, and give it back when they are over', async t => {
+t.test('pods must specify the limited resources, and release them when they terminate', async t => {
   const used = await limited('compute', { 'limits.memory': '1Gi', 'requests.cpu': '1', pods: '5' })
   const path = at('compute', 'pods')
   const rows: readonly (readonly [object, string])[] = [
@@ -89,7 +90,7 @@ t.test('pods say what they take, and give it back when they are over', async t =
   t.strictSame(await used(), { 'limits.memory': '0', 'requests.cpu': '0', pods: '0' })
 })
 
-t.test('a quota with scopes is for those within them', async t => {
+t.test('a scoped quota counts only the pods in its scopes', async t => {
   const used = await limited('scopes', { pods: '1' }, { scopes: ['BestEffort', 'NotTerminating'] })
   const path = at('scopes', 'pods')
   const spec = { activeDeadlineSeconds: 5, containers: [container('c')] }
@@ -98,10 +99,10 @@ t.test('a quota with scopes is for those within them', async t => {
   t.equal(said(await cluster.post(path, pod('a', container('c')))), 'ok')
   t.match(said(await cluster.post(path, pod('b', container('c')))), /^exceeded quota: q, requested: pods=1/)
   t.equal((await cluster.patch(`${path}/a`, 'merge-patch+json', { spec: { activeDeadlineSeconds: 5 } })).status, 200)
-  t.strictSame(await used(), { pods: '0' }, 'it has left the scope')
+  t.strictSame(await used(), { pods: '0' }, 'a pod that leaves the scope releases its usage')
 })
 
-t.test('a volume that changes its class counts for both until it has', async t => {
+t.test('a claim counts towards its current attributes class until the class has changed', async t => {
   const ofClass = (name: string): object => ({
     scopeSelector: { matchExpressions: [{ scopeName: 'VolumeAttributesClass', operator: 'In', values: [name] }] }
   })
@@ -119,7 +120,7 @@ t.test('a volume that changes its class counts for both until it has', async t =
   t.strictSame(await used(), { persistentvolumeclaims: '0' })
 })
 
-t.test('services and claims', async t => {
+t.test('a quota limits node ports, load balancers and storage', async t => {
   const hard = {
     'services.nodeports': '2',
     'services.loadbalancers': '1',
@@ -153,7 +154,7 @@ t.test('services and claims', async t => {
   t.strictSame(await used(), { ...hard, 'services.nodeports': '1', 'requests.storage': '1Gi' })
 })
 
-t.test('devices of claims, and who may look at those of others', async t => {
+t.test('a quota limits claimed devices, and admin access needs a namespace label', async t => {
   const ofGold = 'gold.deviceclass.resource.k8s.io/devices'
   const used = await limited('devices', { [ofGold]: '4', 'count/resourceclaims.resource.k8s.io': '9' })
   const path = '/apis/resource.k8s.io/v1/namespaces/devices/resourceclaims'
@@ -179,7 +180,7 @@ t.test('devices of claims, and who may look at those of others', async t => {
   t.equal(said(await cluster.post(path, looking)), 'ok')
 })
 
-t.test('the controller takes over limits and counts what is there', async t => {
+t.test('the quota controller copies the limits to the status and counts existing objects', async t => {
   const configMaps = at('counted', 'configmaps')
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'counted' } })
   for (const name of ['a', 'b']) await cluster.post(configMaps, { metadata: { name } })
@@ -190,11 +191,14 @@ t.test('the controller takes over limits and counts what is there', async t => {
   t.equal((await cluster.post(quotas, { metadata: { name: 'q' }, spec: { hard } })).status, 201)
   const status = async (): Promise<unknown> => (await cluster.get(`${quotas}/q`)).body.status
   const used = { configmaps: '2', 'count/deployments.apps': '0', 'count/leases.coordination.k8s.io': '0', 'requests.cpu': '0' }
-  await cluster.until('counted', async () => ((await status()) as { used?: object }).used !== undefined)
+  await cluster.until('the controller has counted the usage', async () => ((await status()) as { used?: object }).used !== undefined)
   t.strictSame(await status(), { hard, used })
   t.equal(said(await cluster.post(configMaps, { metadata: { name: 'c' } })), 'ok')
   t.match(said(await cluster.post(configMaps, { metadata: { name: 'd' } })), /^exceeded quota: q, requested: configmaps=1,/)
   await cluster.patch(`${quotas}/q`, 'merge-patch+json', { spec: { hard: { configmaps: '4' } } })
-  await cluster.until('raised', async () => said(await cluster.post(configMaps, { metadata: { name: 'd' } })) === 'ok')
+  await cluster.until(
+    'the raised limit takes effect',
+    async () => said(await cluster.post(configMaps, { metadata: { name: 'd' } })) === 'ok'
+  )
   t.hasStrict(await status(), { hard: { configmaps: '4' }, used: { configmaps: '4' } })
 })

@@ -1,4 +1,4 @@
-// Admitted: at which moments webhooks are asked, and what they are shown. The expectations are what a kube-apiserver 1.34 does.
+// Tests at which points of a request webhooks are called, and which objects they see. The expectations match kube-apiserver 1.34.
 
 import t from 'tap'
 import type { FetchRequest } from '../../../../lib/io/sockets/index.js'
@@ -7,7 +7,7 @@ import { type Answer, noKubectl, TestCluster } from '../fixture-cluster.js'
 import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../samples.js'
 
 let asked: any[] = []
-/** What the mutating webhook answers. */
+/** The JSON Patch that the mutating webhook returns. */
 let operations: readonly object[] = []
 
 function fetch({ path, body }: FetchRequest): object {
@@ -29,7 +29,7 @@ t.teardown(() => cluster.close())
 await cluster.admitPods()
 
 const known = (): Promise<void> =>
-  cluster.until('the cache has it', () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+  cluster.until('the cache has caught up', () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision)
 
 for (const phase of ['mutating', 'validating']) {
   const rules = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*/*'], scope: 'Namespaced' }]
@@ -46,7 +46,7 @@ for (const phase of ['mutating', 'validating']) {
   })
 }
 
-/** The answer, what each phase saw last, and all questions in short. */
+/** Sends a request. Returns its response, the last review of each phase, and a summary of all webhook calls. */
 async function seen(ask: () => Promise<Answer>, ...patch: object[]) {
   await known()
   ;[asked, operations] = [[], patch]
@@ -61,14 +61,14 @@ const merge = (path: string, patch: object): Promise<Answer> => cluster.patch(pa
 const add = (path: string, value: unknown) => ({ op: 'add', path, value })
 const owned = ({ metadata }: any): object => Object.fromEntries(metadata.managedFields.map((one: any) => [one.manager, one.fieldsV1]))
 
-t.test('a new Service has its address and ports when it is validated, and not before', async t => {
+t.test("a Service's IP and ports are allocated between mutating and validating admission", async t => {
   const { body, mutating, validating } = await seen(() => cluster.post(services, service('web', { type: 'NodePort' })))
   t.strictSame([mutating.object.spec.clusterIP, mutating.object.metadata.uid], [undefined, undefined])
   t.match(body.spec.clusterIP, /^10\./)
   t.strictSame(validating.object.spec, body.spec)
 })
 
-t.test('entries are settled before admission, and what a webhook adds has no owner', async t => {
+t.test('managedFields are computed before admission, so fields added by a webhook have no owner', async t => {
   await cluster.post(`${configMaps}?fieldManager=one`, configMap('owned', { data: { a: 'a' } }))
   const change = (): Promise<Answer> => merge(`${configMaps}/owned?fieldManager=two`, { data: { a: 'b' } })
   const { body, mutating, validating } = await seen(change, add('/data/c', 'd'))
@@ -76,69 +76,77 @@ t.test('entries are settled before admission, and what a webhook adds has no own
   for (const object of [mutating.object, validating.object, body])
     t.strictSame(owned(object), { one: { 'f:data': {} }, two: { 'f:data': { 'f:a': {} } } })
   const broken = await seen(change, { op: 'remove', path: '/metadata/managedFields/0/fieldsType' })
-  t.strictSame(broken.body.metadata.managedFields, body.metadata.managedFields, 'what cannot be read is taken back')
+  t.strictSame(broken.body.metadata.managedFields, body.metadata.managedFields, 'managedFields that a webhook corrupted are restored')
   const gone = await seen(change, { op: 'remove', path: '/metadata/managedFields' })
-  t.equal(gone.body.metadata.managedFields, undefined, 'but a webhook may take them away')
+  t.equal(gone.body.metadata.managedFields, undefined, 'a webhook may remove managedFields')
 })
 
-t.test('the same owner is kept once', async t => {
+t.test('duplicate owner references are removed before and after mutation', async t => {
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'a', uid: '1' }
   const sent = { metadata: { name: 'twice', ownerReferences: [owner, owner] } }
   const { body, mutating } = await seen(() => cluster.post(configMaps, sent), add('/metadata/ownerReferences/-', owner))
   t.strictSame([mutating.object.metadata.ownerReferences, body.metadata.ownerReferences], [[owner], [owner]])
 })
 
-t.test('a patch that does not apply is told with its cause', async t => {
+t.test('a webhook patch that does not apply is reported with its cause', async t => {
   const { status, body } = await seen(() => cluster.post(configMaps, configMap('bad')), add('/metadata/annotations/a', 'b'))
   const why = 'add operation does not apply: doc is missing path: "/metadata/annotations/a": missing value'
   t.strictSame([status, body.message], [500, `Internal error occurred: ${why}`])
 })
 
-t.test('evictions and deletions', async t => {
+t.test('webhooks see evictions and deletions as they do upstream', async t => {
   await cluster.post(pods, pod('evicted', { nodeName: 'a' }))
   const evicted = await seen(() =>
     cluster.post(`${pods}/evicted/eviction`, { apiVersion: 'policy/v1beta1', metadata: { name: 'evicted' } })
   )
   t.strictSame([evicted.status, evicted.questions], [201, ['mutating CREATE eviction', 'validating CREATE eviction']])
-  t.strictSame((await seen(() => cluster.remove(`${pods}/evicted`))).questions, [], 'it has grace left')
+  t.strictSame(
+    (await seen(() => cluster.remove(`${pods}/evicted`))).questions,
+    [],
+    'deleting a pod again during its grace period calls no webhook'
+  )
   t.strictSame((await seen(() => cluster.remove(`${pods}/evicted`, { preconditions: { uid: 'x' } }))).questions, [])
   await cluster.post(pods, pod('deleted', { nodeName: 'a' }))
   const { validating } = await seen(() => cluster.remove(`${pods}?fieldSelector=metadata.name=deleted`))
-  t.strictSame([validating.name, validating.oldObject.metadata.name], [undefined, 'deleted'], 'a collection has no name')
+  t.strictSame([validating.name, validating.oldObject.metadata.name], [undefined, 'deleted'], 'a deletecollection review has no name')
   t.strictSame(validating.options, { kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/v1', gracePeriodSeconds: 30 })
 })
 
-t.test('a scale is validated as its object has it', async t => {
+t.test("validating webhooks see the mutated Scale with its parent's metadata", async t => {
   await cluster.post(deployments, deployment('scaled'))
   const scale = { metadata: { name: 'scaled' }, spec: { replicas: 3 } }
   const { body, validating } = await seen(() => cluster.put(`${deployments}/scaled/scale`, scale), add('/spec/replicas', 4))
   t.hasStrict(validating, { object: { metadata: { uid: body.metadata.uid }, spec: { replicas: 4 } }, oldObject: { spec: { replicas: 2 } } })
 })
 
-t.test('a connection is admitted before its pod is looked for', async t => {
+t.test('a connect request is admitted before its pod is looked up', async t => {
   const { status, validating } = await seen(() => cluster.get(`${pods}/none/proxy/a/b/?c=d`))
   t.strictSame([status, validating.object], [404, { kind: 'PodProxyOptions', apiVersion: 'v1', path: '/a/b/' }])
 })
 
-t.test('what a webhook makes of a pod is judged again', async t => {
+t.test('built-in plugins validate a pod again after a webhook mutates it', async t => {
   const made = (name: string, value: unknown) => seen(() => cluster.post(pods, pod('changed')), add(`/spec/${name}`, value))
   t.match((await made('serviceAccountName', 'none')).body.message, /serviceaccount "none" not found/)
   t.match((await made('overhead', { cpu: '1' })).body.message, /Overhead set without corresponding RuntimeClass/)
 })
 
-t.test('clients are asked about in every namespace, and their nodes begin as not ready', { skip: noKubectl }, async t => {
-  t.strictSame((await seen(() => cluster.post('/api/v1/namespaces/kube-system/configmaps', configMap('own')))).questions, [])
-  const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
-  const objects = [{ ...configMap('a'), metadata: { name: 'a', namespace: 'kube-system' } }, node]
-  asked = []
-  await cluster.kubectl(['create', '--validate=false', '-f', '-'], {
-    input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })
-  })
-  t.equal(asked.length, 2)
-  t.strictSame((await cluster.get('/api/v1/nodes/a')).body.spec.taints, [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }])
-})
+t.test(
+  'external clients are subject to webhooks in kube-system, and their nodes start with the not-ready taint',
+  { skip: noKubectl },
+  async t => {
+    t.strictSame((await seen(() => cluster.post('/api/v1/namespaces/kube-system/configmaps', configMap('own')))).questions, [])
+    const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
+    const objects = [{ ...configMap('a'), metadata: { name: 'a', namespace: 'kube-system' } }, node]
+    asked = []
+    await cluster.kubectl(['create', '--validate=false', '-f', '-'], {
+      input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })
+    })
+    t.equal(asked.length, 2)
+    t.strictSame((await cluster.get('/api/v1/nodes/a')).body.spec.taints, [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }])
+  }
+)
 
-t.test('plugins look at subresources', async t => {
+t.test('LimitRanger and PodSecurity also check pod subresources', async t => {
   const limits = (memory: string) => ({
     containers: [{ name: 'c', image: 'nginx', resources: { limits: { memory }, requests: { memory } } }]
   })
@@ -154,9 +162,9 @@ t.test('plugins look at subresources', async t => {
   t.match((await merge(`${pods}/grown/ephemeralcontainers`, { spec: debugging })).body.message, /violates PodSecurity/)
 })
 
-t.test('node ports: many in one Service, and none twice at two servers', async t => {
+t.test('a Service can have hundreds of node ports, and two servers never allocate the same one', async t => {
   cluster.startServer(1)
-  await cluster.until('it is ready', () => cluster.facts('control-1/apiserver').ready === true)
+  await cluster.until('the second apiserver is ready', () => cluster.facts('control-1/apiserver').ready === true)
   const make = (name: string, ports: object[], server = 0): Promise<Answer> =>
     cluster.request({ method: 'POST', path: services, body: service(name, { type: 'NodePort', ports }) }, 'root/test', server)
   const ports = Array.from({ length: 300 }, (_, index) => ({ name: `p${index}`, port: index + 1 }))

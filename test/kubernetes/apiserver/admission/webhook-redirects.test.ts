@@ -1,4 +1,4 @@
-// Following: redirects and `Retry-After` of webhooks, as Go's clients take them.
+// Tests that webhook calls handle redirects and `Retry-After` as Go's clients do.
 
 import t from 'tap'
 import type { FetchRequest } from '../../../../lib/io/sockets/index.js'
@@ -9,7 +9,7 @@ import { configMap, configMaps, service, services } from '../samples.js'
 
 type Said = readonly [status: number, headers: Readonly<Record<string, string>>]
 
-/** What the webhook answers, one after the other; then it allows. */
+/** The webhook returns these responses in order, and then allows the request. */
 let answers: Said[] = []
 let requests: FetchRequest[] = []
 
@@ -40,10 +40,13 @@ async function configure(clientConfig: object): Promise<void> {
   const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
   await cluster.remove(`${path}/a`)
   await cluster.post(path, { metadata: { name: 'a' }, webhooks: [webhook] })
-  await cluster.until('it is known', () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+  await cluster.until(
+    'the cache has the webhook',
+    () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision
+  )
 }
 
-/** Why the call failed, or ''. */
+/** Returns the error of the webhook call, or '' if it succeeded. */
 async function called(...given: Said[]): Promise<string> {
   ;[answers, requests] = [given, []]
   const { body } = await cluster.post(`${configMaps}?dryRun=All`, configMap('a'))
@@ -54,7 +57,7 @@ const to = (location: string, status = 307): Said => [status, { location }]
 const later = (status: number, seconds = '0'): Said => [status, { 'retry-after': seconds }]
 const first = 'POST hook/a/b?timeout=10s'
 
-t.test('answers that send elsewhere, or ask to come again', async t => {
+t.test('a webhook call follows redirects and honors Retry-After', async t => {
   await configure({ url: 'https://hook/a/b/' })
   const table: readonly [Said[], string[], string][] = [
     [[to('/a/b/')], [first, 'POST hook/a/b/'], ''],
@@ -79,7 +82,7 @@ t.test('answers that send elsewhere, or ask to come again', async t => {
   }
 })
 
-t.test('a pod cannot send the server on to the host', async t => {
+t.test('a webhook in a pod cannot redirect the server to a host program', async t => {
   await cluster.post(services, service('hook', { ports: [{ port: 443 }] }))
   const subsets = [{ addresses: [{ ip: '10.0.0.1', targetRef: { kind: 'Pod', name: 'a' } }], ports: [{ port: 8443 }] }]
   await cluster.post('/api/v1/namespaces/default/endpoints', { metadata: { name: 'hook' }, subsets })
@@ -95,7 +98,7 @@ t.test('a pod cannot send the server on to the host', async t => {
   )
 })
 
-t.test('credentials follow a redirect only within their host', async t => {
+t.test('credentials are only sent after a redirect to the same host', async t => {
   ;[answers, requests] = [[to('/review/'), to('//other/')], []]
   const { body } = await cluster.post('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token: 'a' } })
   t.equal(body.status.user.username, 'bob')
@@ -109,7 +112,7 @@ t.test('credentials follow a redirect only within their host', async t => {
   )
 })
 
-t.test('references, by the examples of RFC 3986, section 5.4', async t => {
+t.test('relative URLs resolve as in the examples of RFC 3986, section 5.4', async t => {
   const base: Url = { scheme: 'http', host: 'a', port: 80, path: '/b/c/d;p?q' }
   const paths = {
     g: '/b/c/g',

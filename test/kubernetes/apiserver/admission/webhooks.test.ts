@@ -1,6 +1,7 @@
-// Admission webhooks: who is asked, what the answer does to the object, and what becomes of a request whose webhook is slow, wrong, gone or lying.
+// Tests which admission webhooks are called, how their responses change the object, and what happens if a webhook is
+// slow, unreachable or returns an invalid response.
 //
-// Each case configures its webhooks, makes one request, and tells what the client gets and which webhooks were asked.
+// Each case configures its webhooks, sends one request, and checks the response and the webhooks that were called.
 
 import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../../../lib/io/sockets/index.js'
@@ -14,7 +15,7 @@ const patch = (...operations: object[]) => ({ patchType: 'JSONPatch', patch: bto
 const add = (path: string, value: unknown) => ({ op: 'add', path, value })
 const conflict = { code: 409, reason: 'Conflict', message: 'not now' }
 
-/** What the webhook at that path answers: a response, or what is none. */
+/** The fake webhooks by path. Each returns an admission response, raw text, an HTTP status, or undefined to hang. */
 const webhooks: Readonly<Record<string, (review: Review) => Said>> = {
   allow: () => ({ allowed: true }),
   warn: () => ({ allowed: true, warnings: ['mind the gap'] }),
@@ -86,13 +87,13 @@ async function configured(hooks: readonly Hook[], work: () => Promise<void>): Pr
     paths.push(`${path}/${index}-${at}`)
   }
   const shelves = () => cluster.servers[0]?.parts.storage.cache.revision ?? 0
-  await cluster.until('the webhooks are known', () => shelves() >= cluster.store.mvcc.revision)
+  await cluster.until('the cache has the webhooks', () => shelves() >= cluster.store.mvcc.revision)
   asked = []
   try {
     await work()
   } finally {
     for (const path of paths) await cluster.remove(path)
-    await cluster.until('they are forgotten', () => shelves() >= cluster.store.mvcc.revision)
+    await cluster.until('the webhooks are removed from the cache', () => shelves() >= cluster.store.mvcc.revision)
   }
 }
 
@@ -107,52 +108,102 @@ const data = (more: object) => ({ status: 201, body: { data: { a: 'b', ...more }
 const when = (expression: string) => ({ matchConditions: [{ name: 'when', expression }] })
 
 const cases: readonly [name: string, hooks: readonly Hook[], expected: object, asked: string][] = [
-  ['allowed', [{ at: 'allow' }], created, 'allow'],
-  ['denied', [{ at: 'deny' }], { status: 400, body: { message: denied('deny', ' without explanation') } }, 'deny'],
-  ['denied with a reason', [{ at: 'because' }], { status: 400, body: { message: denied('because', ': it is Friday') } }, 'because'],
+  ['a webhook can allow a request', [{ at: 'allow' }], created, 'allow'],
   [
-    'its status is the answer',
+    'a webhook can deny a request without a reason',
+    [{ at: 'deny' }],
+    { status: 400, body: { message: denied('deny', ' without explanation') } },
+    'deny'
+  ],
+  [
+    'the reason for a denial reaches the client',
+    [{ at: 'because' }],
+    { status: 400, body: { message: denied('because', ': it is Friday') } },
+    'because'
+  ],
+  [
+    'the status of a denial becomes the response',
     [{ at: 'conflict' }],
     { status: 409, body: { ...conflict, message: denied('conflict', ': not now') } },
     'conflict'
   ],
-  ['a refusal is none that succeeds', [{ at: 'kindly' }], { status: 400, body: { status: 'Failure' } }, 'kindly'],
-  ['one that says no is enough', [{ at: 'allow' }, { at: 'deny' }], { status: 400 }, 'allow deny'],
-  ['changed', [mutating('label')], data({ label: 'yes' }), 'label'],
-  ['changed before it is validated', [{ at: 'allow' }, mutating('label')], data({ label: 'yes' }), 'label allow'],
-  ['what its kind does not know is dropped', [mutating('unknown')], data({ kept: 'yes' }), 'unknown'],
+  ['a denial with a success status still fails the request', [{ at: 'kindly' }], { status: 400, body: { status: 'Failure' } }, 'kindly'],
+  ['one denial among several webhooks rejects the request', [{ at: 'allow' }, { at: 'deny' }], { status: 400 }, 'allow deny'],
+  ['a mutating webhook can patch the object', [mutating('label')], data({ label: 'yes' }), 'label'],
+  ['mutating webhooks run before validating ones', [{ at: 'allow' }, mutating('label')], data({ label: 'yes' }), 'label allow'],
+  ['unknown fields added by a patch are dropped', [mutating('unknown')], data({ kept: 'yes' }), 'unknown'],
   [
-    'asked once more after a change',
+    'a webhook with reinvocationPolicy IfNeeded is called again after a later change',
     [mutating('count', { reinvocationPolicy: 'IfNeeded' }), mutating('label')],
     data({ count: '2', label: 'yes' }),
     'count label count'
   ],
-  ['and only who wishes so', [mutating('count'), mutating('label')], data({ count: '1', label: 'yes' }), 'count label'],
-  ['a path that says too much', [{ at: 'deny', clientConfig: { url: 'https://127.0.0.1:9443//other/../deny/' } }], { status: 400 }, 'deny'],
-  ['other operations', [{ at: 'deny', rules: [{ ...rule, operations: ['DELETE'] }] }], created, ''],
-  ['subresources alone', [{ at: 'deny', rules: [{ ...rule, resources: ['configmaps/status'] }] }], created, ''],
-  ['everything', [{ at: 'deny', rules: [{ ...rule, apiGroups: ['*'], apiVersions: ['*'], resources: ['*/*'] }] }], { status: 400 }, 'deny'],
-  ['what has no namespace', [{ at: 'deny', rules: [{ ...rule, scope: 'Cluster' }] }], created, ''],
-  ['other labels', [{ at: 'deny', objectSelector: { matchLabels: { app: 'other' } } }], created, ''],
-  ['other namespaces', [{ at: 'deny', namespaceSelector: { matchLabels: { team: 'a' } } }], created, ''],
+  ['a webhook is not reinvoked by default', [mutating('count'), mutating('label')], data({ count: '1', label: 'yes' }), 'count label'],
   [
-    'this namespace',
+    'the path of a webhook URL is normalized',
+    [{ at: 'deny', clientConfig: { url: 'https://127.0.0.1:9443//other/../deny/' } }],
+    { status: 400 },
+    'deny'
+  ],
+  ['a webhook for other operations is not called', [{ at: 'deny', rules: [{ ...rule, operations: ['DELETE'] }] }], created, ''],
+  [
+    'a webhook for a subresource is not called for the main resource',
+    [{ at: 'deny', rules: [{ ...rule, resources: ['configmaps/status'] }] }],
+    created,
+    ''
+  ],
+  [
+    'a webhook with wildcard rules is called',
+    [{ at: 'deny', rules: [{ ...rule, apiGroups: ['*'], apiVersions: ['*'], resources: ['*/*'] }] }],
+    { status: 400 },
+    'deny'
+  ],
+  ['a cluster-scoped rule does not match a namespaced object', [{ at: 'deny', rules: [{ ...rule, scope: 'Cluster' }] }], created, ''],
+  [
+    'a webhook whose objectSelector does not match is not called',
+    [{ at: 'deny', objectSelector: { matchLabels: { app: 'other' } } }],
+    created,
+    ''
+  ],
+  [
+    'a webhook whose namespaceSelector does not match is not called',
+    [{ at: 'deny', namespaceSelector: { matchLabels: { team: 'a' } } }],
+    created,
+    ''
+  ],
+  [
+    'a webhook whose namespaceSelector matches is called',
     [{ at: 'deny', namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'default' } } }],
     { status: 400 },
     'deny'
   ],
-  ['a condition that does not hold', [{ at: 'deny', ...when('object.metadata.name != "one"') }], created, ''],
-  ['one that does', [{ at: 'deny', ...when('request.userInfo.username == "system:root" && !has(object.spec)') }], { status: 400 }, 'deny'],
-  ['one that asks who may', [{ at: 'deny', ...when('!authorizer.requestResource.check("create").allowed()') }], created, ''],
+  ['a false match condition skips the webhook', [{ at: 'deny', ...when('object.metadata.name != "one"') }], created, ''],
   [
-    'one that fails',
+    'a true match condition calls the webhook',
+    [{ at: 'deny', ...when('request.userInfo.username == "system:root" && !has(object.spec)') }],
+    { status: 400 },
+    'deny'
+  ],
+  [
+    'a match condition can use the authorizer',
+    [{ at: 'deny', ...when('!authorizer.requestResource.check("create").allowed()') }],
+    created,
+    ''
+  ],
+  [
+    'an error in a match condition rejects the request',
     [{ at: 'allow', ...when('object.spec.x == 1') }],
     { status: 403, body: { message: /resulted in error: no such key: spec$/ } },
     ''
   ],
-  ['one that fails and does not matter', [{ at: 'deny', failurePolicy: 'Ignore', ...when('object.spec.x == 1') }], created, ''],
   [
-    'gone',
+    'an error in a match condition skips the webhook with failurePolicy Ignore',
+    [{ at: 'deny', failurePolicy: 'Ignore', ...when('object.spec.x == 1') }],
+    created,
+    ''
+  ],
+  [
+    'an unreachable webhook fails the request',
     [{ at: 'gone' }],
     failed(
       'gone',
@@ -160,48 +211,48 @@ const cases: readonly [name: string, hooks: readonly Hook[], expected: object, a
     ),
     'gone'
   ],
-  ['gone, and it does not matter', [{ at: 'gone', failurePolicy: 'Ignore' }], created, 'gone'],
+  ['an unreachable webhook is ignored with failurePolicy Ignore', [{ at: 'gone', failurePolicy: 'Ignore' }], created, 'gone'],
   [
-    'slow',
+    'a webhook that times out fails the request',
     [{ at: 'hang', timeoutSeconds: 1 }],
     failed('hang', 'failed to call webhook: Post "https://127.0.0.1:9443/hang?timeout=1s": context deadline exceeded'),
     'hang'
   ],
-  ['no JSON', [{ at: 'text' }], { status: 500 }, 'text'],
+  ['a webhook response that is not JSON fails the request', [{ at: 'text' }], { status: 500 }, 'text'],
   [
-    'crashed',
+    'a webhook that returns 500 fails the request',
     [{ at: 'crash' }],
     failed('crash', 'failed to call webhook: an error on the server ("500") has prevented the request from succeeding'),
     'crash'
   ],
   [
-    'not there',
+    'a webhook that returns 404 fails the request',
     [{ at: 'missing' }],
     failed('missing', 'failed to call webhook: the server could not find the requested resource'),
     'missing'
   ],
   [
-    'the answer to another question',
+    'a webhook response with the wrong uid fails the request',
     [{ at: 'stranger' }],
     { status: 500, body: { message: /expected response.uid=".*", got "another"$/ } },
     'stranger'
   ],
   [
-    'who validates changes nothing',
+    'a validating webhook may not return a patch',
     [{ at: 'label' }],
     failed('label', 'received invalid webhook response: validating webhook may not return response.patch'),
     'label'
   ],
   [
-    'a patch of no type',
+    'a patch without a patchType fails the request',
     [mutating('untyped')],
     failed('untyped', 'received invalid webhook response: webhook returned response.patch but not response.patchType'),
     'untyped'
   ],
-  ['no patch', [mutating('broken')], { status: 500 }, 'broken'],
-  ['what is no such object', [mutating('nonsense')], { status: 500 }, 'nonsense'],
+  ['a malformed patch fails the request', [mutating('broken')], { status: 500 }, 'broken'],
+  ['a patch that makes the object undecodable fails the request', [mutating('nonsense')], { status: 500 }, 'nonsense'],
   [
-    'a service that is not there',
+    'a webhook whose Service does not exist fails the request',
     [{ at: 'allow', clientConfig: { service: { name: 'x', namespace: 'default' } } }],
     failed('allow', 'failed to call webhook: Post "https://x.default.svc:443/?timeout=10s": services "x" not found'),
     ''
@@ -217,7 +268,7 @@ for (const [name, hooks, expected, wanted] of cases)
     await cluster.remove(`${configMaps}/one`)
   })
 
-t.test('who scales asks for a Scale', async t => {
+t.test('a scale request calls the webhooks of the scale subresource with a Scale object', async t => {
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
   const template = { metadata: { labels: { app: 'x' } }, spec: { containers: [{ name: 'x', image: 'x' }] } }
   const made = await cluster.post(deployments, { metadata: { name: 'x' }, spec: { selector: { matchLabels: { app: 'x' } }, template } })

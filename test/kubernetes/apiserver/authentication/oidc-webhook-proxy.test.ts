@@ -1,4 +1,4 @@
-// Who somebody is, where others say it: OpenID Connect providers, a webhook, a proxy.
+// Tests authentication that is delegated to an OpenID Connect provider, a token webhook or an authenticating proxy.
 
 import { createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import t from 'tap'
@@ -25,7 +25,7 @@ function read(jwt: object): IssuerSettings {
   return found.configuration.issuers[0] as IssuerSettings
 }
 
-t.test('a configuration that is wrong says where', async t => {
+t.test('errors in an AuthenticationConfiguration name the invalid field', async t => {
   const mapped = (claimMappings: object) => fileOf({ claimMappings: { username: named, ...claimMappings } })
   for (const [value, fault] of [
     [{}, /^apiVersion: must be apiserver\.config\.k8s\.io\/v1$/],
@@ -52,12 +52,12 @@ t.test('a configuration that is wrong says where', async t => {
     const faults = found.ok ? [] : found.faults
     t.ok(
       faults.some(text => fault.test(text)),
-      `${fault}: ${faults}`
+      `one of the errors matches ${fault}: ${faults}`
     )
   }
 })
 
-t.test('claims make a user, or none', async t => {
+t.test('JWT claims are mapped to a user, or rejected if they fail validation', async t => {
   const claims = { sub: 'ann', email: 'ann@example.org', email_verified: true, roles: ['dev', 'ops'], jti: 'one', org: { id: 7 } }
   const mapped = (claimMappings: object, more: object = {}) => ({ claimMappings: { username: named, ...claimMappings }, ...more })
   for (const [jwt, change, expected] of [
@@ -101,7 +101,7 @@ function tokenOf(key: KeyObject, kid: string, claims: object, alg = 'RS256'): st
   return `${text}.${signature}`
 }
 
-t.test('over HTTPS', async t => {
+t.test('the server authenticates OIDC tokens, webhook tokens and proxy headers over HTTPS', async t => {
   const [old, fresh] = [generateKeyPairSync('rsa', { modulusLength: 2048 }), generateKeyPairSync('ec', { namedCurve: 'P-256' })]
   const jwkOf = (key: KeyObject, kid: string) => ({
     ...createPublicKey(key.export({ type: 'pkcs8', format: 'pem' })).export({ format: 'jwk' }),
@@ -158,21 +158,29 @@ t.test('over HTTPS', async t => {
 
   t.hasStrict(await shown(tokenOf(old.privateKey, 'old', { sub: 'ann' })), { username: 'ann', groups: ['system:authenticated'] })
   for (const [why, token] of [
-    ['another key', tokenOf(fresh.privateKey, 'old', { sub: 'ann' }, 'ES256')],
-    ['no signature', tokenOf(old.privateKey, 'old', { sub: 'ann' }, 'none')],
-    ['another audience', tokenOf(old.privateKey, 'old', { sub: 'ann', aud: 'other' })],
-    ['over', tokenOf(old.privateKey, 'old', { sub: 'ann', exp: 5 })],
-    ['not yet', tokenOf(old.privateKey, 'old', { sub: 'ann', nbf: Date.now() / 1000 + 3600 })]
+    ['a token signed with another key is rejected', tokenOf(fresh.privateKey, 'old', { sub: 'ann' }, 'ES256')],
+    ['an unsigned token is rejected', tokenOf(old.privateKey, 'old', { sub: 'ann' }, 'none')],
+    ['a token for another audience is rejected', tokenOf(old.privateKey, 'old', { sub: 'ann', aud: 'other' })],
+    ['an expired token is rejected', tokenOf(old.privateKey, 'old', { sub: 'ann', exp: 5 })],
+    ['a token that is not valid yet is rejected', tokenOf(old.privateKey, 'old', { sub: 'ann', nbf: Date.now() / 1000 + 3600 })]
   ] as const)
     t.equal(await shown(token), 401, why)
   keys = [jwkOf(fresh.privateKey, 'fresh')]
   cluster.host.nowMs = () => performance.now() + 10_000
-  t.hasStrict(await shown(tokenOf(fresh.privateKey, 'fresh', { sub: 'eve' }, 'ES256')), { username: 'eve' }, 'keys change')
+  t.hasStrict(
+    await shown(tokenOf(fresh.privateKey, 'fresh', { sub: 'eve' }, 'ES256')),
+    { username: 'eve' },
+    'the server picks up the rotated keys of the issuer'
+  )
 
   reviews.length = 0
   for (let times = 0; times < 2; times++)
     t.hasStrict(await shown('hooked'), { username: 'bob', groups: ['staff', 'system:authenticated'], extra: { a: ['b'] } })
-  t.match(reviews, [{ kind: 'TokenReview', apiVersion: 'authentication.k8s.io/v1', spec: { audiences: [/./] } }], 'it is asked once')
+  t.match(
+    reviews,
+    [{ kind: 'TokenReview', apiVersion: 'authentication.k8s.io/v1', spec: { audiences: [/./] } }],
+    'the webhook is called only once for the same token'
+  )
 
   const asAnn = { 'x-remote-user': 'ann', 'x-remote-group': 'dev', 'x-remote-extra-acme.com%2Fproject': 'p' }
   t.hasStrict(await whoIs(asAnn, proxyOf('gate')), {
@@ -180,10 +188,18 @@ t.test('over HTTPS', async t => {
     groups: ['dev', 'system:authenticated'],
     extra: { 'acme.com/project': ['p'] }
   })
-  t.equal(await whoIs(asAnn, proxyOf('stranger')), 401, 'its own name counts for nothing here')
+  t.equal(await whoIs(asAnn, proxyOf('stranger')), 401, 'a proxy certificate whose name is not allowed authenticates no user')
   t.equal(await whoIs(asAnn), 401)
-  t.hasStrict(await whoIs(asAnn, cluster.pki?.admin), { username: 'kubernetes-admin' }, 'a client speaks for itself')
+  t.hasStrict(
+    await whoIs(asAnn, cluster.pki?.admin),
+    { username: 'kubernetes-admin' },
+    'proxy headers are ignored with an ordinary client certificate'
+  )
 
   t.hasStrict(await overHttps(cluster, { path: '/livez', client: null }), { status: 200 })
-  t.hasStrict(await overHttps(cluster, { path: '/version', client: null }), { status: 401 }, 'anonymous users have one path')
+  t.hasStrict(
+    await overHttps(cluster, { path: '/version', client: null }),
+    { status: 401 },
+    'anonymous requests are allowed only on the configured path'
+  )
 })

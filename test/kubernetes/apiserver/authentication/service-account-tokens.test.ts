@@ -1,4 +1,4 @@
-// Tokens: which are good, what pods are given of them, and by what others check them.
+// Tests which bearer tokens are valid, how pods receive service account tokens, and how third parties can verify those tokens.
 
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign, verify } from 'node:crypto'
 import { connect } from 'node:http2'
@@ -55,54 +55,66 @@ const signed = (header: object, body: object, by: KeyObject = key): string => {
 const made = (change: object, own: object = {}): string =>
   signed({ alg: 'ES256' }, { ...claims, ...change, 'kubernetes.io': { ...claims['kubernetes.io'], ...own } })
 
-t.test('a token is good, or nobody’s', async t => {
+t.test('a valid token authenticates its user, and any other token gets 401', async t => {
   const [head, body, signature] = good.split('.') as [string, string, string]
   const nobody = { name: 'default', uid: 'another' }
   const me = 'system:serviceaccount:default:default'
   const rows: readonly (readonly [what: string, token: string, who: string | number])[] = [
-    ['as it was issued', good, me],
-    ['once more, from memory', good, me],
-    ['made here as the server makes it', made({}), me],
-    ['the clocks differ a little', made({ nbf: now + 30, exp: now - 30 }), me],
-    ['expired', made({ exp: now - 61 }), 401],
-    ['not valid yet', made({ nbf: now + 600 }), 401],
-    ['of another issuer', made({ iss: 'https://elsewhere' }), 401],
-    ['for somebody else', made({ aud: ['vault'] }), 401],
-    ['of an account that was made anew', made({}, { serviceaccount: nobody }), 401],
-    ['of a pod that is gone', made({}, { pod: nobody }), 401],
-    ['of a secret that is gone', made({}, { secret: nobody }), 401],
-    ['of a node that is gone', made({}, { node: nobody }), 401],
-    ['of another cluster', signed({ alg: 'ES256' }, claims, generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey), 401],
+    ['an issued token is accepted', good, me],
+    ['the same token is accepted again from the cache', good, me],
+    ['a token that the test signs with the key of the server is accepted', made({}), me],
+    ['a small clock skew is tolerated', made({ nbf: now + 30, exp: now - 30 }), me],
+    ['an expired token is rejected', made({ exp: now - 61 }), 401],
+    ['a token that is not valid yet is rejected', made({ nbf: now + 600 }), 401],
+    ['a token from another issuer is rejected', made({ iss: 'https://elsewhere' }), 401],
+    ['a token for another audience is rejected', made({ aud: ['vault'] }), 401],
+    ['a token of a recreated service account is rejected', made({}, { serviceaccount: nobody }), 401],
+    ['a token bound to a deleted pod is rejected', made({}, { pod: nobody }), 401],
+    ['a token bound to a deleted Secret is rejected', made({}, { secret: nobody }), 401],
+    ['a token bound to a deleted node is rejected', made({}, { node: nobody }), 401],
+    [
+      'a token signed by another cluster is rejected',
+      signed({ alg: 'ES256' }, claims, generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey),
+      401
+    ],
     ['alg: none', `${encoded({ alg: 'none' })}.${body}.`, 401],
-    ['alg: none, with a signature', `${encoded({ alg: 'none' })}.${body}.${signature}`, 401],
-    ['other claims', `${head}.${encoded({ ...claims, sub: 'system:admin' })}.${signature}`, 401],
-    ['without a signature', `${head}.${body}`, 401],
-    ['with more', `${good}.${signature}`, 401],
-    ['padded', `${good}==`, 401],
-    ['of no parts', '..', 401],
-    ['claims that are no JSON', signed({ alg: 'ES256' }, { toJSON: () => 'x' }), 401],
-    ['claims without an account', signed({ alg: 'ES256' }, { iss: issuer, aud: [issuer], exp: now + 60, nbf: now }), 401],
-    ['much too long', 'x'.repeat(20_000), 401],
-    ['of the file', 'ann-token', 'ann'],
-    ['nearly of the file', 'ann-toke', 401]
+    ['a token with alg none is rejected even if it has a signature', `${encoded({ alg: 'none' })}.${body}.${signature}`, 401],
+    ['a token with altered claims is rejected', `${head}.${encoded({ ...claims, sub: 'system:admin' })}.${signature}`, 401],
+    ['a token without a signature is rejected', `${head}.${body}`, 401],
+    ['a token with a fourth segment is rejected', `${good}.${signature}`, 401],
+    ['a token with base64 padding is rejected', `${good}==`, 401],
+    ['a token with empty segments is rejected', '..', 401],
+    ['a token whose claims are not a JSON object is rejected', signed({ alg: 'ES256' }, { toJSON: () => 'x' }), 401],
+    [
+      'a token that names no service account is rejected',
+      signed({ alg: 'ES256' }, { iss: issuer, aud: [issuer], exp: now + 60, nbf: now }),
+      401
+    ],
+    ['an oversized token is rejected', 'x'.repeat(20_000), 401],
+    ['a token from the static token file is accepted', 'ann-token', 'ann'],
+    ['a prefix of a static token is rejected', 'ann-toke', 401]
   ]
   for (const [what, token, who] of rows) t.equal(await whoIs(token), who, what)
 })
 
-t.test('a bootstrap token is as good as its Secret', async t => {
+t.test('a bootstrap token is accepted only if a valid Secret matches it', async t => {
   const secret = '0123456789abcdef'
   const good = { 'token-id': 'abcdef', 'token-secret': secret, 'usage-bootstrap-authentication': 'true' }
   const rows: readonly (readonly [what: string, data: object, who: string | number, type?: string])[] = [
-    ['good', good, 'system:bootstrap:abcdef'],
-    ['for a while', { ...good, expiration: '2999-01-01T00:00:00Z' }, 'system:bootstrap:abcdef'],
-    ['with groups', { ...good, 'auth-extra-groups': 'system:bootstrappers:a,system:bootstrappers:b' }, 'system:bootstrap:abcdef'],
-    ['run out', { ...good, expiration: '2020-01-01T00:00:00Z' }, 401],
-    ['with a time that is none', { ...good, expiration: 'soon' }, 401],
-    ['with another secret', { ...good, 'token-secret': 'fedcba9876543210' }, 401],
-    ['with another id', { ...good, 'token-id': 'fedcba' }, 401],
-    ['not for this', { ...good, 'usage-bootstrap-authentication': 'false' }, 401],
-    ['with groups of others', { ...good, 'auth-extra-groups': 'system:masters' }, 401],
-    ['a Secret of another type', good, 401, 'Opaque']
+    ['a token with a matching Secret is accepted', good, 'system:bootstrap:abcdef'],
+    ['a token that expires in the future is accepted', { ...good, expiration: '2999-01-01T00:00:00Z' }, 'system:bootstrap:abcdef'],
+    [
+      'a token with extra bootstrapper groups is accepted',
+      { ...good, 'auth-extra-groups': 'system:bootstrappers:a,system:bootstrappers:b' },
+      'system:bootstrap:abcdef'
+    ],
+    ['an expired token is rejected', { ...good, expiration: '2020-01-01T00:00:00Z' }, 401],
+    ['a token with a malformed expiration time is rejected', { ...good, expiration: 'soon' }, 401],
+    ['a token with the wrong token-secret is rejected', { ...good, 'token-secret': 'fedcba9876543210' }, 401],
+    ['a token with the wrong token-id is rejected', { ...good, 'token-id': 'fedcba' }, 401],
+    ['a token that is not enabled for authentication is rejected', { ...good, 'usage-bootstrap-authentication': 'false' }, 401],
+    ['a token with groups outside system:bootstrappers is rejected', { ...good, 'auth-extra-groups': 'system:masters' }, 401],
+    ['a token whose Secret has another type is rejected', good, 401, 'Opaque']
   ]
   const secrets = '/api/v1/namespaces/kube-system/secrets'
   for (const [what, stringData, who, type = 'bootstrap.kubernetes.io/token'] of rows) {
@@ -110,10 +122,10 @@ t.test('a bootstrap token is as good as its Secret', async t => {
     t.equal(await whoIs(`abcdef.${secret}`), who, what)
     await cluster.remove(`${secrets}/bootstrap-token-abcdef`)
   }
-  t.equal(await whoIs(`abcdef.${secret}`), 401, 'gone')
+  t.equal(await whoIs(`abcdef.${secret}`), 401, 'the token is rejected after its Secret is deleted')
 })
 
-t.test('a token goes with what it is bound to', async t => {
+t.test('a token becomes invalid when its bound object or service account is deleted', async t => {
   const bound = async (plural: string, kind: string, body: object): Promise<[path: string, token: string]> => {
     const made = await cluster.post(`${base}/${plural}`, body)
     const { name, uid } = made.body.metadata
@@ -133,7 +145,7 @@ t.test('a token goes with what it is bound to', async t => {
   }
 })
 
-t.test('a pod’s own token lasts a year, for clients that never read it again; any other as long as it says', async t => {
+t.test('only the default token of a pod is extended to a year, for clients that never reload it', async t => {
   const { body } = await cluster.post(`${base}/pods`, { metadata: { name: 'long' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'long', uid: body.metadata.uid }
   const year = 365 * 24 * 3600
@@ -149,22 +161,32 @@ t.test('a pod’s own token lasts a year, for clients that never read it again; 
   }
 })
 
-t.test('what a pod finds of its account', async t => {
+t.test('admission mounts the service account token into a pod unless automounting is disabled', async t => {
   await cluster.post(`${base}/serviceaccounts`, { metadata: { name: 'quiet' }, automountServiceAccountToken: false })
   const at = '/var/run/secrets/kubernetes.io/serviceaccount'
   const own = { name: 'own', mountPath: at }
   const rows: readonly (readonly [what: string, spec: object, mounts: readonly string[], volumes: number])[] = [
-    ['every container, the first ones too', { initContainers: [{ name: 'i', image: 'i' }] }, ['i: api', 'c: api'], 1],
-    ['the pod says no', { automountServiceAccountToken: false }, ['c:'], 0],
-    ['the account says no', { serviceAccountName: 'quiet' }, ['c:'], 0],
-    ['the pod says yes all the same', { serviceAccountName: 'quiet', automountServiceAccountToken: true }, ['c: api'], 1],
     [
-      'something is there already',
+      'the token is mounted in every container, including init containers',
+      { initContainers: [{ name: 'i', image: 'i' }] },
+      ['i: api', 'c: api'],
+      1
+    ],
+    ['the pod can disable automounting', { automountServiceAccountToken: false }, ['c:'], 0],
+    ['the service account can disable automounting', { serviceAccountName: 'quiet' }, ['c:'], 0],
+    [
+      'the setting of the pod overrides that of the service account',
+      { serviceAccountName: 'quiet', automountServiceAccountToken: true },
+      ['c: api'],
+      1
+    ],
+    [
+      'an existing mount at the token path is kept',
       { containers: [{ name: 'c', image: 'i', volumeMounts: [own] }], volumes: [{ name: 'own', emptyDir: {} }] },
       ['c: own'],
       1
     ],
-    ['a volume of that name is there', { volumes: [{ name: 'kube-api-access-x', emptyDir: {} }] }, ['c: api'], 1]
+    ['an existing kube-api-access volume is reused', { volumes: [{ name: 'kube-api-access-x', emptyDir: {} }] }, ['c: api'], 1]
   ]
   for (const [what, spec, mounts, volumes] of rows) {
     const pod = { metadata: { generateName: 'p-' }, spec: { containers: [{ name: 'c', image: 'i' }], ...spec } }
@@ -189,7 +211,7 @@ t.test('what a pod finds of its account', async t => {
   })
 })
 
-t.test('others check tokens by the issuer’s documents', async t => {
+t.test('a third party can verify a token with the OIDC discovery document and the JWKS', async t => {
   const discovery = await ask('/.well-known/openid-configuration', good)
   t.hasStrict(discovery, { status: 200, type: 'application/json', body: { issuer, id_token_signing_alg_values_supported: ['ES256'] } })
   t.equal(discovery.body.jwks_uri, `https://127.0.0.1:${cluster.port}/openid/v1/jwks`)
@@ -203,7 +225,7 @@ t.test('others check tokens by the issuer’s documents', async t => {
   for (const path of ['/.well-known/other', '/openid/v1', '/openid']) t.equal((await cluster.get(path)).status, 404, path)
 })
 
-t.test('a file of tokens, as people save it', async t => {
+t.test('the token file parser accepts common CSV variants and reports the line of an error', async t => {
   const ann = { token: 't', user: { name: 'ann', uid: '1', groups: [] as string[] } }
   const rows: readonly (readonly [text: string, expected: readonly object[] | RegExp])[] = [
     ['', []],

@@ -1,4 +1,4 @@
-// Roles and bindings decide: who may what, who may pass it on, and what every cluster has from its start.
+// Tests RBAC authorization, the prevention of privilege escalation, and the default roles and bindings of a cluster.
 
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { json } from 'node:stream/consumers'
@@ -26,7 +26,10 @@ const group = 'rbac.authorization.k8s.io'
 const rbac = `/apis/${group}/v1`
 const inDefault = `${rbac}/namespaces/default`
 
-/** Asks as somebody: `joe`, `joe,devs,admins`. '' is the administrator. */
+/**
+ * Sends a request that impersonates `who`, which is a user followed by optional groups (`joe` or `joe,devs,admins`). An
+ * empty string sends it as the administrator.
+ */
 async function ask(who: string, method: string, path: string, body?: object): Promise<{ status: number; body: any }> {
   const [user = '', ...groups] = who.split(',')
   const claims = user === '' ? {} : { 'impersonate-user': user, ...(groups.length === 0 ? {} : { 'impersonate-group': groups.join(', ') }) }
@@ -75,7 +78,7 @@ await make(`${inDefault}/rolebindings`, {
 const inPods = '/api/v1/namespaces/default/pods'
 const inGroup = `User "joe" cannot`
 
-t.test('requests are served as roles say, and reviews say the same', async t => {
+t.test('requests are allowed or forbidden according to roles and bindings', async t => {
   const rows: readonly (readonly [who: string, method: string, path: string, status: number, message?: string | RegExp])[] = [
     ['joe', 'GET', inPods, 200],
     ['joe', 'GET', '/api/v1/pods', 403, `pods is forbidden: ${inGroup} list resource "pods" in API group "" at the cluster scope`],
@@ -108,7 +111,7 @@ t.test('requests are served as roles say, and reviews say the same', async t => 
   }
 })
 
-t.test('reviews answer by the same rules', async t => {
+t.test('access reviews apply the same RBAC rules as real requests', async t => {
   const reviews = '/apis/authorization.k8s.io/v1'
   const pods = { verb: 'list', resource: 'pods', namespace: 'default' }
   const allowed = { allowed: true, reason: 'RBAC: allowed by RoleBinding "reader/default" of Role "reader" to User "joe"' }
@@ -150,7 +153,7 @@ t.test('reviews answer by the same rules', async t => {
   t.hasStrict(listed.body.status, { incomplete: false, resourceRules: [{}, {}, { verbs: ['get', 'list'], resources: ['pods'] }] })
 })
 
-t.test('whose token it is', async t => {
+t.test('a TokenReview returns the user and the matching audiences of a token', async t => {
   const account = '/api/v1/namespaces/default/serviceaccounts'
   await make(account, { metadata: { name: 'robot' } })
   const issued = await ask('', 'POST', `${account}/robot/token`, { spec: { audiences: ['vault', 'bank'] } })
@@ -161,11 +164,15 @@ t.test('whose token it is', async t => {
     audiences: ['vault'],
     user: { username: 'system:serviceaccount:default:robot' }
   })
-  t.strictSame((await review({ token })).status, { user: {}, error: 'invalid bearer token' }, 'it is not for the API')
+  t.strictSame(
+    (await review({ token })).status,
+    { user: {}, error: 'invalid bearer token' },
+    'a token for other audiences is not valid for the API server'
+  )
   t.hasStrict(await review({}), { code: 400, message: 'token is required for TokenReview in authentication' })
 })
 
-t.test('who asks as somebody else must be allowed every part of it', async t => {
+t.test('impersonation requires permission for each impersonated attribute', async t => {
   const login = 'authentication.k8s.io'
   await make(
     `${rbac}/clusterroles`,
@@ -206,7 +213,7 @@ t.test('who asks as somebody else must be allowed every part of it', async t => 
   for (const [more, status, body] of rows) t.match(await send(stranger, { ...head, ...more }, {}), { status, body })
 })
 
-t.test('nobody gives away what he does not have', async t => {
+t.test('users cannot grant permissions that they do not hold, unless they may bind or escalate', async t => {
   const own = 'user "ann" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:'
   await make(
     `${inDefault}/roles`,
@@ -244,13 +251,13 @@ t.test('nobody gives away what he does not have', async t => {
   for (const [who, path, object, status, message = /./] of rows) {
     const at = path.startsWith('..') ? `${rbac}/${path.split('/').at(-1)}` : `${inDefault}/${path}`
     const answer = await ask(who, 'POST', at, object)
-    t.match(answer, { status, ...(status >= 400 ? { body: { message } } : {}) }, `${who} makes ${JSON.stringify(object)}`)
+    t.match(answer, { status, ...(status >= 400 ? { body: { message } } : {}) }, `${who} creates ${JSON.stringify(object)}`)
   }
   const widened = await ask('ann', 'PUT', `${inDefault}/roles/a`, role('a', rule('get', 'nodes')))
   t.match(widened, { status: 403, body: { message: /not currently held/ } })
 })
 
-t.test('a kubelet changes what is on its node', async t => {
+t.test('a kubelet can modify only its own node, lease and pods', async t => {
   await cluster.post('/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
   for (const node of ['worker-1', 'worker-2']) await cluster.post('/api/v1/nodes', { metadata: { name: node } })
   for (const nodeName of ['worker-1', 'worker-2'])
@@ -281,7 +288,7 @@ t.test('a kubelet changes what is on its node', async t => {
   for (const [answer, message] of rows) t.match(await answer, { status: 403, body: { message } })
 })
 
-t.test('a kubelet sees the Secrets that drivers need for the volumes of its pods', async t => {
+t.test('a kubelet can read the Secrets that CSI drivers need for the volumes of its pods', async t => {
   const claims = '/api/v1/namespaces/default/persistentvolumeclaims'
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, storageClassName: '' }
   await cluster.post(claims, { metadata: { name: 'driven' }, spec })
@@ -298,14 +305,14 @@ t.test('a kubelet sees the Secrets that drivers need for the volumes of its pods
   t.strictSame([await read('worker-1', 'key'), await read('worker-2', 'key'), await read('worker-1', 'other')], [404, 403, 403])
 })
 
-t.test('every controller has an account with a role', async t => {
+t.test('every controller authenticates as a kube-system service account or as kube-controller-manager', async t => {
   for (const { name } of controllers) {
     const { body } = await cluster.post('/apis/authentication.k8s.io/v1/selfsubjectreviews', {}, `control-0/${name}`)
     t.match(body.status?.userInfo.username, /^system:(serviceaccount:kube-system:|kube-controller-manager$)/, name)
   }
 })
 
-t.test('the default roles: whole as the aggregation controller would have them, and few enough for a transaction', async t => {
+t.test('the default roles are already aggregated, and the controller roles fit in one transaction', async t => {
   const { clusterRoles, clusterRoleBindings } = defaultPolicy()
   for (const one of clusterRoles.filter(({ aggregationRule }) => aggregationRule !== undefined))
     t.strictSame(aggregatedRules(one, clusterRoles), one.rules, one.metadata.name)
@@ -317,7 +324,7 @@ t.test('the default roles: whole as the aggregation controller would have them, 
   )
 })
 
-t.test('a start gives back what a default role has lost, and leaves alone who does not want it', async t => {
+t.test('a starting API server restores the default roles, except those with autoupdate disabled', async t => {
   const at = (name: string) => `${rbac}/clusterroles/${name}`
   const annotations = { 'rbac.authorization.kubernetes.io/autoupdate': 'false' }
   const mine = rule('get', 'mine')
@@ -329,8 +336,11 @@ t.test('a start gives back what a default role has lost, and leaves alone who do
   await ask('', 'POST', `${rbac}/clusterrolebindings`, binding('system:discovery', 'ClusterRole', 'view', 'joe'))
   cluster.startServer(1)
   await cluster.until('another apiserver is ready', () => cluster.facts('control-1/apiserver').ready === true)
-  // Written after it is ready, one after the other; this is the last.
-  await cluster.until('roles are looked after', async () => (await ask('', 'GET', discovery)).body.roleRef?.name === 'system:discovery')
+  // The server restores roles and bindings one at a time after it becomes ready. This binding is the last one.
+  await cluster.until(
+    'the default roles and bindings are restored',
+    async () => (await ask('', 'GET', discovery)).body.roleRef?.name === 'system:discovery'
+  )
   const rulesOf = async (name: string) => (await ask('', 'GET', at(name))).body.rules
   t.strictSame(await rulesOf('system:kube-dns'), [
     mine,

@@ -1,4 +1,4 @@
-// What somebody may do, where another server has a say in it.
+// Tests webhook authorization and its configuration file.
 
 import t from 'tap'
 import { authorizationOf } from '../../../../lib/kubernetes/apiserver/index.js'
@@ -22,7 +22,7 @@ const fileOf = (...authorizers: readonly object[]) => ({
   authorizers
 })
 
-t.test('a configuration that is wrong says where', async t => {
+t.test('errors in an AuthorizationConfiguration name the invalid field', async t => {
   const changed = (change: object) => fileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, ...change } })
   for (const [value, fault] of [
     [fileOf(), /^authorizers: at least one/],
@@ -41,13 +41,13 @@ t.test('a configuration that is wrong says where', async t => {
     const faults = read.ok ? [] : read.faults
     t.ok(
       faults.some(text => fault.test(text)),
-      `${fault}: ${faults}`
+      `one of the errors matches ${fault}: ${faults}`
     )
   }
   t.hasStrict(authorizationOf(changed({})), { ok: true, authorizers: [{ type: 'Webhook', timeoutMs: 3_000, allowedMs: 300_000 }] })
 })
 
-t.test('a webhook allows, denies, or leaves it to the others', async t => {
+t.test('an authorization webhook can allow a request, deny it or defer to the next authorizer', async t => {
   const specs: any[] = []
   let status = 200
   const verdicts: Readonly<Record<string, object>> = {
@@ -111,23 +111,27 @@ t.test('a webhook allows, denies, or leaves it to the others', async t => {
   t.match(await as('eve', path), { status: 403, body: { message: /cannot list resource "configmaps"/ } })
   const asked = specs.length
   for (const name of ['ann', 'bob', 'eve']) await as(name, path)
-  t.equal(specs.length, asked + 1, 'answers count for a while')
+  t.equal(specs.length, asked + 1, 'decisions of the webhook are cached')
 
   t.hasStrict(await as('ann', path, { body: { metadata: { name: 'a' } } }), { status: 201 })
   t.match(
     await as('ann', path, { headers: { 'impersonate-user': 'bob' } }),
     { status: 403, body: { message: /he may not$/ } },
-    'she may be he'
+    'ann may impersonate bob, and the request is then denied as bob'
   )
   const review = { spec: { resourceAttributes: { verb: 'get', resource: 'pods' } } }
   const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'
   t.hasStrict((await as('ann', reviews, { body: review })).body, { status: { allowed: true, reason: 'she may' } })
   const role = { metadata: { name: 'all' }, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] }
-  t.hasStrict(await as('ann', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body: role }), { status: 201 }, 'she may escalate')
+  t.hasStrict(
+    await as('ann', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body: role }),
+    { status: 201 },
+    'the webhook can allow privilege escalation'
+  )
 
   const before = specs.length
-  t.hasStrict(await as('eve', '/version'), { status: 200 }, 'a role allows it')
-  t.equal(specs.length, before, 'that is none of its business')
+  t.hasStrict(await as('eve', '/version'), { status: 200 }, 'RBAC allows the request for /version')
+  t.equal(specs.length, before, 'the webhook is not called for a request that fails its match conditions')
   status = 400
-  t.hasStrict(await as('ann', '/api/v1/secrets'), { status: 403 }, 'nobody says yes')
+  t.hasStrict(await as('ann', '/api/v1/secrets'), { status: 403 }, 'the request is denied when the webhook fails')
 })

@@ -1,4 +1,5 @@
-// Kinds that come and go while the server runs: routes, the watch cache, schemas, discovery and watches follow.
+// Tests that routes, the watch cache, schemas, discovery and watches are updated when kinds are added to or removed
+// from a running server.
 
 import t from 'tap'
 import { controller } from '../../../../actors/controller.js'
@@ -37,7 +38,7 @@ const widget = defineKind({
   subresources: [statusSubresource('Widget')]
 })
 
-// The same objects under an older version, in which the size has another name.
+// An older version of the same objects, in which the size field is called "width".
 const oldWidget = defineKind({
   ...names,
   ...shown,
@@ -55,17 +56,17 @@ const group = '/apis/example.com'
 const path = `${group}/v1/namespaces/default/widgets`
 const named = name => ({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name }, size: 3 })
 
-t.test('a kind comes and goes while two watches run and a list pages', async t => {
+t.test('a kind can be added and removed during watches and a paginated list', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
   cluster.startServer(1)
-  await cluster.until('two servers', () => cluster.facts('control-1/apiserver').ready === true)
+  await cluster.until('the second API server is ready', () => cluster.facts('control-1/apiserver').ready === true)
   const [first, second] = cluster.servers.map(({ parts }) => parts.storage.catalogue)
   t.equal((await cluster.get(path)).status, 404)
 
   first.add([widget, oldWidget])
   for (const name of ['a', 'b', 'c']) t.equal((await cluster.post(path, named(name))).status, 201, name)
-  t.equal((await cluster.request({ method: 'GET', path }, undefined, 1)).status, 404, 'the other server does not know it yet')
+  t.equal((await cluster.request({ method: 'GET', path }, undefined, 1)).status, 404, 'the second server does not serve the kind yet')
   second.add([widget, oldWidget])
   const found = await cluster.request({ method: 'GET', path }, undefined, 1)
   t.strictSame(
@@ -75,13 +76,17 @@ t.test('a kind comes and goes while two watches run and a list pages', async t =
       ['b', 3],
       ['c', 3]
     ],
-    'what was stored before it came is there'
+    'the second server lists objects that were stored before it added the kind'
   )
 
   const older = path.replace('v1', 'v1beta1')
   t.hasStrict((await cluster.get(`${older}/a`)).body, { apiVersion: 'example.com/v1beta1', width: 3 })
   const wrong = await cluster.post(`${path}?fieldValidation=Strict`, { ...named('d'), width: 3 })
-  t.match(wrong.body, { code: 400, message: /strict decoding error: unknown field "width"/ }, 'its own schema counts')
+  t.match(
+    wrong.body,
+    { code: 400, message: /strict decoding error: unknown field "width"/ },
+    'an object is validated against the schema of its own version'
+  )
   t.match((await cluster.post(path, { ...named('d'), kind: 'Gadget' })).body.message, /kind: Invalid value: "Gadget": must be Widget/)
 
   const versions = (await cluster.get(group)).body
@@ -93,7 +98,7 @@ t.test('a kind comes and goes while two watches run and a list pages', async t =
 
   const watched = [cluster.watch(`${path}?watch=1`), cluster.watch(`${older}?watch=1`)]
   const others = cluster.watch('/api/v1/namespaces/default/configmaps?watch=1')
-  await cluster.until('the state', () => watched.every(({ events }) => events.length === 3))
+  await cluster.until('both watches receive the initial events', () => watched.every(({ events }) => events.length === 3))
   const page = (await cluster.get(`${path}?limit=2`)).body
   t.equal(page.items.length, 2)
   const next = `${path}?limit=2&continue=${page.metadata.continue}`
@@ -106,29 +111,29 @@ t.test('a kind comes and goes while two watches run and a list pages', async t =
       ['end', 3],
       ['end', 3]
     ],
-    'without an error'
+    'both watches end without an error event'
   )
   for (const gone of [path, next, `${path}/a`, group, `${group}/v1`]) t.equal((await cluster.get(gone)).status, 404, gone)
   t.equal((await cluster.post(path, named('d'))).status, 404)
   await cluster.post('/api/v1/namespaces/default/configmaps', { metadata: { name: 'x' } })
-  await cluster.until('other watches go on', () => others.types.includes('ADDED x'))
+  await cluster.until('a watch of another kind continues', () => others.types.includes('ADDED x'))
 
-  // Meanwhile another server changes what this one does not serve.
+  // The second server deletes a widget while the first server does not serve the kind.
   t.equal((await cluster.request({ method: 'DELETE', path: `${path}/b` }, undefined, 1)).status, 200)
   first.add([widget])
   t.strictSame(
     (await cluster.get(next)).body.items.map(({ metadata }) => metadata.name),
     ['c'],
-    'the list goes on where it was'
+    'the continue token still works after the kind is added again'
   )
   t.strictSame(
     (await cluster.get(path)).body.items.map(({ metadata }) => metadata.name),
     ['a', 'c']
   )
-  t.equal((await cluster.get(older)).status, 404, 'the older version did not come back')
+  t.equal((await cluster.get(older)).status, 404, 'the older version stays unserved, because it was not added again')
 })
 
-t.test('controllers find a kind that came by discovery: its objects go with their namespace and with their owners', async t => {
+t.test('controllers discover a new kind and delete its objects with their namespace or owner', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   cluster.servers[0].parts.storage.catalogue.add([widget])
@@ -156,11 +161,11 @@ t.test('controllers find a kind that came by discovery: its objects go with thei
     []
   )
   await cluster.remove('/api/v1/namespaces/default/configmaps/owner')
-  await cluster.until('what it owned is gone', async () => (await cluster.get(`${path}/owned`)).status === 404)
+  await cluster.until('the owned widget is deleted', async () => (await cluster.get(`${path}/owned`)).status === 404)
   t.equal((await cluster.get(`${path}/free`)).status, 200)
 })
 
-t.test('what the server itself makes of objects follows them: when they change, and once they are known', async t => {
+t.test('a watch cache listener is called on each change and can add or remove kinds', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const seen = []
@@ -177,29 +182,29 @@ t.test('what the server itself makes of objects follows them: when they change, 
   cache.follow(configMapKind, serve)
   const maps = '/api/v1/namespaces/default/configmaps'
   await cluster.post(maps, { metadata: { name: 'x' }, data: { kind: 'Widget' } })
-  await cluster.until('it is served', async () => (await cluster.get(path)).status === 200)
+  await cluster.until('the kind is served', async () => (await cluster.get(path)).status === 200)
   const watching = cluster.watch(`${path}?watch=1`)
   await cluster.remove(`${maps}/x`)
-  await cluster.until('it is gone', () => watching.ended === 'end')
+  await cluster.until('the watch of the removed kind ends', () => watching.ended === 'end')
   t.equal((await cluster.get(path)).status, 404)
   t.strictSame(seen, [['Widget'], []])
 })
 
-t.test('a kind that changes: its watches begin anew, its objects are read by the new one', async t => {
+t.test('replacing a kind ends its watches and applies the new definition to existing objects', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const kinds = cluster.servers[0].parts.storage.catalogue
   kinds.add([widget])
   await cluster.post(path, named('a'))
   const watching = cluster.watch(`${path}?watch=1`)
-  await cluster.until('the state', () => watching.events.length === 1)
+  await cluster.until('the watch receives the initial event', () => watching.events.length === 1)
   kinds.add([{ ...widget, selectableFields: ['size'], fields: ({ size }) => ({ size: String(size) }) }])
   await cluster.until('the watch ends', () => watching.ended === 'end')
   t.equal((await cluster.get(`${path}?fieldSelector=size%3D3`)).body.items.length, 1)
   t.equal((await cluster.get(`${path}?fieldSelector=size%3D4`)).body.items.length, 0)
 })
 
-t.test('OpenAPI documents of a kind that came are written here; kubectl explains it and applies it', { skip: noKubectl }, async t => {
+t.test('the server generates OpenAPI documents for a new kind, so that kubectl can explain and apply it', { skip: noKubectl }, async t => {
   const cluster = await TestCluster.start({ listen: true })
   t.teardown(() => cluster.close())
   const before = [(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body]
@@ -235,7 +240,11 @@ t.test('OpenAPI documents of a kind that came are written here; kubectl explains
     'type',
     'x-kubernetes-group-version-kind'
   ])
-  t.not((await cluster.get('/openapi/v3')).body.paths['apis/example.com/v1'].serverRelativeURL, url, 'another edition, another document')
+  t.not(
+    (await cluster.get('/openapi/v3')).body.paths['apis/example.com/v1'].serverRelativeURL,
+    url,
+    'a new edition of the kind changes the URL of its document'
+  )
   t.equal((await cluster.get(url)).status, 301)
   kinds.remove([widget])
   t.equal((await cluster.get(url)).status, 404)

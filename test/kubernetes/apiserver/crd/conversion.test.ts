@@ -1,11 +1,11 @@
-// Conversion webhooks: the objects of a definition in each of its versions, for who reads, writes and watches, and after another version is stored.
+// Tests that conversion webhooks convert custom objects for reads, writes and watches, including after the storage version changes.
 
 import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../../../lib/io/sockets/index.js'
 import { type AnyActor, type Flow, refuse } from '../../../../lib/runtime/actor/index.js'
 import { TestCluster } from '../fixture-cluster.js'
 
-/** v1 says `address: host:port`, v2 has both apart. */
+/** Converts between v1, which has `address: host:port`, and v2, which has separate fields for the host and the port. */
 function converted({ address, host, port, ...object }: any, apiVersion: string): any {
   const [at, through] = (address ?? `${host}:${port}`).split(':')
   return { ...object, ...(apiVersion.endsWith('/v1') ? { address: `${at}:${through}` } : { host: at, port: through }), apiVersion }
@@ -57,7 +57,7 @@ const door = (version: string, name: string, more: object) => ({
   ...more
 })
 
-t.test('each version shows every object, however it was written', async t => {
+t.test('every object can be read in every version, whichever version it was written in', async t => {
   const cluster = await TestCluster.start({ ports: { sockets } })
   t.teardown(() => cluster.close())
   t.hasStrict(await cluster.post(definitions, definition('v1')), { status: 201 })
@@ -77,10 +77,10 @@ t.test('each version shows every object, however it was written', async t => {
 
   const before = asked
   t.hasStrict(await cluster.get(doors('v2')), { body: { items: [{ port: '3' }, { port: '2' }] } })
-  t.equal(asked, before, 'nobody is asked twice for the same')
+  t.equal(asked, before, 'conversion results are cached, so the webhook is not called again')
 
   t.hasStrict(await cluster.remove(`${doors('v1')}/b`), { status: 200 })
-  await cluster.until('the watch was told', () => watching.events.length >= 4)
+  await cluster.until('the watch receives all four events', () => watching.events.length >= 4)
   t.strictSame(watching.types, ['ADDED a', 'ADDED b', 'MODIFIED a', 'DELETED b'])
   t.hasStrict(
     watching.events.map(({ object }) => [object.apiVersion, object.host, object.port]),
@@ -95,12 +95,12 @@ t.test('each version shows every object, however it was written', async t => {
     t.hasStrict(
       body.items,
       name === 'v1' ? [{ address: 'x:3' }, { address: 'z:4' }] : [{ port: '3' }, { port: '4' }],
-      `${name}, after v2 became what is stored`
+      `${name} lists every object after v2 becomes the storage version`
     )
   }
 })
 
-t.test('a webhook that fails fails the request', async t => {
+t.test('a request fails with 500 if the conversion webhook fails', async t => {
   const cluster = await TestCluster.start({ ports: { sockets } })
   t.teardown(() => cluster.close())
   await cluster.post(definitions, definition('v1'))
@@ -109,7 +109,7 @@ t.test('a webhook that fails fails the request', async t => {
   const failed = (why: RegExp) => ({ status: 500, body: { message: why } })
   fault = 'gone'
   t.match(await cluster.get(`${doors('v2')}/a`), failed(/conversion webhook for example.com\/v1, Kind=Door failed: Post .*refused/))
-  t.hasStrict(await cluster.get(`${doors('v1')}/a`), { status: 200 }, 'who asks for what is stored gets it')
+  t.hasStrict(await cluster.get(`${doors('v1')}/a`), { status: 200 }, 'a read in the storage version does not need the webhook')
   fault = 'refuses'
   t.match(await cluster.get(doors('v2')), failed(/failed: it is Friday/))
   fault = 'renames'
@@ -118,7 +118,7 @@ t.test('a webhook that fails fails the request', async t => {
   t.hasStrict(await cluster.get(`${doors('v2')}/a`), { status: 200, body: { host: 'x' } })
 })
 
-t.test('managers of several versions', async t => {
+t.test('server-side apply tracks field ownership across versions', async t => {
   fault = undefined
   const cluster = await TestCluster.start({ ports: { sockets } })
   t.teardown(() => cluster.close())
@@ -128,15 +128,19 @@ t.test('managers of several versions', async t => {
   const managers = ({ metadata }: any): string[] => metadata.managedFields.map((entry: any) => entry.manager).sort()
   await apply('one', 'v1', { address: 'a:1' })
   t.equal((await apply('two', 'v2', { port: '2' })).body.message, 'Apply failed with 1 conflict: conflict with "one": .address')
-  t.strictSame(managers((await apply('two', 'v2', { host: 'a', port: '1' })).body), ['one', 'two'], 'who agrees owns it, too')
-  t.equal((await apply('one', 'v1', {})).body.address, 'a:1', 'what another owns under another name stays')
+  t.strictSame(
+    managers((await apply('two', 'v2', { host: 'a', port: '1' })).body),
+    ['one', 'two'],
+    'a manager that applies the same value shares ownership'
+  )
+  t.equal((await apply('one', 'v1', {})).body.address, 'a:1', 'a field stays if another manager owns it in another version')
   const patched = await cluster.patch(`${doors('v1')}/front?fieldManager=three`, 'merge-patch+json', { address: 'b:2' })
-  t.strictSame(managers(patched.body), ['three'], 'an update takes it in every version')
+  t.strictSame(managers(patched.body), ['three'], 'an update takes ownership of the field in every version')
   t.strictSame(managers((await apply('one', 'v2', { host: 'c', port: '3' }, '&force=true')).body), ['one'])
   t.match((await apply('one', 'v2', { host: null })).body.message, /host in body must be of type string: "null"/)
 })
 
-t.test('a field goes when its owner leaves it out in another version', async t => {
+t.test('a field is removed when its manager omits it from an apply in another version', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const apply = (version: string, more: object) =>

@@ -1,4 +1,5 @@
-// Custom kinds: a CustomResourceDefinition is made, its objects are written and read in every way, and both are gone after it is.
+// Tests the lifecycle of a CustomResourceDefinition: creating it, reading and writing its objects with every verb, and
+// deleting it along with its objects.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -55,13 +56,17 @@ const more = {
   selectableFields: [{ jsonPath: '.spec.color' }]
 }
 
-t.test('a definition makes a kind; its objects are pruned, filled in and checked', async t => {
+t.test('a CRD adds a kind whose objects are pruned, defaulted and validated', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const answered = await cluster.post(definitions, definition(schema, more))
-  t.strictSame(answered.body.status, { storedVersions: ['v1'], acceptedNames: { kind: '', plural: '' }, conditions: null }, 'as upstream')
+  t.strictSame(
+    answered.body.status,
+    { storedVersions: ['v1'], acceptedNames: { kind: '', plural: '' }, conditions: null },
+    'the create response has no accepted names or conditions yet, as in upstream'
+  )
   const made = await cluster.get(`${definitions}/widgets.example.com?resourceVersion=0`)
-  t.equal(made.body.status.acceptedNames.listKind, 'WidgetList', 'and by then it has its names')
+  t.equal(made.body.status.acceptedNames.listKind, 'WidgetList', 'the names are accepted by the time of the next read')
   t.strictSame(
     made.body.status.conditions.map(({ type, status }) => [type, status]),
     [
@@ -72,7 +77,7 @@ t.test('a definition makes a kind; its objects are pruned, filled in and checked
   t.strictSame(
     made.body.metadata.managedFields.map(({ manager, subresource = '' }) => `${manager} ${subresource}`).sort(),
     ['kube-apiserver status', 'test '],
-    'the status is the server’s'
+    'kube-apiserver is the field manager of the status'
   )
   const [ofStatus] = made.body.metadata.managedFields.filter(({ subresource }) => subresource === 'status')
   t.hasStrict(ofStatus.fieldsV1, { 'f:status': { 'f:conditions': { 'k:{"type":"Established"}': { 'f:reason': {} } } } })
@@ -122,9 +127,9 @@ t.test('a definition makes a kind; its objects are pruned, filled in and checked
   ])
   t.equal((await cluster.get(`${objects}?fieldSelector=spec.color%3Dblue`)).body.items.length, 0)
   const watching = cluster.watch(`${objects}?watch=1`)
-  await cluster.until('the state', () => watching.events.length === 1)
+  await cluster.until('the watch receives the initial event', () => watching.events.length === 1)
   t.equal((await cluster.remove(`${definitions}/widgets.example.com`)).status, 200)
-  await cluster.until('it is gone', async () => (await cluster.get(`${definitions}/widgets.example.com`)).status === 404)
+  await cluster.until('the CRD is deleted', async () => (await cluster.get(`${definitions}/widgets.example.com`)).status === 404)
   await cluster.until('the watch ends', () => watching.ended === 'end')
   t.strictSame(watching.types, ['ADDED a', 'DELETED a'])
   t.equal((await cluster.get(objects)).status, 404)
@@ -133,7 +138,7 @@ t.test('a definition makes a kind; its objects are pruned, filled in and checked
 const crd = `${definitions}/widgets.example.com`
 const older = objects.replace('v1', 'v1beta1')
 
-t.test('limits of a schema are a float64: Traefik has the largest int64 as a maximum', async t => {
+t.test('schema limits are float64 values, so the largest int64 works as a maximum, as Traefik needs', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const size = { type: 'integer', maximum: 'MAX' }
@@ -143,11 +148,11 @@ t.test('limits of a schema are a float64: Traefik has the largest int64 as a max
   t.hasStrict(await cluster.post(objects, most), { status: 201 })
 })
 
-t.test('versions show the same objects, each as its schema says; what was wrong before may stay', async t => {
+t.test('each version applies its own schema, and validation ratcheting allows unchanged invalid values', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
   cluster.startServer(1)
-  await cluster.until('two servers', () => cluster.facts('control-1/apiserver').ready === true)
+  await cluster.until('the second API server is ready', () => cluster.facts('control-1/apiserver').ready === true)
   const ofSpec = properties => ({ openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } } })
   const given = definition({}, { schema: ofSpec({ size: { type: 'integer' }, name: { type: 'string' } }) })
   given.spec.versions.push({
@@ -161,7 +166,7 @@ t.test('versions show the same objects, each as its schema says; what was wrong 
   t.equal(
     (await cluster.request({ method: 'POST', path: objects, body: object('a', { size: 30, name: 'x' }) }, undefined, 1)).status,
     201,
-    'through the other, at once'
+    'the second server serves the new kind immediately'
   )
   t.hasStrict((await cluster.get(`${older}/a`)).body, {
     apiVersion: 'example.com/v1beta1',
@@ -169,7 +174,7 @@ t.test('versions show the same objects, each as its schema says; what was wrong 
   })
   t.hasStrict((await cluster.get(`${objects}/a`)).body.spec, { size: 30, name: 'x', unit: undefined })
 
-  // A stricter schema, with a default.
+  // Make the schema stricter, and add a default.
   const live = (await cluster.get(crd)).body
   live.spec.versions[0].schema = ofSpec({
     size: { type: 'integer', maximum: 10 },
@@ -177,10 +182,14 @@ t.test('versions show the same objects, each as its schema says; what was wrong 
     color: { type: 'string', default: 'red' }
   })
   t.hasStrict((await cluster.put(crd, live)).body.metadata, { generation: 2 })
-  await cluster.until('it is filled in on reading', async () => (await cluster.get(`${objects}/a`)).body.spec.color === 'red')
-  t.equal((await cluster.get(`${older}/a`)).body.spec.color, 'red', 'and what is stored so is converted')
+  await cluster.until('the new default is applied on read', async () => (await cluster.get(`${objects}/a`)).body.spec.color === 'red')
+  t.equal((await cluster.get(`${older}/a`)).body.spec.color, 'red', 'the default of the storage version also appears in the older version')
   const patch = change => cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: change })
-  t.hasStrict(await patch({ name: 'y' }), { status: 200, body: { spec: { size: 30, name: 'y' } } }, 'the size did not change')
+  t.hasStrict(
+    await patch({ name: 'y' }),
+    { status: 200, body: { spec: { size: 30, name: 'y' } } },
+    'the invalid size is accepted because it did not change'
+  )
   t.match(await patch({ size: 31 }), { status: 422, body: { message: /spec.size in body should be less than or equal to 10/ } })
   t.match(await cluster.patch(crd, 'merge-patch+json', { spec: { scope: 'Cluster' } }), {
     status: 422,
@@ -190,12 +199,12 @@ t.test('versions show the same objects, each as its schema says; what was wrong 
   await cluster.remove(crd)
   for (const server of [0, 1])
     await cluster.until(
-      'it is gone',
+      'the kind is no longer served',
       async () => (await cluster.request({ method: 'GET', path: objects }, undefined, server)).status === 404
     )
 })
 
-t.test('of two that want a name the first has it, and the other gets it later; what is held holds its definition', async t => {
+t.test('a CRD with conflicting names is served once the first CRD is deleted, which waits for the finalizers of its objects', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const statuses = ({ body }) => body.status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`)
@@ -219,22 +228,25 @@ t.test('of two that want a name the first has it, and the other gets it later; w
   t.match((await cluster.remove(crd)).body, {
     metadata: { deletionTimestamp: /./, finalizers: ['customresourcecleanup.apiextensions.k8s.io'] }
   })
-  await cluster.until('the object is to go', async () => (await cluster.get(`${objects}/a`)).body.metadata.deletionTimestamp !== undefined)
+  await cluster.until(
+    'the object has a deletion timestamp',
+    async () => (await cluster.get(`${objects}/a`)).body.metadata.deletionTimestamp !== undefined
+  )
   t.hasStrict(await cluster.post(objects, object('b', { size: 1 })), {
     status: 403,
     body: { message: 'widgets.example.com "b" is forbidden: create not allowed while custom resource definition is terminating' }
   })
   t.equal((await cluster.get(crd)).status, 200)
   await cluster.patch(`${objects}/a`, 'merge-patch+json', { metadata: { finalizers: null } })
-  await cluster.until('it is gone', async () => (await cluster.get(crd)).status === 404)
-  await cluster.until('the other is served', async () => (await cluster.get(objects.replace('widgets', 'gadgets'))).status === 200)
+  await cluster.until('the first CRD is deleted', async () => (await cluster.get(crd)).status === 404)
+  await cluster.until('the second CRD is served', async () => (await cluster.get(objects.replace('widgets', 'gadgets'))).status === 200)
   t.strictSame(statuses(await cluster.get(`${definitions}/gadgets.example.com`)), [
     'NamesAccepted True NoConflicts',
     'Established True InitialNamesAccepted'
   ])
 })
 
-t.test('rules in CEL: of what an object is, and of how it may change', async t => {
+t.test('CEL validation rules and transition rules are enforced', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const ofSpec = rules => ({
@@ -274,12 +286,13 @@ t.test('rules in CEL: of what an object is, and of how it may change', async t =
   t.equal((await cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: { high: 3 } })).status, 200)
 })
 
-// `KABUKI_RECORD=1` writes what kubectl says now: read the difference. With the path of a kubeconfig it asks that server: upstream, say.
+// Set `KABUKI_RECORD=1` to record the current output of kubectl, and then review the diff. Set it to the path of a
+// kubeconfig to record from that server instead, such as an upstream cluster.
 const directory = resolve('test/kubernetes/apiserver/operator')
 const session = join(directory, 'session.txt')
 const record = process.env.KABUKI_RECORD ?? ''
 
-/** What a client library is told of the operator's objects, until nobody serves them any more. */
+/** Collects the watch events that a client library receives for the operator's objects, until their kind is no longer served. */
 function watchBackups(kubeconfig) {
   const config = new KubeConfig()
   config.loadFromFile(kubeconfig)
@@ -291,14 +304,14 @@ function watchBackups(kubeconfig) {
   return { told, ended }
 }
 
-/** Without what each run has of its own. */
+/** Masks ages and timestamps, which differ between runs. */
 const settled = text =>
   text
     .trimEnd()
     .replace(/\b\d+m?s$/gm, '0s')
     .replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, 'TIME')
 
-t.test('an operator installs, and its kinds are used, by kubectl alone', { skip: noKubectl, timeout: 120_000 }, async t => {
+t.test('kubectl can install an operator and use its custom resources', { skip: noKubectl, timeout: 120_000 }, async t => {
   const cluster = await TestCluster.start({ listen: true })
   t.teardown(() => cluster.close())
   const kubeconfig = record.includes('/') ? record : cluster.kubeconfig()

@@ -1,4 +1,4 @@
-// A custom object may have members of any name, also the one by which JavaScript reaches an object's prototype.
+// Tests that a custom object can have a field of any name, including `__proto__`, which is special in JavaScript.
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
@@ -11,7 +11,7 @@ const definition = {
 }
 const things = '/apis/shop.example/v1/things'
 
-t.test('a write of the status keeps a member named __proto__', async t => {
+t.test('a status update preserves a field named __proto__', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   await cluster.post('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition)

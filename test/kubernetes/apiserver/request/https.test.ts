@@ -1,4 +1,5 @@
-// The API as real clients speak it: HTTPS with certificates, content negotiation, warnings, watches on sockets; and the real kubectl.
+// Tests the API over HTTPS, as real clients use it: client certificates, content negotiation, warnings, streaming
+// watches and the real kubectl.
 
 import { X509Certificate } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
@@ -65,7 +66,7 @@ function request(session: ClientHttp2Session, { method = 'GET', path, accept, co
 const table = 'application/json;as=Table;v=v1;g=meta.k8s.io'
 const configMaps = '/api/v1/namespaces/default/configmaps'
 
-t.test('who comes without a certificate is anonymous, and sees no more than health; who shows what is not good is nobody', async t => {
+t.test('an anonymous client can read only health and version, and an invalid token gets 401', async t => {
   for (const path of ['/healthz', '/livez', '/readyz', '/version']) t.equal((await request(stranger, { path })).status, 200, path)
   t.equal((await request(stranger, { path: '/healthz', headers: { authorization: 'Bearer abc' } })).status, 401)
   const who = 'User "system:anonymous" cannot'
@@ -84,7 +85,7 @@ t.test('who comes without a certificate is anonymous, and sees no more than heal
   }
 })
 
-t.test('a token is its account, for as long as that and its pod are there', async t => {
+t.test('a token authenticates its service account until its bound pod is deleted', async t => {
   await cluster.admitPods()
   const base = '/api/v1/namespaces/default'
   const path = `${base}/serviceaccounts/default/token`
@@ -108,13 +109,13 @@ t.test('a token is its account, for as long as that and its pod are there', asyn
   const [head, body] = token.split('.')
   for (const forged of [`${token.slice(0, -6)}AAAAAA`, `${head}.${body}.`, `${head}.${body}`, 'x'.repeat(20_000)])
     t.equal((await whoIs(forged)).status, 401, forged.slice(0, 20))
-  t.equal((await whoIs((await issue({ audiences: ['vault'] })).body.status.token)).status, 401, 'a token for somebody else')
+  t.equal((await whoIs((await issue({ audiences: ['vault'] })).body.status.token)).status, 401, 'a token for another audience is rejected')
   const bound = (await issue({ boundObjectRef })).body.status.token
   t.hasStrict(await whoIs(bound), { status: 201, user: { extra: { 'authentication.kubernetes.io/pod-name': ['holder'] } } })
   const denied = await request(stranger, { path: configMaps, headers: { authorization: `Bearer ${bound}` } })
   t.match(JSON.parse(denied.text), { code: 403, message: /User "system:serviceaccount:default:default" cannot list/ })
   await cluster.remove(`${base}/pods/holder`, { gracePeriodSeconds: 0 })
-  t.equal((await whoIs(bound)).status, 401, 'its pod is gone')
+  t.equal((await whoIs(bound)).status, 401, 'the token is rejected after its pod is deleted')
   for (const [spec, status, message] of [
     [{ expirationSeconds: 599 }, 422, /may not specify a duration less than 10 minutes/],
     [{ boundObjectRef: { apiVersion: 'v1', kind: 'Service', name: 'a' } }, 400, /cannot bind token to object of type/],
@@ -124,7 +125,7 @@ t.test('a token is its account, for as long as that and its pod are there', asyn
   }
 })
 
-t.test('who asks as somebody else is that one', async t => {
+t.test('a request with impersonation headers runs as the impersonated user', async t => {
   const reviews = '/apis/authentication.k8s.io/v1/selfsubjectreviews'
   const account = 'system:serviceaccount:shop:cart'
   const rows: readonly (readonly [headers: Record<string, string>, expected: object])[] = [
@@ -152,7 +153,7 @@ t.test('who asks as somebody else is that one', async t => {
   })
 })
 
-t.test('header fields: each is served or refused', async t => {
+t.test('request headers are honored, ignored or rejected with 406', async t => {
   const json = 'application/json'
   const compact = /^\{"kind"/
   const indented = /^\{\n {2}"kind"/
@@ -170,7 +171,8 @@ t.test('header fields: each is served or refused', async t => {
     ['/api/v1/namespaces/default', { accept: 'application/cbor, application/json;q=0.1' }, 200, compact],
     ['/api/v1/namespaces/default', { 'accept-encoding': 'gzip', 'if-none-match': '"x"', range: 'bytes=0-1' }, 200, compact],
     ['/api/v1/namespaces/default', { 'x-remote-user': 'joe', 'x-remote-group': 'devs' }, 200, compact],
-    ['/api/v1/namespaces/default', { authorization: 'Bearer abc' }, 200, compact] // The certificate comes first.
+    // The client certificate takes precedence over the token.
+    ['/api/v1/namespaces/default', { authorization: 'Bearer abc' }, 200, compact]
   ]
   for (const [path, headers, status, text] of rows) {
     const answer = await request(admin, { path, headers: { accept: json, ...headers } })
@@ -179,7 +181,7 @@ t.test('header fields: each is served or refused', async t => {
   }
 })
 
-t.test('answers in the form that was asked for', async t => {
+t.test('the response has the format that the Accept header requests', async t => {
   const made = await request(admin, {
     method: 'POST',
     path: configMaps,
@@ -193,7 +195,7 @@ t.test('answers in the form that was asked for', async t => {
   t.equal(yaml.headers['content-type'], 'application/yaml')
   t.match(yaml.text, /^apiVersion: v1\ndata:\n/)
   const [item] = JSON.parse((await request(admin, { path: configMaps, accept: 'application/json' })).text).items
-  t.strictSame(Object.keys(item), ['metadata', 'data'], 'items of a typed list do not say what they are')
+  t.strictSame(Object.keys(item), ['metadata', 'data'], 'the items of a typed list have no kind or apiVersion')
   const one = JSON.parse((await request(admin, { path: `${configMaps}/a`, accept: `${table},application/json` })).text)
   t.hasStrict(one, {
     kind: 'Table',
@@ -213,7 +215,7 @@ t.test('answers in the form that was asked for', async t => {
     'application/vnd.kubernetes.protobuf'
   )
   const review = { method: 'POST', path: '/apis/authentication.k8s.io/v1/selfsubjectreviews', body: '{}' }
-  t.equal((await request(admin, { ...review, accept: table })).status, 406, 'there is no table of a review')
+  t.equal((await request(admin, { ...review, accept: table })).status, 406, 'a review cannot be returned as a Table')
   const me = await request(admin, { ...review, accept: `${table},application/json` })
   const digest = new X509Certificate(pki.admin.certPem).fingerprint256.replaceAll(':', '').toLowerCase()
   t.hasStrict(JSON.parse(me.text).status.userInfo, {
@@ -230,7 +232,7 @@ t.test('answers in the form that was asked for', async t => {
   t.ok(items.some(({ metadata }: { metadata: { name: string } }) => metadata.name === 'apps'))
 })
 
-t.test('who wants a socket of its own for a watch is told that there is none', async t => {
+t.test('a watch that requests a WebSocket upgrade is rejected with 400', async t => {
   const headers = { connection: 'Upgrade', upgrade: 'websocket' }
   const certificates = { ca: pki.caPem, cert: pki.admin.certPem, key: pki.admin.keyPem }
   const status = await new Promise((resolve, reject) => {
@@ -243,7 +245,7 @@ t.test('who wants a socket of its own for a watch is told that there is none', a
   t.equal(status, 400)
 })
 
-t.test('of pods that would not be as safe as wanted one is warned', async t => {
+t.test('a Deployment whose pods would violate PodSecurity is created with a warning', async t => {
   const labels = { 'pod-security.kubernetes.io/enforce': 'baseline' }
   const namespace = JSON.stringify({ metadata: { name: 'guarded', labels } })
   t.equal((await request(admin, { method: 'POST', path: '/api/v1/namespaces', body: namespace })).status, 201)
@@ -255,7 +257,7 @@ t.test('of pods that would not be as safe as wanted one is warned', async t => {
   t.equal(made.headers.warning, '299 - "would violate PodSecurity \\"baseline:latest\\": host namespaces (hostPID=true)"')
 })
 
-t.test('a lenient validation warns', async t => {
+t.test('an unknown field causes a warning unless fieldValidation is Ignore', async t => {
   const body = JSON.stringify({ metadata: { name: 'warned' }, foo: 1 })
   const warned = await request(admin, { method: 'POST', path: configMaps, body })
   t.equal(warned.status, 201)
@@ -272,7 +274,7 @@ t.test('a lenient validation warns', async t => {
   t.equal(ignored.headers.warning, undefined)
 })
 
-t.test('bodies too large or damaged', async t => {
+t.test('oversized and malformed request bodies are rejected', async t => {
   t.hasStrict(JSON.parse((await request(admin, { method: 'POST', path: configMaps, body: Buffer.alloc((3 << 20) + 1, 'x') })).text), {
     code: 413,
     reason: 'RequestEntityTooLarge'
@@ -287,7 +289,7 @@ t.test('bodies too large or damaged', async t => {
   t.match(JSON.parse(answer.text), { code: 400, reason: 'BadRequest', message: /not a valid protobuf message/ })
 })
 
-t.test('a watch on a socket: events as they happen, tables too, much at the pace of the reader', async t => {
+t.test('a watch streams objects or tables, and a slow reader receives every event', async t => {
   const open = (path: string, accept?: string) => {
     const stream = admin.request({ ':path': path, ...(accept === undefined ? {} : { accept }) })
     const seen = { text: '', ended: false, stream }
@@ -311,16 +313,16 @@ t.test('a watch on a socket: events as they happen, tables too, much at the pace
       .split('\n')
       .slice(0, -1)
       .map(line => JSON.parse(line))
-  await cluster.until('all events', () => lines(plain).length === 30 && lines(tables).length === 30)
+  await cluster.until('both watches receive all events', () => lines(plain).length === 30 && lines(tables).length === 30)
   t.hasStrict(lines(tables)[0], { type: 'ADDED', object: { kind: 'Table', rows: [{ cells: ['m0', 1] }] } })
   late.stream.resume()
-  await cluster.until('3 MB of state', () => lines(late).length === 30)
-  await cluster.until('the end', () => plain.ended)
+  await cluster.until('the resumed watch receives 3 MB of initial events', () => lines(late).length === 30)
+  await cluster.until('the watch ends at its timeout', () => plain.ended)
   late.stream.close()
   tables.stream.close()
 })
 
-t.test('OpenAPI documents in the form that is asked for, once for who keeps them', async t => {
+t.test('OpenAPI documents support content negotiation, gzip and HTTP caching', async t => {
   const v2 = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf'
   const ask = async (path: string, accept?: string, headers?: Record<string, string>) =>
     request(admin, { path, ...(accept === undefined ? {} : { accept }), ...(headers === undefined ? {} : { headers }) })
@@ -359,7 +361,7 @@ t.test('OpenAPI documents in the form that is asked for, once for who keeps them
   t.hasStrict(await ask('/openapi/v3/apis/apps/v1?hash=old'), { status: 301, headers: { location: fixed } })
 })
 
-t.test('the real kubectl', { skip: noKubectl }, async t => {
+t.test('everyday commands of the real kubectl work against the server', { skip: noKubectl }, async t => {
   const manifest = join(cluster.directory, 'applied.yaml')
   writeFileSync(manifest, 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: applied}\ndata: {k: v}\n')
   const list = join(cluster.directory, 'list.yaml')

@@ -1,7 +1,8 @@
-// Limits: no body costs more than its size. Hostile ones are refused for a named reason, the largest honest ones are taken, and the decoders are
-// fuzzed: for a second, or with `KABUKI_LONG` for a minute. A failure names its seed; `KABUKI_FUZZ_SEED` is where to begin.
+// Tests that the cost of a request body is bounded by its size. Hostile bodies are rejected with a specific reason, and
+// the largest legitimate ones are accepted. The decoders are also fuzzed, for about a second, or for a minute with
+// `KABUKI_LONG`. A failure reports its seed, and `KABUKI_FUZZ_SEED` sets the first seed.
 //
-// Nothing here measures time. Before there were limits, each of the hostile bodies took minutes or gigabytes.
+// No assertion measures time. Without the limits, each hostile body would take minutes or gigabytes.
 
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
@@ -36,19 +37,54 @@ const owner = (index: number) => ({ apiVersion: 'v1', kind: 'Pod', name: 'a', ui
 const move = (from: string, path: string) => ({ op: 'move', from, path })
 
 const hostile: readonly [name: string, ask: () => Promise<Answer>, status: number, why: RegExp][] = [
-  ['aliases of a long text', () => review('yaml', `a: [&a ${'x'.repeat(5e5)}${',*a'.repeat(20_000)}]`), 400, /excessive aliasing/],
-  ['aliases as keys', () => review('yaml', `a: &a ${'x'.repeat(5e5)}\nb: [${'{*a : 1},'.repeat(20_000)}]`), 400, /excessive aliasing/],
-  ['aliases that nest', () => review('yaml', `a: &a ${nested(600)}\nb: ${nested(600, '*a')}`), 400, /max depth of 1000/],
-  ['deep YAML', () => review('yaml', `a:\n${'- '.repeat(1e6)}b`), 400, /max depth of 1000/],
-  ['deep JSON', () => review('json', `{"a":${nested(50_000)}}`), 400, /max depth of 1000/],
-  ['deep JSON as YAML', () => patch('apply-patch+yaml', `{"a":${nested(50_000)}}`, '&fieldManager=m'), 400, /max depth of 1000/],
-  ['a deep patch', () => patch('merge-patch+json', `{"a":${nested(50_000)}}`), 400, /max depth of 1000/],
-  ['empty maps in YAML', () => review('yaml', `a: [${'{},'.repeat(1e6)}]`), 400, /max number of 400000 values/],
-  ['empty containers', () => post(pods, 'json', `{"spec":{"containers":[${'{},'.repeat(5e5)}{}]}}`), 400, /max number of 400000 values/],
-  ['many faults', () => cluster.post(pods, { spec: { containers: many(5000, () => ({})) } }), 422, /further faults are not listed/],
-  ['faults that quote it all', () => withMetadata({ ownerReferences: many(10_000, owner) }), 422, /further faults are not listed/],
   [
-    'a fault for each character',
+    'many YAML aliases of a long string are rejected',
+    () => review('yaml', `a: [&a ${'x'.repeat(5e5)}${',*a'.repeat(20_000)}]`),
+    400,
+    /excessive aliasing/
+  ],
+  [
+    'many YAML aliases used as keys are rejected',
+    () => review('yaml', `a: &a ${'x'.repeat(5e5)}\nb: [${'{*a : 1},'.repeat(20_000)}]`),
+    400,
+    /excessive aliasing/
+  ],
+  [
+    'YAML aliases that exceed the depth limit are rejected',
+    () => review('yaml', `a: &a ${nested(600)}\nb: ${nested(600, '*a')}`),
+    400,
+    /max depth of 1000/
+  ],
+  ['deeply nested YAML is rejected', () => review('yaml', `a:\n${'- '.repeat(1e6)}b`), 400, /max depth of 1000/],
+  ['deeply nested JSON is rejected', () => review('json', `{"a":${nested(50_000)}}`), 400, /max depth of 1000/],
+  [
+    'deeply nested JSON in an apply patch is rejected',
+    () => patch('apply-patch+yaml', `{"a":${nested(50_000)}}`, '&fieldManager=m'),
+    400,
+    /max depth of 1000/
+  ],
+  ['a deeply nested merge patch is rejected', () => patch('merge-patch+json', `{"a":${nested(50_000)}}`), 400, /max depth of 1000/],
+  ['YAML with a million empty maps is rejected', () => review('yaml', `a: [${'{},'.repeat(1e6)}]`), 400, /max number of 400000 values/],
+  [
+    'a pod with half a million empty containers is rejected',
+    () => post(pods, 'json', `{"spec":{"containers":[${'{},'.repeat(5e5)}{}]}}`),
+    400,
+    /max number of 400000 values/
+  ],
+  [
+    'a long list of validation errors is truncated',
+    () => cluster.post(pods, { spec: { containers: many(5000, () => ({})) } }),
+    422,
+    /further faults are not listed/
+  ],
+  [
+    'validation errors that each quote a large value are truncated',
+    () => withMetadata({ ownerReferences: many(10_000, owner) }),
+    422,
+    /further faults are not listed/
+  ],
+  [
+    'validation errors for each character of a long string are truncated',
     () => {
       const entry = { manager: '\u200b'.repeat(2e5), operation: 'Update', apiVersion: 'apps/v1', fieldsType: 'FieldsV1' }
       return patch('merge-patch+json', { metadata: { managedFields: [{ ...entry, fieldsV1: { 'f:spec': {} } }] } })
@@ -57,13 +93,13 @@ const hostile: readonly [name: string, ask: () => Promise<Answer>, status: numbe
     /further faults are not listed/
   ],
   [
-    'doubles below a long name',
+    'many duplicate keys under a long field name are rejected',
     () => post(`${configMaps}?fieldValidation=Strict`, 'json', `{"${'x'.repeat(5e5)}":{${'"a":1,'.repeat(1e5)}"a":1}}`),
     400,
     /strict decoding error/
   ],
   [
-    'moves that nest',
+    'JSON patch moves that exceed the depth limit are rejected',
     () => {
       const deeper = [{ op: 'add', path: '/b', value: {} }, move('/a', '/b/a'), move('/b', '/a')]
       return patch('json-patch+json', [{ op: 'add', path: '/a', value: {} }, ...many(2000, () => deeper).flat()])
@@ -72,23 +108,33 @@ const hostile: readonly [name: string, ask: () => Promise<Answer>, status: numbe
     /max depth of 1000/
   ],
   [
-    'topologies that are compared',
+    'errors for many identical allowedTopologies are truncated',
     () => cluster.post('/apis/storage.k8s.io/v1/storageclasses', { allowedTopologies: many(20_000, () => ({})) }),
     422,
     /further faults/
   ],
-  ['types that double', () => withCondition(`[1]${'.map(a, {a: a})'.repeat(40)} == []`), 422, /too complex to check/],
-  ['a duration that backtracks', () => cluster.get(`${configMaps}?timeout=${'11s'.repeat(60)}x`), 400, /invalid timeout/]
+  [
+    'a CEL expression whose type grows exponentially is rejected',
+    () => withCondition(`[1]${'.map(a, {a: a})'.repeat(40)} == []`),
+    422,
+    /too complex to check/
+  ],
+  [
+    'a duration that could cause regex backtracking is rejected',
+    () => cluster.get(`${configMaps}?timeout=${'11s'.repeat(60)}x`),
+    400,
+    /invalid timeout/
+  ]
 ]
 
-t.test('what exceeds a limit is refused, in an answer no longer than a body', async t => {
+t.test('a request that exceeds a limit is rejected with a response smaller than the body limit', async t => {
   for (const [name, ask, status, why] of hostile) {
     const answer = await ask()
     t.strictSame([answer.status, why.test(answer.body.message), JSON.stringify(answer.body).length < 3 << 20], [status, true, true], name)
   }
 })
 
-t.test('defaults of a custom kind do not multiply a body', async t => {
+t.test('a custom object is rejected if defaulting would make it too large', async t => {
   const item = { type: 'object', properties: { text: { type: 'string', default: 'x'.repeat(100_000) } } }
   const schema = { openAPIV3Schema: { type: 'object', properties: { items: { type: 'array', items: item } } } }
   const spec = { group: 'example.com', scope: 'Cluster', names: { plural: 'bags', kind: 'Bag' } }
@@ -107,7 +153,7 @@ t.test('defaults of a custom kind do not multiply a body', async t => {
   t.hasStrict(await bag(2), { status: 201 })
 })
 
-t.test('a role is not taken apart into billions of permissions', async t => {
+t.test('the escalation check rejects a role that would expand into billions of permissions', async t => {
   const names = many(300, index => `a${index}`)
   const rules = [{ apiGroups: names, resources: names, resourceNames: names, verbs: names }]
   const at = '/apis/rbac.authorization.k8s.io/v1/namespaces/default'
@@ -115,11 +161,14 @@ t.test('a role is not taken apart into billions of permissions', async t => {
   await cluster.post(`${at}/roles`, { metadata: { name: 'maker' }, rules: [{ apiGroups: ['*'], resources: ['roles'], verbs: ['create'] }] })
   const subjects = [{ kind: 'User', name: 'system:kube-scheduler' }]
   await cluster.post(`${at}/rolebindings`, { metadata: { name: 'maker' }, roleRef, subjects })
-  await cluster.until('the role counts', () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+  await cluster.until(
+    'the watch cache has the role and its binding',
+    () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision
+  )
   t.match((await cluster.post(`${at}/roles`, { metadata: { name: 'a' }, rules }, 'control-0/scheduler')).body.message, /too many to check/)
 })
 
-t.test('what people do bring is taken', async t => {
+t.test('large legitimate bodies are accepted', async t => {
   const text = `metadata: {name: large}\ndata:\n${many(20_000, index => `  # A comment.\n  k${index}: v\n`).join('')}`
   t.equal(Object.keys((await post(`${configMaps}?dryRun=All`, 'yaml', text)).body.data).length, 20_000)
   const shared = `a: &a ${'x'.repeat(50_000)}\nb: [${'*a,'.repeat(20)}]\nc: ${nested(900)}`
@@ -141,7 +190,7 @@ const signs = [
   '\n---\n'
 ]
 
-/** With pieces put in, cut out, and repeated: what is quadratic shows in repetition. */
+/** Randomly inserts, deletes and repeats pieces of the text. Repetition exposes quadratic behavior. */
 function damaged(random: Random, text: string): string {
   let result = text
   for (let changes = 1 + integerBelow(random, 3); changes > 0; changes--) {
@@ -154,11 +203,11 @@ function damaged(random: Random, text: string): string {
   return result
 }
 
-/** Those that upstream answers with a 500, too. */
+/** Matches the errors for which upstream also responds with 500. */
 const unclassified =
   /^(failed to (create typed patch|convert new) object|unknown patch type|map: .* merge key|expected a |list element|merging|cannot merge|The order in)/s
 
-/** Answers what is wrong, if anything. */
+/** Runs one fuzz iteration. Returns a description of the failure, or undefined if there is none. */
 type Target = (random: Random) => Promise<string | undefined> | string | undefined
 
 const answered =
@@ -217,13 +266,13 @@ const targets: Readonly<Record<string, Target>> = {
       if (!(error instanceof StatusError)) throw error
     }
   }),
-  'YAML that is written': random => {
+  'YAML round trip': random => {
     const value = { [damaged(random, 'a: b').slice(0, 200)]: [damaged(random, ' c\n d\n').slice(0, 2000)] }
     return isDeepStrictEqual(readYaml(formatYaml(value)).value, value) ? undefined : `does not come back: ${JSON.stringify(value)}`
   }
 }
 
-t.test('damaged input is refused or taken, and never a fault of the server', { timeout: 600_000 }, async t => {
+t.test('fuzzed input never causes an unexpected server error', { timeout: 600_000 }, async t => {
   const firstSeed = Number(process.env.KABUKI_FUZZ_SEED ?? 1)
   const endMs = performance.now() + 60_000
   const faults: string[] = []

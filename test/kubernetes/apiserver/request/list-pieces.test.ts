@@ -1,4 +1,4 @@
-// Lists in pieces: whatever their form, they say what the list would say if it were written at once.
+// Tests that a list that is encoded in chunks has the same bytes as one that is encoded at once, in every format.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -48,7 +48,7 @@ function written(accepted: Accepted, entries: readonly Entry[]): { readonly byte
   return { bytes: Buffer.concat(found.flat()), pieces: found.length }
 }
 
-t.test('a list is the same in pieces and at once', async t => {
+t.test('a list has the same bytes whether it is encoded in chunks or at once', async t => {
   for (const [count, characters, isLarge] of [
     [0, 0, false],
     [1, 50, false],
@@ -69,14 +69,18 @@ t.test('a list is the same in pieces and at once', async t => {
   }
 })
 
-t.test('people see what JSON.stringify would show them', async t => {
+t.test('pretty-printed JSON matches the indentation of JSON.stringify', async t => {
   const values = [{}, [], 1, 'a', { a: [] }, { a: {}, b: [1, [2, {}], { c: null }], 'd:{"': 'x, [\\" {}' }, [[[]]], { ä: '\u0001€' }]
   for (const value of values) {
     const json = Buffer.from(JSON.stringify(value))
     const expected = JSON.stringify(value, undefined, 2)
     t.equal(Buffer.from(new Indentation().of(json)).toString(), expected)
     const byByte = new Indentation()
-    t.equal(Buffer.concat([...json].map(byte => byByte.of(Uint8Array.of(byte)).slice())).toString(), expected, 'byte by byte')
+    t.equal(
+      Buffer.concat([...json].map(byte => byByte.of(Uint8Array.of(byte)).slice())).toString(),
+      expected,
+      'the output is the same when the input arrives one byte at a time'
+    )
   }
   const large = Buffer.from(JSON.stringify(Array.from({ length: 100_000 }, (_, n) => ({ n }))))
   const reply = indented({ status: 200, contentType: 'application/json', body: large })

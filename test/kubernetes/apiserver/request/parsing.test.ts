@@ -1,4 +1,4 @@
-// The parts a request passes through, each alone: paths, negotiation, tokens, entries, protobuf, identities.
+// Unit tests for the stages of request handling: paths, content negotiation, continue tokens, stored entries, protobuf and identities.
 
 import fc from 'fast-check'
 import t from 'tap'
@@ -28,8 +28,8 @@ import type { Flow } from '../../../../lib/runtime/actor/index.js'
 import { packed, unpacked } from '../../../../lib/runtime/std/index.js'
 import type { StoreRef } from '../../../../lib/store/storage/index.js'
 
-// A store may move to other machines: the supervisor says which members there are.
-t.test('who knows only stores that are gone finds out which there are, once all of them have failed', async t => {
+// The store can move to other machines. The supervisor knows its current members.
+t.test('the store client looks up the current members after all known members have failed', async t => {
   const named = (...names: string[]): StoreRef[] => names.map(name => name as string as StoreRef)
   const flows: Generator<unknown, void, unknown>[] = []
   const around = { nowMs: 0, run: (flow: Flow<void>) => void flows.push(flow as (typeof flows)[number]) }
@@ -41,29 +41,29 @@ t.test('who knows only stores that are gone finds out which there are, once all 
   const client = new StoreClient(named('a', 'b'), around, find)
   const fail = (): void => client.leave(client.current)
   fail()
-  t.strictSame([client.current, flows.length], ['b', 0], 'the next one first')
+  t.strictSame([client.current, flows.length], ['b', 0], 'the client tries the next member before it starts a lookup')
   fail()
   fail()
   fail()
-  t.strictSame([client.current, flows.length], ['a', 1], 'asked once at a time')
+  t.strictSame([client.current, flows.length], ['a', 1], 'only one lookup runs at a time')
   flows.pop()?.next()
-  t.equal(client.current, 'a', 'nobody knows others')
+  t.equal(client.current, 'a', 'an empty lookup result leaves the members unchanged')
   known = named('c', 'b', 'd')
   fail()
   t.equal(client.current, 'b')
   fail()
   fail()
   flows.pop()?.next()
-  t.equal(client.current, 'b', 'it stays with one that still is')
+  t.equal(client.current, 'b', 'the client keeps its current member if that is still listed')
   fail()
   fail()
-  t.strictSame([client.current, flows.length], ['c', 1], 'd was next')
+  t.strictSame([client.current, flows.length], ['c', 1], 'the client moves through d to c, and starts another lookup')
   const fixed = new StoreClient(named('a'), around)
   fixed.leave(fixed.current)
   t.strictSame([fixed.current, flows.length], ['a', 1])
 })
 
-t.test('a store is asked by way of the member that leads, unless it cannot be reached from here', async t => {
+t.test('the store client switches to the leader, unless a recent request to it timed out', async t => {
   const around = { nowMs: 0, run: () => undefined }
   const client = new StoreClient(['a', 'b', 'c'] as string[] as StoreRef[], around)
   const write = (...answers: readonly object[]): readonly unknown[] => {
@@ -80,15 +80,15 @@ t.test('a store is asked by way of the member that leads, unless it cannot be re
   const failed = (code: string) => ({ ok: false, error: { code, definite: true, detail: '' } })
   t.strictSame(write(answered('c')), ['a', true, 'c'])
   t.strictSame(write(answered()), ['c', true, 'c'])
-  t.strictSame(write(failed('no leader'), answered('c')), ['c a', true, 'c'], 'it was elected meanwhile')
-  t.strictSame(write(failed('down'), answered('c')), ['c a', true, 'c'], 'it is there again')
-  t.strictSame(write(failed('timeout'), answered('c')), ['c a', true, 'a'], 'others reach it')
+  t.strictSame(write(failed('no leader'), answered('c')), ['c a', true, 'c'], 'the client returns to a member that has since been elected')
+  t.strictSame(write(failed('down'), answered('c')), ['c a', true, 'c'], 'the client returns to a leader that has restarted')
+  t.strictSame(write(failed('timeout'), answered('c')), ['c a', true, 'a'], 'the client avoids a leader that only other members can reach')
   t.strictSame(write(answered('elsewhere')), ['a', true, 'a'])
   around.nowMs = 60_000
   t.strictSame(write(answered('c')), ['a', true, 'c'])
 })
 
-t.test('what a path and a method ask for', async t => {
+t.test('a method and a path are parsed into a verb and a resource', async t => {
   const rows: readonly (readonly [method: string, url: string, expected: string])[] = [
     ['GET', '/api/v1/pods', 'list  v1 pods'],
     ['GET', '/api/v1/pods?watch=true', 'watch  v1 pods'],
@@ -123,7 +123,7 @@ t.test('what a path and a method ask for', async t => {
   t.strictSame([query.all('a'), query.get('b'), query.get('none'), query.get('__proto__')], [['1', '2'], 'c d e', undefined, 'f'])
 })
 
-t.test('the first form that can be had', async t => {
+t.test('content negotiation selects the most preferred format that is supported', async t => {
   const { query } = parseTarget('GET', '/')
   const rows: readonly (readonly [accept: string | undefined, expected: string])[] = [
     [undefined, 'object'],
@@ -135,7 +135,7 @@ t.test('the first form that can be had', async t => {
     ['application/json;as=Table;v=v2;g=meta.k8s.io,application/json', 'object'],
     ['application/vnd.kubernetes.protobuf;as=Table;v=v1;g=meta.k8s.io,application/json', 'object'],
     ['application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io', 'partial'],
-    ['application/json, */*', 'object'], // client-go
+    ['application/json, */*', 'object'], // Sent by client-go.
     ['application/vnd.kubernetes.protobuf, */*', 'object protobuf'],
     ['application/vnd.kubernetes.protobuf;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json', 'partial protobuf'],
     ['application/vnd.kubernetes.protobuf;stream=watch', 'object protobuf'],
@@ -143,8 +143,8 @@ t.test('the first form that can be had', async t => {
     ['application/cbor,application/json;q=0.9', 'object'],
     ['application/json;stream=watch', 'object'],
     ['application/json; charset=utf-8', 'object'],
-    ['text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2', 'object'], // Java
-    ['text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8', 'object'], // Browsers
+    ['text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2', 'object'], // Sent by Java clients.
+    ['text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8', 'object'], // Sent by browsers.
     ['*/*, application/yaml', 'object yaml'],
     ['application/json;as=Table', '406'],
     ['text/html', '406'],
@@ -162,7 +162,7 @@ t.test('the first form that can be had', async t => {
   }
 })
 
-t.test('an entry is what was stored, with its revision, whatever the object', async () => {
+t.test('a decoded entry equals the stored object, with its revision as resourceVersion', async () => {
   const format = new EntryFormat(configMapKind)
   const object = fc.record({
     apiVersion: fc.constant('v1'),
@@ -187,10 +187,14 @@ t.test('an entry is what was stored, with its revision, whatever the object', as
   )
   t.equal(format.decode('k', new TextEncoder().encode('{"kind":"Other","metadata":{"name":"a"}}'), 1), undefined)
   const foreign = format.decode('k', new TextEncoder().encode('{"metadata":{"name":"a"},"kind":"ConfigMap"}'), 7)
-  t.hasStrict(foreign?.object(), { apiVersion: 'v1', metadata: { name: 'a', resourceVersion: '7' } }, 'written by another hand')
+  t.hasStrict(
+    foreign?.object(),
+    { apiVersion: 'v1', metadata: { name: 'a', resourceVersion: '7' } },
+    'an object that another program stored with a different field order is decoded'
+  )
 })
 
-t.test('a large entry that repeats itself is kept small, and says the same', async t => {
+t.test('a large repetitive entry is compressed in memory and decodes to the same object', async t => {
   const format = new EntryFormat(configMapKind)
   const data = Object.fromEntries(Array.from({ length: 3000 }, (_, n) => [`key-${n}`, 'the same text again and again']))
   const annotations = { braces: '}{"\\', long: 'text'.repeat(10_000) }
@@ -207,10 +211,14 @@ t.test('a large entry that repeats itself is kept small, and says the same', asy
   }
   const { kind, ...rest } = object
   const foreign = packed(new TextEncoder().encode(JSON.stringify({ ...rest, kind })))
-  t.strictSame(format.decode('/registry/configmaps/a/a', foreign, 7)?.object(), whole[1], 'written by another hand')
+  t.strictSame(
+    format.decode('/registry/configmaps/a/a', foreign, 7)?.object(),
+    whole[1],
+    'a compressed object with a different field order is decoded'
+  )
 })
 
-t.test('the outline of a definition is all but its schemas', async t => {
+t.test('the outline of a CRD contains everything except its schemas', async t => {
   const awkward = { description: '}"openAPIV3Schema":{\\', properties: { openAPIV3Schema: { type: 'object' } } }
   const of = (openAPIV3Schema: unknown) => ({
     metadata: { name: 'a', annotations: { last: JSON.stringify({ openAPIV3Schema: awkward }), openAPIV3Schema: '{' } },
@@ -220,7 +228,7 @@ t.test('the outline of a definition is all but its schemas', async t => {
   t.strictSame(outlineOf(JSON.stringify(of(null))), JSON.parse(JSON.stringify(of(undefined))))
 })
 
-t.test('tokens, addresses, uids', async t => {
+t.test('continue tokens round-trip, CIDR ranges have the right addresses, and UIDs are unique', async t => {
   const prefix = '/registry/pods/'
   const token = continueToken({ revision: 7, start: '/registry/pods/default/a\0' }, prefix)
   t.match(token, /^[\w-]+$/)
@@ -243,7 +251,7 @@ t.test('tokens, addresses, uids', async t => {
   t.ok(uids.every(uid => /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/.test(uid)))
 })
 
-// What sigs.k8s.io/yaml v1.6.0 over go-yaml v2.4.2 makes of the same texts.
+// The expected values are the results of sigs.k8s.io/yaml v1.6.0 with go-yaml v2.4.2 for the same input.
 const yamlTexts: readonly (readonly [text: string, json: unknown])[] = [
   ['a: 9:30\nb: 2024-02-29\nc: 2024-02-29T10:00:00Z', { a: '9:30', b: '2024-02-29', c: '2024-02-29T10:00:00Z' }],
   ['[0o400, 0400, 08, 0x1F, 0b11, -0b11, +12, 1_000]', [256, 256, 8, 31, 3, -3, 12, 1000]],
@@ -280,7 +288,7 @@ const badYaml: readonly (readonly [text: string, message: RegExp])[] = [
   ]
 ]
 
-t.test('YAML is what upstream makes of it', async t => {
+t.test('YAML is parsed in the same way as upstream parses it', async t => {
   for (const [text, json] of yamlTexts) t.strictSame(parseYaml(text).value, json, text)
   for (const [text, message] of badYaml) t.throws(() => parseYaml(text), { message }, text.slice(0, 40))
   t.equal(parseYaml('a: 1\nb: {c: 1,\n  c: 2}').duplicates, 'yaml: unmarshal errors:\n  line 3: key "c" already set in map')
@@ -314,7 +322,7 @@ t.test('YAML is what upstream makes of it', async t => {
   )
 })
 
-t.test('a body in YAML may be in UTF-16, one in JSON has no mark', async t => {
+t.test('a YAML body may be UTF-16, and a JSON body must not have a byte-order mark', async t => {
   const text = 'a: é\n'
   const wide = Buffer.from(`\ufeff${text}`, 'utf16le')
   for (const body of [Buffer.from(text), Buffer.from(`\ufeff${text}`), wide, Buffer.from(wide).swap16()]) {
@@ -326,7 +334,7 @@ t.test('a body in YAML may be in UTF-16, one in JSON has no mark', async t => {
   t.throws(() => parseBody(Buffer.from('\ufeff{}'), 'application/json', 'ConfigMap'), refused)
 })
 
-t.test('bodies in protobuf', async t => {
+t.test('valid protobuf bodies are decoded, and malformed ones are rejected', async t => {
   const messages: WireMessages = {
     'io.k8s.api.core.v1.Thing': [
       [1, 'name', 's', 1],
@@ -396,7 +404,7 @@ t.test('bodies in protobuf', async t => {
   )
 })
 
-t.test('who is who, and may what before the store has any role', async t => {
+t.test('each component has its identity and permissions before any role is stored', async t => {
   const roles = new RoleIndex(new WatchCache(new Catalogue(kinds)))
   const rows: readonly (readonly [address: string, user: string, may: string, mayNot: string])[] = [
     ['control-0/scheduler', 'system:kube-scheduler', 'create pods/binding', 'create pods'],
@@ -423,7 +431,7 @@ t.test('who is who, and may what before the store has any role', async t => {
   }
 })
 
-t.test('whom a webhook is trusted by', async t => {
+t.test('a webhook is verified against the CA that fits its caBundle and target', async t => {
   const kubeletClient = { certPem: '', keyPem: '', caPem: 'kubelets' }
   const asked = (caPem: string | undefined, service: object | undefined, failure?: string): string => {
     const by: string[] = []
@@ -437,9 +445,13 @@ t.test('whom a webhook is trusted by', async t => {
     return by.join(' then ')
   }
   t.equal(asked('its own', {}), 'its own')
-  t.equal(asked('\n', {}), 'kubelets', 'a simulated program names no authority, and shows the certificate of its kubelet')
-  t.equal(asked('', {}, 'untrusted'), 'kubelets then ', 'then whom the system trusts')
+  t.equal(
+    asked('\n', {}),
+    'kubelets',
+    'an empty CA bundle selects the kubelet CA, because a simulated program presents the certificate of its kubelet'
+  )
+  t.equal(asked('', {}, 'untrusted'), 'kubelets then ', 'the system CAs are tried if the kubelet CA does not match')
   t.equal(asked('', {}, 'ECONNREFUSED'), 'kubelets')
-  t.equal(asked('', undefined), '', 'a URL leads out of the cluster')
+  t.equal(asked('', undefined), '', 'the kubelet CA is not used for a URL, which points outside the cluster')
   t.equal(asked(undefined, {}), 'nobody')
 })

@@ -1,4 +1,4 @@
-// What monitoring and upstream's own components ask for over HTTPS: answers and watches in protobuf, and /metrics.
+// Tests the protobuf responses, protobuf watches and /metrics endpoints that upstream components and monitoring tools use over HTTPS.
 
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:http2'
@@ -28,7 +28,10 @@ interface Answer {
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 
-/** `seen` gets the pieces of a watch as they come. */
+/**
+ * Sends a request. For a watch, pass `seen` to collect the chunks as they arrive. The promise then resolves as soon as
+ * the headers are received.
+ */
 function ask(path: string, accept = '*/*', body?: object, method = body === undefined ? 'GET' : 'POST', seen?: Buffer[]): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const contentType = body === undefined ? {} : { 'content-type': protobuf }
@@ -51,7 +54,7 @@ function ask(path: string, accept = '*/*', body?: object, method = body === unde
 
 const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: name } })
 
-t.test('what the checks of its health say', async t => {
+t.test('/metrics/slis reports the results of the health checks', async t => {
   await ask('/livez')
   const said = String((await ask('/metrics/slis')).bytes)
   t.match(said, /^kubernetes_healthcheck\{name="etcd",type="livez"\} 1$/m)
@@ -59,7 +62,7 @@ t.test('what the checks of its health say', async t => {
   t.match(said, /^kubernetes_healthchecks_total\{name="ping",status="success",type="livez"\} 2$/m)
 })
 
-t.test('objects, lists, metadata and errors in protobuf', async t => {
+t.test('objects, lists, metadata and errors are served as protobuf', async t => {
   const schema = { openAPIV3Schema: { type: 'object', properties: { a: { type: 'object', additionalProperties: true } } } }
   const definition = {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -114,7 +117,7 @@ t.test('objects, lists, metadata and errors in protobuf', async t => {
   }
 })
 
-/** What the frames hold: metav1.WatchEvent, with a type and an object. */
+/** Decodes length-prefixed metav1.WatchEvent frames into strings of the form "type name resourceVersion". */
 function eventsOf(chunks: readonly Buffer[]): string[] {
   const bytes = Buffer.concat(chunks)
   const events: string[] = []
@@ -129,7 +132,7 @@ function eventsOf(chunks: readonly Buffer[]): string[] {
   return events
 }
 
-t.test('a watch in protobuf goes on after the apiserver has died', async t => {
+t.test('a protobuf watch can resume after the API server is killed and restarted', async t => {
   const { bytes } = await ask(configMaps, protobuf)
   const { metadata } = form.read(bytes) as { metadata: { resourceVersion: string } }
   const first: Buffer[] = []
@@ -142,13 +145,13 @@ t.test('a watch in protobuf goes on after the apiserver has died', async t => {
   )
   t.equal(begun.type, `${protobuf};stream=watch`)
   await ask(configMaps, protobuf, configMap('b'))
-  await cluster.until('the first event', () => eventsOf(first).length === 1)
+  await cluster.until('the watch receives the first event', () => eventsOf(first).length === 1)
   const [seen = ''] = eventsOf(first)
   t.match(seen, /^ADDED b \d+$/)
 
   cluster.host.kill('control-0/apiserver')
   cluster.startServer(0, port)
-  await cluster.until('ready', () => cluster.facts('control-0/apiserver').ready === true)
+  await cluster.until('the API server is ready again', () => cluster.facts('control-0/apiserver').ready === true)
   session.destroy()
   session = dial()
   await ask(configMaps, protobuf, configMap('c'))
@@ -156,11 +159,11 @@ t.test('a watch in protobuf goes on after the apiserver has died', async t => {
   const since = seen.split(' ')[2]
   await ask(`${configMaps}?watch=1&resourceVersion=${since}`, `${protobuf};stream=watch`, undefined, 'GET', second)
   await ask(`${configMaps}/b`, protobuf, undefined, 'DELETE')
-  await cluster.until('two events', () => eventsOf(second).length === 2)
+  await cluster.until('the resumed watch receives two events', () => eventsOf(second).length === 2)
   t.match(eventsOf(second).join(), /^ADDED c \d+,DELETED b \d+$/)
 })
 
-t.test('/metrics says what happened', async t => {
+t.test('/metrics reports requests, watches and stored objects', async t => {
   await ask(`${configMaps}/none`)
   await ask(`${configMaps}?limit=1`)
   const { status, type, bytes } = await ask('/metrics')
@@ -183,11 +186,11 @@ t.test('/metrics says what happened', async t => {
     t.ok(text.includes(`${line}\n`), line)
   }
   t.match(text, /^kubernetes_build_info\{.*major="1",minor="34".*\} 1$/m)
-  t.notOk(/^(?!#|[a-z_]+(\{([a-z_]+="[^"]*",?)+\})? [\d.e+-]+$)./m.test(text), 'each line is a sample')
+  t.notOk(/^(?!#|[a-z_]+(\{([a-z_]+="[^"]*",?)+\})? [\d.e+-]+$)./m.test(text), 'each line is a comment or a valid sample')
   for (const path of ['/metrics/cadvisor', '/metrics/slis/x']) t.equal((await ask(path)).status, 404, path)
 })
 
-t.test('whole numbers of custom objects have 64 bits, whichever way they go', async t => {
+t.test('integers in custom objects keep 64-bit precision with every verb and format', async t => {
   const large = '9007199254740993'
   const whole = { type: 'integer', format: 'int64' }
   const properties = {
@@ -244,7 +247,7 @@ t.test('whole numbers of custom objects have 64 bits, whichever way they go', as
   const all = '{"id":@,"set":[@,9007199254740992],"map":[{"id":@,"name":"a"},{"id":9007199254740992}],"free":{"a":[-9223372036854775808]}}'
   const kept = (text: string): void => {
     for (const part of [`"id":${large},`, `"given":${large}`, `[${large},9007199254740992]`, '[-9223372036854775808]'])
-      t.ok(text.includes(part), `${part} in ${text}`)
+      t.ok(text.includes(part), `${part} appears in ${text}`)
   }
   const apply = 'application/apply-patch+yaml'
   kept(await send('POST', numbers, json, object('a', all)))
@@ -286,6 +289,6 @@ t.test('whole numbers of custom objects have 64 bits, whichever way they go', as
     await send('POST', '/api/v1/namespaces/default/pods', json, pod),
     /9007199254740993: whole numbers of built-in kinds end at 2\^53 here/
   )
-  await cluster.until('all events', () => String(Buffer.concat(seen)).includes('"name":"c"'))
+  await cluster.until('the watch receives all events', () => String(Buffer.concat(seen)).includes('"name":"c"'))
   for (const line of String(Buffer.concat(seen)).split('\n').slice(0, 4)) kept(line)
 })

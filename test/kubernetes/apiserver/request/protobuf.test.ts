@@ -1,5 +1,5 @@
-// Protobuf: every kind goes through both forms and stays what it is; the bytes are those that Go writes. A failure names its seed:
-// `KABUKI_PROTOBUF_SEED=…` runs from there.
+// Tests that every kind survives a round trip through protobuf, and that the bytes match those that Go writes. A
+// failure reports its seed. Set `KABUKI_PROTOBUF_SEED` to start from that seed.
 
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
@@ -17,7 +17,10 @@ const resource = (name: string) => JSON.parse(readFileSync(new URL(`../../../../
 const models: Record<string, Schema> = resource('schemas.json')
 const form = new ProtobufForm(resource('protobuf.json'))
 
-/** Without what is as good as not there: Go writes and shows the empty values of whatever is no pointer. */
+/**
+ * Removes zero values before a comparison. Go writes them for every field that is not a pointer, so they are equivalent
+ * to absent fields.
+ */
 function bare(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(one => bare(one) ?? null)
   if (typeof value !== 'object' || value === null) return [null, '', 0, false].includes(value as never) ? undefined : value
@@ -27,7 +30,7 @@ function bare(value: unknown): unknown {
   return members.length === 0 ? undefined : Object.fromEntries(members)
 }
 
-t.test('every kind and its list, there and back', async t => {
+t.test('every kind and its list kind survive a protobuf round trip', async t => {
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     const examples = new Examples(models, seededRandom(seed))
     for (const { group, version, kind, schemaName } of Object.values(names)) {
@@ -39,20 +42,20 @@ t.test('every kind and its list, there and back', async t => {
         const back = form.read(bytes as Uint8Array)
         const isSame = isDeepStrictEqual(bare(back), bare(object)) && isDeepStrictEqual(form.write(back as object), bytes)
         if (isSame) continue
-        t.strictSame(bare(back), bare(object), `${apiVersion} ${kind}${end}, seed ${seed}`)
+        t.strictSame(bare(back), bare(object), `${apiVersion} ${kind}${end} survives the round trip with seed ${seed}`)
         return
       }
     }
-    t.pass(`seed ${seed}`)
+    t.pass(`all kinds survive the round trip with seed ${seed}`)
   }
 })
 
-t.test('what is damaged is refused, whatever it is', async t => {
+t.test('decoding corrupt protobuf fails only with a 400 error, for every kind', async t => {
   const examples = new Examples(models, seededRandom(firstSeed))
   const random = seededRandom(firstSeed)
   let refused = 0
   for (const { group, version, kind, schemaName } of Object.values(names)) {
-    if (models[schemaName] === undefined) continue // A kind of a later version.
+    if (models[schemaName] === undefined) continue // This kind belongs to a later Kubernetes version.
     const bytes = form.write(examples.object(group === '' ? version : `${group}/${version}`, kind, schemaName)) as Uint8Array
     for (let trial = 0; trial < 20; trial++) {
       const damaged = bytes.slice(0, trial % 2 === 0 ? undefined : integerBelow(random, bytes.length))
@@ -68,7 +71,7 @@ t.test('what is damaged is refused, whatever it is', async t => {
   t.ok(refused > 100)
 })
 
-t.test('schemas may be nested deeply', async t => {
+t.test('a deeply nested CRD schema survives a protobuf round trip', async t => {
   let schema: object = { type: 'string' }
   for (let depth = 0; depth < 100; depth++) schema = { type: 'object', properties: { a: schema } }
   const definition = {
@@ -79,7 +82,7 @@ t.test('schemas may be nested deeply', async t => {
   t.hasStrict(form.read(form.write(definition) as Uint8Array), definition)
 })
 
-t.test('the bytes are those that Go writes', async t => {
+t.test('the encoded bytes match the output of Go', async t => {
   const rows: readonly (readonly [object: object, body: string])[] = [
     [
       {
@@ -102,7 +105,7 @@ t.test('the bytes are those that Go writes', async t => {
   ]
   for (const [object, body] of rows) {
     const hex = Buffer.from(form.write(object) as Uint8Array).toString('hex')
-    t.match(hex, /^6b387300.*1a002200$/, 'the envelope')
+    t.match(hex, /^6b387300.*1a002200$/, 'the message is wrapped in the Kubernetes protobuf envelope')
     t.equal(hex.slice(-body.length - 8, -8), body)
   }
 })

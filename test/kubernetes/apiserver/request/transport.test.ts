@@ -1,4 +1,4 @@
-// What happens to requests and answers between the socket and the server: compression, offers of an upgrade, fields that come twice, the end.
+// Tests the HTTP transport of the API server: compression, upgrade offers, repeated headers and shutdown.
 
 import { once } from 'node:events'
 import * as http from 'node:http'
@@ -21,7 +21,7 @@ const pod = http.createServer(async (request, response) => {
 await once(pod.listen(0, '127.0.0.1'), 'listening')
 const podAt = { address: '127.0.0.1', port: (pod.address() as AddressInfo).port, allowsHost: true }
 
-/** The server's requests go out by the real port, to the test's stand-in for a pod. */
+/** The API server sends its outgoing requests through the real sockets port, to the HTTP server that stands in for a pod. */
 const real = await PortHarness.start('sockets', loadSockets, {})
 const sockets = (_owner, post) => ({
   name: 'sockets',
@@ -64,7 +64,7 @@ async function overHttp2(method: string, path: string, fields: Fields = {}, body
 const base = '/api/v1/namespaces/default'
 const json = { 'content-type': 'application/json' }
 
-t.test('answers over 128 KiB are compressed for who names gzip', async t => {
+t.test('responses over 128 KiB are compressed if the client accepts gzip', async t => {
   const map = (name: string, bytes: number) => ({ metadata: { name, labels: { size: name } }, data: { text: 'a'.repeat(bytes) } })
   for (const object of [map('small', 120_000), map('large', 300_000), map('larger', 900_000)])
     await cluster.post(`${base}/configmaps`, object)
@@ -93,12 +93,12 @@ t.test('answers over 128 KiB are compressed for who names gzip', async t => {
     }
 })
 
-t.test('an answer that is written in pieces keeps its status', async t => {
+t.test('a response that is written in chunks keeps its status code', async t => {
   const body = JSON.stringify({ metadata: { name: 'pieces' }, data: { text: 'a'.repeat(600_000) } })
   t.equal((await overHttp2('POST', `${base}/configmaps?pretty=true`, json, body)).status, 201)
 })
 
-t.test('an offer of an upgrade is overheard', async t => {
+t.test('an Upgrade header on an ordinary request is ignored', async t => {
   for (const upgrade of ['h2c', 'websocket']) {
     const body = JSON.stringify({ metadata: { name: upgrade } })
     const { status, headers } = await overHttp1('POST', `${base}/configmaps`, { ...json, connection: 'Upgrade', upgrade }, body)
@@ -106,7 +106,7 @@ t.test('an offer of an upgrade is overheard', async t => {
   }
 })
 
-t.test('a group may have a comma in its name', async t => {
+t.test('the name of an impersonated group may contain a comma', async t => {
   const groups = ['cn=dev, ou=people', 'other']
   for (const ask of [overHttp1, overHttp2]) {
     const fields = { ...json, 'impersonate-user': 'jane', 'impersonate-group': groups }
@@ -115,7 +115,7 @@ t.test('a group may have a comma in its name', async t => {
   }
 })
 
-t.test('the proxy to a pod keeps fields apart, and keeps back those that are not the pod’s', async t => {
+t.test('the pod proxy keeps repeated headers separate, and drops hop-by-hop and impersonation headers', async t => {
   await cluster.admitPods()
   await cluster.post(`${base}/pods`, { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
   await cluster.patch(`${base}/pods/web/status`, 'merge-patch+json', { status: { podIP: '127.9.2.2' } })
@@ -135,7 +135,7 @@ t.test('the proxy to a pod keeps fields apart, and keeps back those that are not
   }
 })
 
-t.test('a server that stops says GOAWAY', async t => {
+t.test('the server sends GOAWAY when it stops', async t => {
   const ended = new Promise(resolve => session.on('goaway', resolve).on('close', () => resolve('closed without')))
   cluster.close()
   t.equal(await ended, 0)

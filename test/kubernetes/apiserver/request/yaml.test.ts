@@ -1,4 +1,4 @@
-// JSON that is sent as YAML. The expectations are responses of kube-apiserver 1.34.3.
+// Tests JSON bodies that are sent as YAML. The expected values are the responses of kube-apiserver 1.34.3.
 
 import fc from 'fast-check'
 import t from 'tap'
@@ -7,7 +7,7 @@ import { parseYaml } from '../../../../lib/kubernetes/apiserver/request/yaml.js'
 import { readDocuments, readYaml } from '../../../../lib/kubernetes/yaml/index.js'
 import { escapeForYaml } from '../../../../lib/runtime/std/index.js'
 
-t.test('valid JSON that go-yaml rejects', async t => {
+t.test('valid JSON is rejected as YAML where go-yaml rejects it', async t => {
   const table = [
     ['{\n"k":"\x7f"}', 'control characters are not allowed'],
     ['{"k":"\x9f"}', 'control characters are not allowed'],
@@ -27,7 +27,7 @@ t.test('valid JSON that go-yaml rejects', async t => {
   for (const [text, why] of table) t.throws(() => parseYaml(text), { message: `yaml: ${why}` }, why)
 })
 
-t.test('values as go-yaml reads them', async t => {
+t.test('values are parsed as go-yaml parses them', async t => {
   const table = [
     ['{"k":"a \x85 b"}', 'a b'],
     ['{"k":"a \u2028 b"}', 'a\u2028b'],
@@ -41,7 +41,7 @@ t.test('values as go-yaml reads them', async t => {
   for (const key of ['k'.repeat(1022), '😀'.repeat(1000)]) t.strictSame(parseYaml(`{"${key}":1}`).value, { [key]: 1 })
 })
 
-t.test('the fast path agrees with the YAML parser', async t => {
+t.test('the JSON fast path agrees with the YAML parser', async t => {
   const pieces = [...'a :#\x7f\x85\u2028\ufeff😀', '\\/', '\\\\', '\\"', '\\ud83d', '\\u0041'.repeat(171)]
   const text = fc.array(fc.constantFrom(...pieces), { maxLength: 2 }).map(parts => `"${parts.join('')}"`)
   const blank = fc.constantFrom('', '', ' ', '\t', '\n', '\r\n\t')
@@ -62,7 +62,7 @@ t.test('the fast path agrees with the YAML parser', async t => {
   )
 })
 
-t.test("JSON files and the applies of kabuki's own clients keep their text", async t => {
+t.test('special characters are preserved in JSON files and in apply requests from internal clients', async t => {
   t.strictSame(readDocuments('{"k":"\\/\\ud83d\\ude00 \u2028"}'), [{ k: '/😀 \u2028' }])
   const object = { k: '\x7f \x85 \u2028 \uffff' }
   t.strictSame(parseYaml(escapeForYaml(JSON.stringify(object))).value, object)

@@ -1,4 +1,5 @@
-// Zeros: clients get the fields that Go never leaves out, whoever left them out; and who leaves one out, or sends it back, changes nothing.
+// Tests that responses contain the zero-valued fields that Go always serializes, even if the writer omitted them.
+// Omitting such a field, or sending it back, does not count as a change.
 
 import t from 'tap'
 import { lightEvents } from '../../../../lib/kubernetes/client/watch-lines.js'
@@ -9,7 +10,7 @@ const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
 await cluster.admitPods()
 
-t.test('a status has them, as upstream writes it', async t => {
+t.test('a pod status includes the zero values that upstream writes', async t => {
   await cluster.post(pods, pod('a'))
   const status = { conditions: [{ type: 'Ready', status: 'True' }], containerStatuses: [{ name: 'c', state: { running: {} } }] }
   const { body } = await cluster.patch(`${pods}/a/status`, 'merge-patch+json', { status })
@@ -18,14 +19,18 @@ t.test('a status has them, as upstream writes it', async t => {
     { name: 'c', state: { running: { startedAt: null } }, lastState: {}, ready: false, restartCount: 0, image: '', imageID: '' }
   ])
   const again = await cluster.put(`${pods}/a/status`, body)
-  t.equal(again.body.metadata.resourceVersion, body.metadata.resourceVersion, 'sent back, it is no change')
+  t.equal(again.body.metadata.resourceVersion, body.metadata.resourceVersion, 'sending the zero values back does not change the object')
   const step = { op: 'replace', path: '/status/conditions/0/lastProbeTime', value: '2001-01-01T00:00:00Z' }
-  t.equal((await cluster.patch(`${pods}/a/status`, 'json-patch+json', [step])).status, 200, 'a JSON patch finds what the client saw')
+  t.equal(
+    (await cluster.patch(`${pods}/a/status`, 'json-patch+json', [step])).status,
+    200,
+    'a JSON patch can replace a zero-valued field from the response'
+  )
   const [event] = lightEvents<any>(Buffer.from(JSON.stringify({ type: 'ADDED', object: body })))
-  t.strictSame(event?.object.status.conditions, status.conditions, 'components meet no null')
+  t.strictSame(event?.object.status.conditions, status.conditions, 'internal components do not receive the null fields')
 })
 
-t.test('a zero that is left out again is no change of what may not change', async t => {
+t.test('omitting a zero value does not count as changing an immutable field', async t => {
   const probed = pod('b', {
     containers: [{ name: 'c', image: 'i', livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a' }] } } }]
   })
@@ -36,7 +41,7 @@ t.test('a zero that is left out again is no change of what may not change', asyn
   t.equal((await cluster.put(`${pods}/b`, body)).body.metadata.resourceVersion, body.metadata.resourceVersion)
 })
 
-t.test('a null that is a value stays', async t => {
+t.test('a null in free-form data is preserved', async t => {
   const revisions = '/apis/apps/v1/namespaces/default/controllerrevisions'
   await cluster.post(revisions, { metadata: { name: 'a' }, revision: 1, data: { a: null } })
   const { body } = await cluster.patch(`${revisions}/a`, 'merge-patch+json', { revision: 2 })

@@ -1,4 +1,5 @@
-// Objects in the store, encrypted: read and written as a kube-apiserver does, with keys that change, and never lost.
+// Tests encryption at rest. The stored format is compatible with kube-apiserver, keys can be rotated, and an object is
+// not lost while its key is missing.
 
 import t from 'tap'
 import { localGrpc } from '../../../../lib/io/local-grpc/node/port.js'
@@ -20,7 +21,7 @@ function read(resources: readonly object[]): EncryptedResources {
 
 const kms = (more: object = {}) => ({ kms: { apiVersion: 'v2', name: 'turner', endpoint: 'unix:///nowhere', ...more } })
 
-t.test('a configuration that is wrong says where', async t => {
+t.test('errors in an EncryptionConfiguration name the invalid field', async t => {
   const aes = { aescbc: { keys: [one] } }
   const of = (resources: readonly string[], ...providers: readonly object[]) => ({ ...head, resources: [{ resources, providers }] })
   for (const [value, fault] of [
@@ -62,12 +63,12 @@ t.test('a configuration that is wrong says where', async t => {
     const faults = found.ok ? [] : found.faults
     t.ok(
       faults.some(text => fault.test(text)),
-      `${JSON.stringify(value)}: ${faults}`
+      `the expected error is reported for ${JSON.stringify(value)}: ${faults}`
     )
   }
 })
 
-t.test('the closest entry decides', async t => {
+t.test('the most specific resource entry selects the encryption providers', async t => {
   const provider = (name: string) => [{ aescbc: { keys: [{ ...one, name }] } }]
   const sealings = read([
     { resources: ['secrets'], providers: provider('own') },
@@ -84,7 +85,7 @@ t.test('the closest entry decides', async t => {
     t.equal(providersFor(sealings, group, resource)[0]?.prefix, prefix, `${resource}.${group}`)
 })
 
-// What a kube-apiserver 1.34 wrote with the key `one`: Secret, ConfigMap and ServiceAccount `a` in `default`.
+// The values that kube-apiserver 1.34 stored with the key named "one", for a Secret, a ConfigMap and a ServiceAccount named default/a.
 const written = {
   secrets:
     'azhzOmVuYzphZXNjYmM6djE6b25lOqY2RI+d+AZBxoABnE0vhB4bKrbNz8W+SUR/8OiXm9NY5FwJw576HLawkGZfe5mZOuDIYphUyxtLM3Hpxz' +
@@ -113,7 +114,7 @@ const everyCipher = (key: object) => [
 ]
 const secrets = '/api/v1/namespaces/default/secrets'
 
-/** What the store has of one key, as text. */
+/** Returns the raw value of a store key as text. */
 function stored(cluster: TestCluster, key: string): string {
   const found = cluster.store.mvcc.range({ key })
   return 'kvs' in found ? Buffer.from(found.kvs[0]?.value ?? []).toString('latin1') : ''
@@ -123,7 +124,7 @@ function put(cluster: TestCluster, key: string, value: Uint8Array): void {
   cluster.store.mvcc.apply({ type: 'txn', compares: [], success: [{ type: 'put', key, value }], failure: [] })
 }
 
-t.test('what upstream wrote is read, and what is written is nowhere in plain text', async t => {
+t.test('the server decrypts objects that upstream encrypted, and stores no plain text', async t => {
   const cluster = await TestCluster.start({ settings: { encryption: { sealings: read(everyCipher(one)) } } })
   t.teardown(() => cluster.close())
   for (const [plural, value] of Object.entries(written)) put(cluster, `/registry/${plural}/default/a`, Buffer.from(value, 'base64'))
@@ -147,7 +148,7 @@ t.test('what upstream wrote is read, and what is written is nowhere in plain tex
   }
 })
 
-t.test('keys change, and without its key an object is not lost', async t => {
+t.test('keys can be rotated, and an object is readable again when its missing key returns', async t => {
   const cluster = await TestCluster.start({ settings: { encryption: { sealings: read(everyCipher(one)) } } })
   t.teardown(() => cluster.close())
   const { body } = await cluster.post(secrets, { metadata: { name: 'a' }, stringData: { word: 'hush' } })
@@ -157,13 +158,15 @@ t.test('keys change, and without its key an object is not lost', async t => {
   const readAnew = async (): Promise<void> => {
     const logs = cluster.host.logged.length
     cluster.servers[0]?.feed.readAnew()
-    await cluster.until('a cache loaded anew', () => cluster.host.logged.slice(logs).some(({ event }) => event.includes('loaded anew')))
+    await cluster.until('the watch cache is reloaded', () =>
+      cluster.host.logged.slice(logs).some(({ event }) => event.includes('loaded anew'))
+    )
   }
 
   use([{ resources: ['secrets'], providers: [{ aescbc: { keys: [two, one] } }] }])
   t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
   t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
-  t.match(stored(cluster, key), /^k8s:enc:aescbc:v1:two:/, 'written anew, though nothing changed')
+  t.match(stored(cluster, key), /^k8s:enc:aescbc:v1:two:/, 'an update without changes re-encrypts the object with the new key')
 
   use([{ resources: ['secrets'], providers: [{ aescbc: { keys: [{ ...one, name: 'two' }] } }] }])
   await readAnew()
@@ -183,33 +186,33 @@ t.test('keys change, and without its key an object is not lost', async t => {
       )
     })
   const [hidden, plain] = await reveal()
-  t.equal(hidden, null, 'nobody can say what it was')
+  t.equal(hidden, null, 'the value cannot be decrypted with the wrong key')
   t.equal(String(plain), '{}')
   const why = 'Internal error occurred: invalid padding on input'
   const list = `Internal error occurred: unable to transform key "${key}": invalid padding on input`
-  await cluster.until('a fault', async () => (await cluster.get(`${secrets}/a`)).status === 500)
+  await cluster.until('reading the Secret fails with 500', async () => (await cluster.get(`${secrets}/a`)).status === 500)
   t.hasStrict((await cluster.get(`${secrets}/a`)).body, { reason: 'InternalError', message: why })
   t.hasStrict((await cluster.get('/api/v1/secrets')).body, { message: list })
   t.hasStrict((await cluster.remove(`${secrets}/a`)).body, { message: why })
   t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { message: why })
   t.hasStrict((await cluster.patch(`${secrets}/a`, 'merge-patch+json', {})).body, { message: why })
   t.hasStrict(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 409 })
-  t.hasStrict(await cluster.post(secrets, { metadata: { name: 'b' } }), { status: 201 }, 'others can be made')
+  t.hasStrict(await cluster.post(secrets, { metadata: { name: 'b' } }), { status: 201 }, 'other Secrets can still be created')
 
   use([{ resources: ['secrets'], providers: [{ identity: {} }, { aescbc: { keys: [two, { ...one, name: 'two' }] } }] }])
   await readAnew()
-  await cluster.until('it to be back', async () => (await cluster.get(`${secrets}/a`)).status === 200)
+  await cluster.until('the Secret is readable again', async () => (await cluster.get(`${secrets}/a`)).status === 200)
   t.match(String((await reveal())[0]), /^\{"kind":"Secret"/)
   t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { data: { word: btoa('hush') } })
-  t.match(stored(cluster, key), /^\{"kind":"Secret"/, 'decrypted by writing it anew')
+  t.match(stored(cluster, key), /^\{"kind":"Secret"/, 'an update stores the object unencrypted when identity is the first provider')
 })
 
-t.test('since 1.37 a list names an unreadable object, and it can be deleted', async t => {
+t.test('since 1.37 a list error names the unreadable object, and the object can be deleted', async t => {
   const cluster = await TestCluster.start({ gates: { kubernetesVersion: '1.37' } })
   t.teardown(() => cluster.close())
   const key = '/registry/secrets/default/a'
   put(cluster, key, Buffer.from(written.secrets, 'base64'))
-  await cluster.until('a fault', async () => (await cluster.get(secrets)).status === 500)
+  await cluster.until('listing Secrets fails with 500', async () => (await cluster.get(secrets)).status === 500)
   t.hasStrict((await cluster.get(secrets)).body, { reason: 'StoreReadError', details: { kind: 'secrets', causes: [{ field: key }] } })
   t.match((await cluster.remove(`${secrets}/a`)).body.message, 'StorageError: corrupt object')
   const unsafe = `${secrets}/a?ignoreStoreReadErrorWithClusterBreakingPotential=true`
@@ -220,7 +223,7 @@ t.test('since 1.37 a list names an unreadable object, and it can be deleted', as
   t.hasStrict(await cluster.get(secrets), { status: 200 })
 })
 
-// What a kube-apiserver 1.34 wrote with the plugin of this test and its `key-one`: Secret `a` in `default`.
+// The value that kube-apiserver 1.34 stored for the Secret default/a, using this test's KMS plugin and the key "key-one".
 const writtenByService =
   'azhzOmVuYzprbXM6djI6dHVybmVyOgrUA9cVLTfOup6DkqSI3l0rXsAOZEKXyt8/ICc2hjLClJ/PQYqoxaZ4rdLTXvRrjmD4jZDbz6Ebdda/TuKA9mIJ2K' +
   'tVkcNEtUnqNvAGeqPhQfICUIxkYZiQ2+PAozA1hcGmwO7OQSKhKkDn6CwhGPGyNpeTh5uNRJUnBqism3g7/C2vgTp3YDZPWUKwc6H5IwQzx8uTob/WYbtI' +
@@ -230,7 +233,7 @@ const writtenByService =
   'ZfMd2m1kWzVydwTrwMVdJWtzHaNg4Gfry05Dv7TAYshUN57MnNvDFIuEZkB9YCEhdw8xIHa2V5LW9uZRogqyKQrToakjj0bO0c5rXCktfS9tM2wYrvcu8N' +
   'VHwBF6UiGgoQd2F5LmtleXMuZXhhbXBsZRIGdHVybmVkKAE='
 
-t.test('a plugin keeps the keys, and may be away for a while', async t => {
+t.test('KMS v2 encryption tolerates a short plugin outage and follows key rotation', async t => {
   const plugin = new KeyPlugin('key-one')
   await plugin.start()
   const provider = kms({ endpoint: `unix://${plugin.socket}`, timeout: '500ms' })
@@ -245,7 +248,7 @@ t.test('a plugin keeps the keys, and may be away for a while', async t => {
   let laterMs = 0
   cluster.host.nowMs = () => performance.now() + laterMs
   const make = (name: string) => cluster.post(secrets, { metadata: { name }, stringData: { word: 'hush' } })
-  /** Time is moved on between questions, never while one is asked: it would be over. */
+  /** Polls a condition while advancing the clock. The clock only moves between requests, because a request in flight would time out. */
   const soon = async (what: string, holds: () => Promise<boolean>): Promise<void> => {
     let movedMs = performance.now()
     await cluster.until(what, async () => {
@@ -256,15 +259,15 @@ t.test('a plugin keeps the keys, and may be away for a while', async t => {
       return false
     })
   }
-  await soon('a key', async () => (await make('b')).status === 201)
-  await soon('what upstream wrote', async () => (await cluster.get(`${secrets}/a`)).status === 200)
+  await soon('the server has a key and can create a Secret', async () => (await make('b')).status === 201)
+  await soon('the Secret that upstream encrypted is readable', async () => (await cluster.get(`${secrets}/a`)).status === 200)
   t.hasStrict((await cluster.get(`${secrets}/a`)).body, { data: { word: btoa('hush') } })
   t.match(stored(cluster, '/registry/secrets/default/b'), /^k8s:enc:kms:v2:turner:(?!.*aHVzaA)/s)
   const asked = () => plugin.calls.filter(method => method !== 'Status').length
   const before = asked()
   t.equal((await make('c')).status, 201)
-  t.equal(asked(), before, 'it is not asked for each object')
-  await soon('good health', async () => (await cluster.get('/healthz/kms-providers')).body === 'ok')
+  t.equal(asked(), before, 'the plugin is not called for each object')
+  await soon('the KMS health check passes', async () => (await cluster.get('/healthz/kms-providers')).body === 'ok')
 
   await plugin.stop()
   laterMs += 25_000
@@ -273,21 +276,21 @@ t.test('a plugin keeps the keys, and may be away for a while', async t => {
   t.match(await cluster.get('/healthz/kms-providers'), { status: 500, body: away })
   t.match(await cluster.get('/readyz'), { status: 500, body: /\[-\]kms-providers failed/ })
   t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
-  t.equal((await make('d')).status, 201, 'its last key writes on')
+  t.equal((await make('d')).status, 201, 'writes continue with the cached key while the plugin is down')
   laterMs += 180_000
   t.match((await make('e')).body, { code: 500, message: /encryptedDEKSource with keyID hash "sha256:\w{64}" expired at/ })
-  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 }, 'reads have no end')
+  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 }, 'reads still work after the cached key has expired for writes')
 
   cluster.startServer(1)
   const other = (path: string) => cluster.request({ method: 'GET', path }, 'root/test', 1)
-  await cluster.until('another server that cannot read', async () => (await other(`${secrets}/a`)).status === 500)
+  await cluster.until('a newly started server fails to read the Secret', async () => (await other(`${secrets}/a`)).status === 500)
   t.match((await other(`${secrets}/a`)).body, { message: /failed to decrypt DEK, error: rpc error/ })
   plugin.keyId = 'key-two'
   await plugin.start()
-  await soon('it can', async () => (await other(`${secrets}/a`)).status === 200)
-  await soon('a new key', async () => (await make('f')).status === 201)
+  await soon('the second server can read the Secret', async () => (await other(`${secrets}/a`)).status === 200)
+  await soon('the server has a new key and can create a Secret', async () => (await make('f')).status === 201)
   const { body } = await cluster.get(`${secrets}/a`)
   t.match(stored(cluster, key), 'key-one')
   t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
-  t.match(stored(cluster, key), 'key-two', 'written anew, though nothing changed')
+  t.match(stored(cluster, key), 'key-two', 'an update without changes re-encrypts the object with the new key')
 })

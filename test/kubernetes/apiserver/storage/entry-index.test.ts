@@ -1,4 +1,4 @@
-// Indexes of the watch cache, against looking at every object.
+// Compares the indexes of the watch cache with a scan of every object.
 
 import fc from 'fast-check'
 import t from 'tap'
@@ -12,7 +12,7 @@ const write = fc.record({ namespace, name, label: fc.option(value), node: value,
 const list = fc.record({ namespace: fc.option(namespace), of: fc.constantFrom('label', 'field'), value, from: fc.option(name) })
 const step = fc.oneof({ arbitrary: write, weight: 40 }, { arbitrary: list, weight: 20 }, fc.constant('forget'))
 
-t.test('an index finds what a look at all finds, whatever was written since its last use', async t => {
+t.test('an index lookup returns the same entries as a full scan after any sequence of writes', async t => {
   const property = fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), steps => {
     const cacher = new Cacher(podKind as unknown as Kind)
     let revision = 0

@@ -1,4 +1,4 @@
-// What the watch cache keeps of large objects.
+// Tests how much memory the watch cache uses for large objects.
 
 import { randomBytes } from 'node:crypto'
 import t from 'tap'
@@ -16,7 +16,7 @@ function put(cache: WatchCache, { prefix }: Cacher, value: Uint8Array) {
   return kv
 }
 
-t.test('the histories of all kinds have one limit, and a small history is kept', async t => {
+t.test('the event histories of all kinds share one size limit, and a small history is not trimmed', async t => {
   const cache = new WatchCache(new Catalogue(kinds))
   const [small, ...others] = [...cache.cachers].slice(0, 4) as [Cacher, ...Cacher[]]
   for (let count = 0; count < 10; count++) put(cache, small, small.format.encode({ metadata: { name: 'a' } } as ApiObject))
@@ -28,7 +28,7 @@ t.test('the histories of all kinds have one limit, and a small history is kept',
   t.equal(small.eventsSince(0)?.length, 10)
 })
 
-t.test('a cache that is loaded again makes no copy of what it has', async t => {
+t.test('a reloaded cache reuses unchanged entries instead of copying them', async t => {
   const cache = new WatchCache(new Catalogue(kinds))
   const [cacher] = [...cache.cachers] as [Cacher]
   const kv = put(cache, cacher, cacher.format.encode(large))

@@ -1,4 +1,5 @@
-// Who owns what: server-side apply, what other writes leave of it, and what patches make. By message, on a store in memory.
+// Tests field ownership under server-side apply and other writes, and patches that produce invalid objects. Requests
+// are sent as actor messages to a server with an in-memory store.
 
 import t from 'tap'
 import { type Answer, TestCluster } from '../fixture-cluster.js'
@@ -18,7 +19,7 @@ const configMap = (name: string, data: object = {}) => ({ apiVersion: 'v1', kind
 const apply = (path: string, manager: string, body: unknown, more = ''): Promise<Answer> =>
   cluster.patch(`${path}?fieldManager=${manager}${more}`, 'apply-patch+yaml', body)
 
-/** `manager operation/subresource` and the fields below `from`. */
+/** Returns the managed fields of a response, keyed by "manager operation subresource". */
 const owners = ({ body }: Answer): Record<string, any> =>
   Object.fromEntries(
     (body.metadata.managedFields ?? []).map((entry: any) => [
@@ -27,7 +28,7 @@ const owners = ({ body }: Answer): Record<string, any> =>
     ])
   )
 
-t.test('server-side apply: who states a field owns it', async t => {
+t.test('a manager owns the fields that it sets with server-side apply', async t => {
   const path = `${deployments}/applied`
   const applied = (manager: string, body: object, force = false): Promise<Answer> =>
     cluster.patch(`${path}?fieldManager=${manager}${force ? '&force=true' : ''}`, 'apply-patch+yaml', {
@@ -47,7 +48,7 @@ t.test('server-side apply: who states a field owns it', async t => {
   t.strictSame(
     [again.status, again.body.metadata.resourceVersion],
     [200, made.body.metadata.resourceVersion],
-    'nothing new, nothing written'
+    'applying the same configuration again writes nothing'
   )
 
   await cluster.patch(`${path}?fieldManager=scaler`, 'merge-patch+json', { spec: { replicas: 5 } })
@@ -60,14 +61,14 @@ t.test('server-side apply: who states a field owns it', async t => {
       details: { causes: [{ reason: 'FieldManagerConflict', field: '.spec.replicas' }] }
     }
   })
-  t.hasStrict((await applied('one', config, true)).body.spec, { replicas: 2 }, 'unless it is forced')
+  t.hasStrict((await applied('one', config, true)).body.spec, { replicas: 2 }, 'a forced apply overrides the conflict')
 
   const sidecar = { name: 'd', image: 'side' }
   const two = await applied('two', { metadata: { labels: { c: '3' } }, spec: { template: { spec: { containers: [sidecar] } } } })
   t.strictSame(
     two.body.spec.template.spec.containers.map((one: { name: string }) => one.name),
     ['c', 'd'],
-    'another adds'
+    'a second manager can add a container'
   )
   const { replicas: _replicas, ...rest } = config.spec
   const less = await applied('one', {
@@ -75,16 +76,16 @@ t.test('server-side apply: who states a field owns it', async t => {
     spec: { ...rest, template: { ...template, spec: { containers: [{ name: 'c', image: 'nginx' }] } } }
   })
   t.equal(less.status, 200, less.body.message)
-  t.strictSame(less.body.metadata.labels, { a: '1', c: '3' }, 'what is no longer stated goes')
+  t.strictSame(less.body.metadata.labels, { a: '1', c: '3' }, 'a label is removed when its manager stops applying it')
   t.equal(less.body.spec.template.spec.containers[0].ports, undefined)
-  t.equal(less.body.spec.replicas, 1, 'back to its default')
+  t.equal(less.body.spec.replicas, 1, 'a field that is no longer applied returns to its default')
   t.hasStrict(await applied('two', { spec: { template: { spec: { containers: [{ name: 'c', image: 'other' }] } } } }), {
     status: 409,
     body: { message: 'Apply failed with 1 conflict: conflict with "one": .spec.template.spec.containers[name="c"].image' }
   })
 })
 
-t.test('a large object that is applied again stays as it is', async t => {
+t.test('applying a large object again does not change it', async t => {
   const data = Object.fromEntries(Array.from({ length: 500 }, (_, n) => [`key-${n}`, 'the same text again and again. '.repeat(30)]))
   const path = `${configMaps}/large`
   const { status, body } = await apply(path, 'one', configMap('large', data))
@@ -93,13 +94,13 @@ t.test('a large object that is applied again stays as it is', async t => {
   t.not((await apply(path, 'two', configMap('large', { ...data, more: '' }))).body.metadata.resourceVersion, body.metadata.resourceVersion)
 })
 
-t.test('large objects may come all at once', async t => {
+t.test('many large objects can be created concurrently', async t => {
   const data = { text: 'the same text again and again. '.repeat(10_000) }
   const made = await Promise.all(Array.from({ length: 20 }, (_, n) => cluster.post(configMaps, configMap(`large-${n}`, data))))
   t.strictSame([...new Set(made.map(({ status }) => status))], [201])
 })
 
-t.test('the entries can be written', async t => {
+t.test('clients can replace and clear managedFields', async t => {
   const path = `${configMaps}/entries`
   const made = await cluster.post(`${configMaps}?fieldManager=creator`, configMap('entries', { a: '1' }))
   t.hasStrict(owners(made), { 'creator Update': { 'f:data': { '.': {}, 'f:a': {} } } })
@@ -107,17 +108,17 @@ t.test('the entries can be written', async t => {
   const handed = await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [entry] } })
   t.strictSame(owners(handed), { 'kubectl Apply': { 'f:data': { 'f:a': {} } } })
   const { data: _data, ...nothing } = configMap('entries')
-  t.equal((await apply(path, 'kubectl', nothing)).body.data, undefined, 'who was given a field can drop it')
+  t.equal((await apply(path, 'kubectl', nothing)).body.data, undefined, 'a manager that was assigned a field can remove it')
 
   await apply(path, 'one', configMap('entries', { a: '1' }))
   const { resourceVersion: _version, ...metadata } = (await cluster.get(path)).body.metadata
   const restated = await cluster.put(path, { ...configMap('entries', { a: '1' }), metadata: { ...metadata, managedFields: null } })
-  t.strictSame(owners(restated), { 'one Apply': { 'f:data': { 'f:a': {} } } }, 'null keeps them')
+  t.strictSame(owners(restated), { 'one Apply': { 'f:data': { 'f:a': {} } } }, 'setting managedFields to null keeps the existing entries')
   const broken = { ...entry, operation: 'Burn' }
   t.strictSame(
     owners(await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [broken] } })),
     { 'one Apply': { 'f:data': { 'f:a': {} } } },
-    'what cannot be read counts for nothing'
+    'an invalid managedFields entry is ignored'
   )
   t.match(await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [{ ...entry, manager: 'x'.repeat(129) }] } }), {
     status: 422,
@@ -128,19 +129,23 @@ t.test('the entries can be written', async t => {
     [[], 'strategic-merge-patch+json']
   ] as const) {
     const cleared = await cluster.patch(path, type, { metadata: { managedFields: stated } })
-    t.strictSame([cleared.status, owners(cleared)], [200, {}], 'they can be taken away')
-    t.strictSame(owners(await cluster.patch(path, 'merge-patch+json', { data: { b: '2' } })), {}, 'and are not taken up again')
+    t.strictSame([cleared.status, owners(cleared)], [200, {}], 'a patch can clear managedFields')
+    t.strictSame(
+      owners(await cluster.patch(path, 'merge-patch+json', { data: { b: '2' } })),
+      {},
+      'later updates do not resume field tracking'
+    )
     t.hasStrict(
       owners(await apply(path, 'one', configMap('entries', { a: '1' }))),
       { 'before-first-apply Update': { 'f:data': { '.': {}, 'f:b': {} } }, 'one Apply': {} },
-      'before somebody applies'
+      'the next apply resumes field tracking'
     )
   }
   const put = await cluster.put(path, { ...configMap('entries', { a: '1' }), metadata: { name: 'entries', managedFields: [] } })
-  t.strictSame(owners(put), {}, 'by PUT, too')
+  t.strictSame(owners(put), {}, 'a PUT can also clear managedFields')
 })
 
-t.test('kubectl goes over from client-side apply', async t => {
+t.test('kubectl can migrate from client-side to server-side apply', async t => {
   const path = `${configMaps}/over`
   const annotation = 'kubectl.kubernetes.io/last-applied-configuration'
   const config = configMap('over', { a: '1', b: '2' })
@@ -149,17 +154,17 @@ t.test('kubectl goes over from client-side apply', async t => {
   const next = configMap('over', { a: '9', b: '2' })
   t.equal((await apply(path, 'other', next)).status, 409)
   const over = await apply(path, 'kubectl', next)
-  t.strictSame([over.status, over.body.data], [200, { a: '9', b: '2' }], 'it does not conflict with itself')
+  t.strictSame([over.status, over.body.data], [200, { a: '9', b: '2' }], 'kubectl does not conflict with its own client-side apply')
   t.equal(
     over.body.metadata.annotations[annotation],
     '{"apiVersion":"v1","data":{"a":"9","b":"2"},"kind":"ConfigMap","metadata":{"name":"over"}}\n',
-    'and the annotation follows'
+    'the last-applied annotation is updated'
   )
   await cluster.patch(`${path}?fieldManager=editor`, 'merge-patch+json', { data: { b: '3' } })
   t.match(await apply(path, 'kubectl', config), { status: 409, body: { message: /conflict with "editor" using v1: .data.b$/ } })
 })
 
-t.test('what cannot be applied', async t => {
+t.test('invalid apply requests are rejected with the errors of upstream', async t => {
   const path = `${deployments}/none`
   const web = deployment('none')
   const template = (spec: object) => ({ ...web, spec: { ...web.spec, template: { ...web.spec.template, spec } } })
@@ -193,12 +198,12 @@ t.test('what cannot be applied', async t => {
   ]
   for (const [body, status, message] of table) t.match(await apply(path, 'm', body), { status, body: { message } }, String(message))
   t.equal((await cluster.get(path)).status, 404)
-  t.hasStrict(await apply(`${path}/status`, 'm', web), { status: 404 }, 'a status needs its object')
+  t.hasStrict(await apply(`${path}/status`, 'm', web), { status: 404 }, 'applying the status of a missing object returns 404')
   const collector = 'control-0/garbage-collector'
   t.match(
     await cluster.patch(`${path}?fieldManager=m`, 'apply-patch+yaml', web, collector),
     { status: 403, body: { message: /cannot create resource "deployments" in API group "apps" in the namespace "default"/ } },
-    'who may only patch'
+    'a user who may only patch cannot create an object with apply'
   )
   const twice = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: twice}\ndata:\n  a: "1"\n  a: "2"\n'
   t.hasStrict(await apply(`${configMaps}/twice`, 'm', twice, '&fieldValidation=Strict'), {
@@ -212,7 +217,7 @@ t.test('what cannot be applied', async t => {
   t.hasStrict(await apply(`${configMaps}/times`, 'm', times), { status: 201, body: { data: { born: '2024-02-29', opens: '9:30' } } })
 })
 
-t.test('the order applied is the order there is', async t => {
+t.test('a list keeps the order of the applied configuration', async t => {
   const path = `${pods}/ordered`
   const pod = (...names: string[]) => ({
     apiVersion: 'v1',
@@ -224,7 +229,7 @@ t.test('the order applied is the order there is', async t => {
   t.strictSame((await apply(path, 'm', pod('z', 'x', 'n'))).body.metadata.finalizers, ['a.b/z', 'a.b/x', 'a.b/n'])
 })
 
-t.test('who applies or puts a new object at once with others adds to it', async t => {
+t.test('concurrent applies or PUTs of a new object do not fail with a conflict', async t => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   const applied = await Promise.all(names.map(name => apply(`${configMaps}/joint`, name, configMap('joint', { [name]: name }))))
   t.strictSame(applied.map(({ status }) => status).sort(), [200, 200, 200, 200, 200, 201])
@@ -242,7 +247,7 @@ t.test('who applies or puts a new object at once with others adds to it', async 
   )
 })
 
-t.test('a status and a scale are applied apart', async t => {
+t.test('the status and scale subresources have their own managedFields entries', async t => {
   const path = `${deployments}/apart`
   const { replicas: _replicas, ...spec } = deployment('apart').spec
   const base = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'apart' } }
@@ -253,7 +258,7 @@ t.test('a status and a scale are applied apart', async t => {
   t.strictSame(
     owners(await apply(path, 'idle', { ...base, status: { replicas: 4 } }))['idle Apply'],
     undefined,
-    'who owns nothing has no entry'
+    'a manager that owns no fields has no entry'
   )
 
   const scale = (replicas: number) => ({ apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: 'apart' }, spec: { replicas } })
@@ -270,7 +275,7 @@ t.test('a status and a scale are applied apart', async t => {
   t.strictSame(owners(scaled)['scaler Apply scale'], { 'f:spec': { 'f:replicas': {} } })
   t.ok(
     scaled.body.metadata.managedFields.every((entry: any) => entry.apiVersion === 'apps/v1'),
-    'in the parent’s version'
+    'the scale entry uses the API version of the Deployment'
   )
   t.hasStrict(await apply(path, 'owner', deployment('apart')), {
     status: 409,
@@ -296,7 +301,7 @@ t.test('a status and a scale are applied apart', async t => {
   })
 })
 
-t.test('conflicts with several managers are all told of', async t => {
+t.test('a conflict error lists every conflicting manager and field', async t => {
   const path = `${configMaps}/many`
   await apply(path, 'one', configMap('many', { a: '1', b: '1' }))
   await apply(path, 'two', configMap('many', { b: '1' }))
@@ -317,7 +322,7 @@ t.test('conflicts with several managers are all told of', async t => {
   t.equal(refused.body.details.causes.length, 4)
 })
 
-t.test('patches that make what cannot be', async t => {
+t.test('patches that produce an invalid object are rejected', async t => {
   const path = `${deployments}/patchy`
   await cluster.post(deployments, deployment('patchy'))
   const table: readonly [type: string, body: unknown, status: number, message: string | RegExp][] = [
@@ -357,7 +362,7 @@ t.test('patches that make what cannot be', async t => {
   })
 })
 
-t.test('what admission fills in is nobody’s, and a pod can be replaced by itself', async t => {
+t.test('fields that admission adds have no manager, and a PUT of an unchanged pod changes nothing', async t => {
   const manifest = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'same' }, spec: { containers: [{ name: 'c', image: 'nginx' }] } }
   const made = await cluster.post(pods, manifest)
   t.ok(made.body.spec.tolerations.length > 0)

@@ -1,10 +1,10 @@
-// Deletion: what watches are told of a pod that goes without grace, whichever way it is deleted.
+// Tests the watch events for a pod that is deleted without a grace period, for each way of deleting it.
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
 import { pod, pods } from '../samples.js'
 
-t.test('a pod without grace is marked before it goes', async t => {
+t.test('a pod without a grace period gets a deletion timestamp before it is removed', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   await cluster.admitPods()
@@ -22,8 +22,8 @@ t.test('a pod without grace is marked before it goes', async t => {
     const watching = cluster.watch(`${pods}?watch=1&resourceVersion=${body.metadata.resourceVersion}`)
     await cluster.remove(`${pods}/${name}?dryRun=All&gracePeriodSeconds=0`)
     await remove()
-    t.equal((await cluster.get(`${pods}/${name}`)).status, 404, `${name} is gone when the deletion is answered`)
-    await cluster.until('its end', () => watching.types.includes(`DELETED ${name}`))
+    t.equal((await cluster.get(`${pods}/${name}`)).status, 404, `pod ${name} is gone by the time the delete request returns`)
+    await cluster.until('the watch receives the DELETED event', () => watching.types.includes(`DELETED ${name}`))
     const marked = watching.events.filter(({ object }) => object.metadata.deletionTimestamp !== undefined)
     const told = marked.map(({ type, object }) => `${type} ${object.metadata.deletionGracePeriodSeconds}`)
     t.strictSame(told, ['MODIFIED 0', 'DELETED 0'], name)

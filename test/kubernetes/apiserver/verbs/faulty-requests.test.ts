@@ -1,4 +1,5 @@
-// Faulty requests: the status, reason and message that each is refused with. By message, on a store in memory. Faulty objects are in refusals.txt.
+// Tests the status, reason and message with which each invalid request is rejected. Requests are sent as actor messages
+// to a server with an in-memory store. Invalid objects are covered by `refusals.txt`.
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
@@ -33,7 +34,7 @@ const rows: readonly Row[] = [
   { name: 'an unknown version', path: '/apis/apps/v9/deployments', status: 404, reason: 'NotFound' },
   { name: 'a cluster-scoped resource in a namespace', path: '/api/v1/namespaces/default/nodes', status: 404 },
   {
-    name: 'an object that is not there',
+    name: 'getting a missing object',
     path: `${configMaps}/none`,
     status: 404,
     reason: 'NotFound',
@@ -41,21 +42,21 @@ const rows: readonly Row[] = [
     details: { name: 'none', kind: 'configmaps' }
   },
   {
-    name: 'the same in a group',
+    name: 'getting a missing object in a named API group',
     path: `${deployments}/none`,
     status: 404,
     message: 'deployments.apps "none" not found',
     details: { name: 'none', group: 'apps', kind: 'deployments' }
   },
   {
-    name: 'deleting what is not there',
+    name: 'deleting a missing object',
     method: 'DELETE',
     path: `${configMaps}/none`,
     status: 404,
     details: { name: 'none', kind: 'configmaps' }
   },
   {
-    name: 'creating what is there',
+    name: 'creating an object that already exists',
     method: 'POST',
     path: '/api/v1/namespaces',
     body: { metadata: { name: 'default' } },
@@ -65,7 +66,7 @@ const rows: readonly Row[] = [
     details: { name: 'default', kind: 'namespaces' }
   },
   {
-    name: 'create in a namespace that is not there',
+    name: 'creating an object in a missing namespace',
     method: 'POST',
     path: '/api/v1/namespaces/nowhere/configmaps',
     body: configMap('a'),
@@ -92,7 +93,7 @@ const rows: readonly Row[] = [
     message: 'configmap in version "v1" cannot be handled as a ConfigMap: no kind "configmap" is registered for version "v1"'
   },
   {
-    name: 'another kind',
+    name: 'a Secret posted as a ConfigMap',
     method: 'POST',
     path: configMaps,
     body: { ...configMap('a'), kind: 'Secret' },
@@ -100,7 +101,7 @@ const rows: readonly Row[] = [
     message: 'Secret in version "v1" cannot be handled as a ConfigMap: converting (v1.Secret) to (core.ConfigMap): unknown conversion'
   },
   {
-    name: 'a body that is no object',
+    name: 'a body that is not an object',
     method: 'POST',
     path: configMaps,
     body: '[]',
@@ -117,7 +118,7 @@ const rows: readonly Row[] = [
     message: /^ConfigMap in version "v1" cannot be handled as a ConfigMap: no kind "ConfigMap" is registered for version "apps\/v1"/
   },
   {
-    name: 'a version that is served no more',
+    name: 'an API version that is no longer served',
     method: 'POST',
     path: '/apis/apps/v1/namespaces/default/deployments',
     body: { apiVersion: 'extensions/v1beta1', kind: 'Deployment', metadata: { name: 'a' } },
@@ -125,7 +126,7 @@ const rows: readonly Row[] = [
     message: 'the API version in the data (extensions/v1beta1) does not match the expected API version (apps/v1)'
   },
   {
-    name: 'a uid in a patch',
+    name: 'a patch that changes the uid',
     method: 'PATCH',
     path: '/api/v1/namespaces/default',
     contentType: 'application/merge-patch+json',
@@ -133,7 +134,7 @@ const rows: readonly Row[] = [
     status: 422,
     message: /metadata.uid: Invalid value: "x": field is immutable/
   },
-  { name: 'a check that there is not', path: '/readyz/nope', status: 404 },
+  { name: 'an unknown health check', path: '/readyz/nope', status: 404 },
   {
     name: 'another kind in the body',
     method: 'POST',
@@ -153,7 +154,7 @@ const rows: readonly Row[] = [
       'Deployment in version "v1" cannot be handled as a Deployment: json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32'
   },
   {
-    name: 'an unknown field, strictly',
+    name: 'an unknown field with strict validation',
     method: 'POST',
     path: `${pods}?fieldValidation=Strict`,
     body: pod('a', { foo: 1 }),
@@ -162,7 +163,7 @@ const rows: readonly Row[] = [
     message: 'Pod in version "v1" cannot be handled as a Pod: strict decoding error: unknown field "spec.foo"'
   },
   {
-    name: 'a field twice, strictly',
+    name: 'a duplicate field with strict validation',
     method: 'POST',
     path: `${configMaps}?fieldValidation=Strict`,
     body: '{"metadata":{"name":"a"},"data":{"x":"1","x":"2"}}',
@@ -179,7 +180,7 @@ const rows: readonly Row[] = [
     message: /CreateOptions.meta.k8s.io "" is invalid: fieldValidation: Unsupported value: "Hard"/
   },
   {
-    name: 'a name that is none',
+    name: 'an invalid name',
     method: 'POST',
     path: configMaps,
     body: configMap('A_b'),
@@ -189,7 +190,7 @@ const rows: readonly Row[] = [
     details: { name: 'A_b', kind: 'ConfigMap', causes: [{ reason: 'FieldValueInvalid', field: 'metadata.name' }] }
   },
   {
-    name: 'no name',
+    name: 'a missing name',
     method: 'POST',
     path: configMaps,
     body: { metadata: {} },
@@ -213,7 +214,7 @@ const rows: readonly Row[] = [
     message: 'resourceVersion should not be set on objects to be created'
   },
   {
-    name: 'the same where more is wrong',
+    name: 'a resource version in a new object that also has an invalid name',
     method: 'POST',
     path: configMaps,
     body: { metadata: { name: 'A', resourceVersion: '7' } },
@@ -221,7 +222,7 @@ const rows: readonly Row[] = [
     reason: 'Invalid'
   },
   {
-    name: 'an unknown form of body',
+    name: 'an unsupported content type',
     method: 'POST',
     path: configMaps,
     contentType: 'text/csv',
@@ -231,7 +232,7 @@ const rows: readonly Row[] = [
     message: /accepted media types include: application\/json, application\/yaml, application\/vnd.kubernetes.protobuf$/
   },
   {
-    name: 'an application without a manager',
+    name: 'an apply without a field manager',
     method: 'PATCH',
     path: `${configMaps}/a`,
     contentType: 'application/apply-patch+yaml',
@@ -240,7 +241,7 @@ const rows: readonly Row[] = [
     message: /fieldManager: Required value: is required for apply patch/
   },
   {
-    name: 'a verb the resource has not',
+    name: 'a method that the resource does not support',
     method: 'PUT',
     path: configMaps,
     body: configMap('a'),
@@ -250,7 +251,7 @@ const rows: readonly Row[] = [
     details: {}
   },
   {
-    name: 'force without an application',
+    name: 'force=false on a merge patch',
     method: 'PATCH',
     path: `${configMaps}/a?force=false`,
     contentType: 'application/merge-patch+json',
@@ -259,7 +260,7 @@ const rows: readonly Row[] = [
     message: 'PatchOptions.meta.k8s.io "" is invalid: force: Forbidden: may not be specified for non-apply patch'
   },
   {
-    name: 'a manager with too long a name',
+    name: 'a field manager name that is too long',
     method: 'POST',
     path: `${configMaps}?fieldManager=${'x'.repeat(129)}`,
     body: configMap('a'),
@@ -267,7 +268,7 @@ const rows: readonly Row[] = [
     message: 'CreateOptions.meta.k8s.io "" is invalid: fieldManager: Too long: may not be more than 128 bytes'
   },
   {
-    name: 'a manager that cannot be printed',
+    name: 'a field manager name with a control character',
     method: 'PUT',
     path: `${configMaps}/a?fieldManager=a%07b`,
     body: configMap('a'),
@@ -275,7 +276,7 @@ const rows: readonly Row[] = [
     message: /^UpdateOptions.*fieldManager: Invalid value: "a\\ab": invalid character U\+0007 \(at position 1\)$/
   },
   {
-    name: 'a JSON patch that is none',
+    name: 'a JSON patch that is not an array',
     method: 'PATCH',
     path: `${configMaps}/a`,
     contentType: 'application/json-patch+json',
@@ -293,7 +294,7 @@ const rows: readonly Row[] = [
     message: 'error decoding patch: json: cannot unmarshal number into Go struct field jsonPatchOp.path of type string'
   },
   {
-    name: 'a merge patch that is none',
+    name: 'a merge patch that is not an object',
     method: 'PATCH',
     path: `${configMaps}/a`,
     contentType: 'application/merge-patch+json',
@@ -302,7 +303,7 @@ const rows: readonly Row[] = [
     message: 'error decoding patch: json: cannot unmarshal array into Go value of type map[string]interface {}'
   },
   {
-    name: 'a patch that is no JSON',
+    name: 'a patch that is not valid JSON',
     method: 'PATCH',
     path: `${configMaps}/a`,
     contentType: 'application/strategic-merge-patch+json',
@@ -310,9 +311,9 @@ const rows: readonly Row[] = [
     status: 400,
     message: "invalid character 'b' looking for beginning of object key string"
   },
-  { name: 'a subresource that is not there', path: `${configMaps}/a/status`, status: 404 },
+  { name: 'an unknown subresource', path: `${configMaps}/a/status`, status: 404 },
   {
-    name: 'a label selector that is none',
+    name: 'a malformed label selector',
     path: `${pods}?labelSelector=a%3D%3D%3Db`,
     status: 400,
     reason: 'BadRequest',
@@ -325,14 +326,14 @@ const rows: readonly Row[] = [
     message: 'field label not supported: spec.foo'
   },
   {
-    name: 'a resource version that is none',
+    name: 'a malformed resource version',
     path: `${pods}?resourceVersion=x`,
     status: 400,
     reason: 'BadRequest',
     message: 'invalid resource version: resourceVersion: Invalid value: "x": strconv.ParseUint: parsing "x": invalid syntax'
   },
   {
-    name: 'a resource version that is yet to come',
+    name: 'a future resource version',
     path: `${pods}?resourceVersion=99999999&resourceVersionMatch=Exact`,
     status: 504,
     reason: 'Timeout',
@@ -340,28 +341,33 @@ const rows: readonly Row[] = [
     details: { causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }], retryAfterSeconds: 1 }
   },
   {
-    name: 'a match without a version',
+    name: 'resourceVersionMatch without a resource version',
     path: `${pods}?resourceVersionMatch=Exact`,
     status: 422,
     message: /resourceVersionMatch is forbidden unless resourceVersion is provided/
   },
   {
-    name: 'exactly any version',
+    name: 'resourceVersionMatch=Exact with resource version 0',
     path: `${pods}?resourceVersionMatch=Exact&resourceVersion=0`,
     status: 422,
     message: /forbidden for resourceVersion "0"/
   },
   {
-    name: 'a timeout that is none',
+    name: 'a malformed timeout',
     path: `${pods}?timeout=3d`,
     status: 400,
     message: 'invalid timeout specified in the request URL - time: invalid duration "3d"'
   },
   { name: 'a timeout without a unit', path: `${pods}?timeout=30`, status: 400, message: /time: missing unit in duration "30"/ },
-  { name: 'one of the version', path: '/version?timeout=soon', status: 400, message: /time: invalid duration "soon"/ },
-  { name: 'an export', path: `${pods}/a?export=true`, status: 400, message: /the export parameter, deprecated since v1.14/ },
+  { name: 'a malformed timeout on /version', path: '/version?timeout=soon', status: 400, message: /time: invalid duration "soon"/ },
   {
-    name: 'a manager with a long name',
+    name: 'the deprecated export parameter',
+    path: `${pods}/a?export=true`,
+    status: 400,
+    message: /the export parameter, deprecated since v1.14/
+  },
+  {
+    name: 'a field manager name that is too long in bytes but not in characters',
     method: 'POST',
     path: `${configMaps}?fieldManager=${'é'.repeat(65)}`,
     body: configMap('a'),
@@ -369,7 +375,7 @@ const rows: readonly Row[] = [
     message: /^CreateOptions.meta.k8s.io "" is invalid: fieldManager: Too long: may not be more than 128 bytes$/
   },
   {
-    name: 'a manager that cannot be printed',
+    name: 'a field manager name with a newline',
     method: 'PUT',
     path: `${configMaps}/a?fieldManager=a%0Ab`,
     body: configMap('a'),
@@ -377,7 +383,7 @@ const rows: readonly Row[] = [
     message: /fieldManager: Invalid value: "a\\nb": invalid character U\+000A \(at position 1\)/
   },
   {
-    name: 'force without apply',
+    name: 'force=true on a merge patch',
     method: 'PATCH',
     path: `${configMaps}/a?force=true`,
     contentType: 'application/merge-patch+json',
@@ -385,21 +391,21 @@ const rows: readonly Row[] = [
     status: 422,
     message: /force: Forbidden: may not be specified for non-apply patch/
   },
-  { name: 'more parameters than are read', path: `${pods}?${'a=b&'.repeat(300)}`, status: 400, message: /more than 256 parameters/ },
+  { name: 'too many query parameters', path: `${pods}?${'a=b&'.repeat(300)}`, status: 400, message: /more than 256 parameters/ },
   ...[
     ['xyz', "invalid character 'Ç' looking for beginning of value"],
     ['eyJ2', 'unexpected end of JSON input'],
     ['ab.c', 'illegal base64 data at input byte 2'],
     ['abcde', 'illegal base64 data at input byte 4']
   ].map(([token, why]) => ({
-    name: `a token that is none: ${token}`,
+    name: `a malformed continue token: ${token}`,
     path: `${pods}?limit=1&continue=${token}`,
     status: 400,
     message: `invalid continue token: continue key is not valid: ${why}`
   })),
-  { name: 'a stranger', path: configMaps, from: 'nobody/stranger', status: 403, reason: 'Forbidden' },
+  { name: 'a request from an unknown actor', path: configMaps, from: 'nobody/stranger', status: 403, reason: 'Forbidden' },
   {
-    name: 'a component beyond its rights',
+    name: 'a request that the scheduler is not authorized to make',
     method: 'DELETE',
     path: '/api/v1/nodes/a',
     from: 'control-0/scheduler',
@@ -408,7 +414,7 @@ const rows: readonly Row[] = [
     message: 'nodes "a" is forbidden: User "system:kube-scheduler" cannot delete resource "nodes" in API group "" at the cluster scope'
   },
   {
-    name: 'a kubelet beyond its rights',
+    name: 'a request that a kubelet is not authorized to make',
     method: 'POST',
     path: deployments,
     body: deployment('a'),
@@ -418,21 +424,21 @@ const rows: readonly Row[] = [
       'deployments.apps is forbidden: User "system:node:worker-1" cannot create resource "deployments" in API group "apps" in the namespace "default"'
   },
   {
-    name: 'deleting an immortal namespace',
+    name: 'deleting a protected namespace',
     method: 'DELETE',
     path: '/api/v1/namespaces/default',
     status: 403,
     message: 'namespaces "default" is forbidden: this namespace may not be deleted'
   },
   {
-    name: 'a policy that is none',
+    name: 'an unknown propagation policy',
     method: 'DELETE',
     path: `${configMaps}/a?propagationPolicy=Never`,
     status: 422,
     message: /propagationPolicy: Unsupported value: "Never": supported values: "Foreground", "Background", "Orphan", "nil"/
   },
   {
-    name: 'two policies',
+    name: 'both propagationPolicy and orphanDependents',
     method: 'DELETE',
     path: configMaps,
     body: { propagationPolicy: 'Orphan', orphanDependents: true },
@@ -440,7 +446,7 @@ const rows: readonly Row[] = [
     message: /propagationPolicy: Invalid value: "Orphan": orphanDependents and deletionPropagation cannot be both set/
   },
   {
-    name: 'options of a deletion that are of another type',
+    name: 'a delete option of the wrong type',
     method: 'DELETE',
     path: `${configMaps}/a`,
     body: { dryRun: 'All' },
@@ -448,21 +454,21 @@ const rows: readonly Row[] = [
     message: /cannot unmarshal string into Go struct field DeleteOptions.dryRun of type \[\]string/
   },
   {
-    name: 'a dry run that is none',
+    name: 'an unknown dryRun value',
     method: 'DELETE',
     path: `${configMaps}/a?dryRun=Some`,
     status: 422,
     message: 'DeleteOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: ["Some"]: supported values: "All"'
   },
   {
-    name: 'deleting a collection as a watch would',
+    name: 'deleting a collection with sendInitialEvents',
     method: 'DELETE',
     path: `${configMaps}?sendInitialEvents=true`,
     status: 422,
     message: /sendInitialEvents is forbidden for list/
   },
   {
-    name: 'a limit that is none',
+    name: 'a malformed limit',
     method: 'DELETE',
     path: `${configMaps}?limit=all`,
     status: 400,
@@ -477,7 +483,7 @@ const rows: readonly Row[] = [
     message: 'pods "a" is forbidden: no PriorityClass with name vip was found'
   },
   {
-    name: 'an address outside the range',
+    name: 'a cluster IP outside the service range',
     method: 'POST',
     path: services,
     body: service('a', { clusterIP: '1.2.3.4' }),
@@ -493,7 +499,7 @@ const rows: readonly Row[] = [
     message: /provided port is not in the valid range. The range of valid ports is 30000-32767/
   },
   {
-    name: 'binding a pod that is not there',
+    name: 'binding a missing pod',
     method: 'POST',
     path: `${pods}/none/binding`,
     body: { metadata: { name: 'none' }, target: { name: 'n' } },
@@ -501,7 +507,7 @@ const rows: readonly Row[] = [
     message: 'pods "none" not found'
   },
   {
-    name: 'a subresource that is not built',
+    name: 'a subresource that this server does not serve',
     method: 'POST',
     path: '/api/v1/namespaces/default/serviceaccounts/default/token',
     body: {},
@@ -509,14 +515,14 @@ const rows: readonly Row[] = [
     message: /token is not served by this server/
   },
   {
-    name: 'a connection, asked for by message',
+    name: 'an exec request sent as an actor message',
     method: 'POST',
     path: `${pods}/any/exec?command=date`,
     status: 400,
     message: /^pods\/exec is a connection: ask for it over HTTPS/
   },
   {
-    name: 'too large a body',
+    name: 'an oversized body',
     method: 'POST',
     path: configMaps,
     body: 'x'.repeat((3 << 20) + 1),
@@ -525,7 +531,7 @@ const rows: readonly Row[] = [
   }
 ]
 
-t.test('what is refused, and in which words', async t => {
+t.test('invalid requests are rejected with the expected status, reason and message', async t => {
   for (const { name, status, reason, message, details, method = 'GET', path, body, contentType, from } of rows) {
     const request = { method, path, ...(contentType === undefined ? {} : { contentType }), ...(body === undefined ? {} : { body }) }
     const answer = await cluster.request(request, from)
@@ -537,8 +543,8 @@ t.test('what is refused, and in which words', async t => {
   }
 })
 
-t.test('parameters that the verb has not, or that ask for what is done anyway, change nothing: as upstream', async t => {
-  const unsafe = 'ignoreStoreReadErrorWithClusterBreakingPotential' // Behind a gate that is off.
+t.test('irrelevant and redundant query parameters are ignored, as in upstream', async t => {
+  const unsafe = 'ignoreStoreReadErrorWithClusterBreakingPotential' // This option is behind a feature gate that is disabled.
   const rows: readonly (readonly [method: 'GET' | 'POST' | 'DELETE', path: string, status: number, kind: string])[] = [
     ['GET', '/api/v1/namespaces/default?watch=1&timeoutSeconds=x&limit=x&dryRun=All', 200, 'Namespace'],
     ['GET', '/api/v1/namespaces?allowWatchBookmarks=1&timeoutSeconds=5&gracePeriodSeconds=x&fieldManager=%0A', 200, 'NamespaceList'],

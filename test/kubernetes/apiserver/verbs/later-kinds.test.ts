@@ -1,4 +1,5 @@
-// Kinds in 1.37, where the API server has a part in what changed. Objects of 1.34 come from a second server on the same store.
+// Tests the changes to kinds up to Kubernetes 1.37 that involve the API server. A second server on the same store
+// writes the 1.34 objects.
 
 import t from 'tap'
 import { noKubectl, TestCluster } from '../fixture-cluster.js'
@@ -9,7 +10,7 @@ t.teardown(() => cluster.close())
 const firstRange = '/apis/networking.k8s.io/v1/servicecidrs/kubernetes'
 await cluster.until('the first ServiceCIDR is ready', async () => (await cluster.get(firstRange)).body.status?.conditions !== undefined)
 cluster.startServer(1, undefined, { gates: { kubernetesVersion: '1.34' } })
-await cluster.until('ready', () => cluster.facts('control-1/apiserver').ready === true)
+await cluster.until('the 1.34 API server is ready', () => cluster.facts('control-1/apiserver').ready === true)
 
 const metadata = { name: 'a' }
 const storage = '/apis/storage.k8s.io/v1'
@@ -17,7 +18,7 @@ const postBefore = (path: string, body: object) => cluster.request({ method: 'PO
 const patch = async (path: string, change: object) => (await cluster.patch(path, 'merge-patch+json', change)).body
 const label = { metadata: { labels: { a: 'b' } } }
 
-t.test('a default that a stored object lacks is no change, and has no owner', async t => {
+t.test('filling in a new default on an old object neither bumps its generation nor gives the field a manager', async t => {
   const sets = '/apis/apps/v1/namespaces/default/statefulsets'
   const { selector, template } = deployment('a').spec
   await postBefore(sets, { metadata, spec: { selector, template } })
@@ -30,7 +31,7 @@ t.test('a default that a stored object lacks is no change, and has no owner', as
   t.equal((await patch(`${storage}/csidrivers/a`, { spec: { podInfoOnMount: true } })).metadata.generation, 1)
 })
 
-t.test('an autoscaler has a generation in both of its versions', async t => {
+t.test('a HorizontalPodAutoscaler tracks its generation in both v1 and v2', async t => {
   const path = (version: string): string => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`
   const spec = { maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' } }
   await cluster.post(path('v1'), { metadata, spec })
@@ -39,14 +40,14 @@ t.test('an autoscaler has a generation in both of its versions', async t => {
   t.equal((await patch(`${path('v2')}/a`, { spec: { maxReplicas: 4 } })).metadata.generation, 3)
 })
 
-t.test('statuses of CSINodes and ServiceCIDRs', async t => {
+t.test('a CSINode status patch drops labels and storageHealth, and a ServiceCIDR patch cannot change the status', async t => {
   await postBefore(`${storage}/csinodes`, { metadata, spec: {} })
   const node = await patch(`${storage}/csinodes/a/status`, { ...label, status: { storageHealth: [{ name: 'a' }] } })
   t.strictSame([node.metadata.labels, node.status], [undefined, {}])
   t.equal((await patch(firstRange, { status: { conditions: null } })).status.conditions.length, 1)
 })
 
-t.test('only the newest default StorageClass is marked', { skip: noKubectl }, async t => {
+t.test('kubectl marks only the newest default StorageClass as the default', { skip: noKubectl }, async t => {
   const path = `${storage}/storageclasses`
   const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' }
   for (const name of ['b', 'a']) await cluster.post(path, { metadata: { name, annotations }, provisioner: 'p' })
@@ -61,7 +62,7 @@ t.test('the API server leaves the Endpoints of a deleted Service to the controll
   t.equal((await cluster.get(`${at}/endpoints/a`)).status, 200)
 })
 
-t.test('the latest pod security standard is that of the cluster', async t => {
+t.test('the Pod Security version "latest" means the Kubernetes version of the server', async t => {
   const strict = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] }, seccompProfile: { type: 'RuntimeDefault' } }
   const containers = [{ name: 'c', image: 'nginx', securityContext: { ...strict, procMount: 'Unmasked', runAsUser: 0 } }]
   const spec = { hostUsers: false, containers, securityContext: { sysctls: [{ name: 'net.ipv4.tcp_notsent_lowat', value: '1' }] } }

@@ -1,4 +1,5 @@
-// The rules of verbs, each alone: which options of a list and a watch go together, what a deletion makes of an object.
+// Unit tests for the options of verbs: which list and watch options can be combined, what a deletion does to an object,
+// and which container a log request selects.
 
 import t from 'tap'
 import { parseTarget } from '../../../../lib/kubernetes/apiserver/request/request-info.js'
@@ -21,7 +22,7 @@ const faultOf = (act: () => unknown): string => {
   }
 }
 
-t.test('options of lists and watches: every rule of ValidateListOptions', async t => {
+t.test('list and watch options are checked against every rule of ValidateListOptions', async t => {
   const forbidden = (name: string, why: string): string => `${name}: Forbidden: ${why}`
   const match = (why: string): string => forbidden('resourceVersionMatch', why)
   const unversioned = match('resourceVersionMatch is forbidden unless resourceVersion is provided')
@@ -90,112 +91,117 @@ interface DeletionRow {
   readonly plural: string
   readonly object: object
   readonly options?: DeleteOptions
-  /** What is left of it: `remove`, `keep`, or what stands in the object stored. */
+  /** The expected outcome, which is "remove", "keep", an error message, or fields of the object that is stored. */
   readonly becomes: string | object
 }
 
 const deletions: readonly DeletionRow[] = [
-  { name: 'nothing holds it', plural: 'configmaps', object: { metadata: {} }, becomes: 'remove' },
+  { name: 'an object without finalizers is removed', plural: 'configmaps', object: { metadata: {} }, becomes: 'remove' },
   {
-    name: 'a finalizer holds it',
+    name: 'an object with a finalizer gets a deletion timestamp',
     plural: 'deployments',
     object: { metadata: { finalizers: ['a/b'], generation: 3 } },
     becomes: { metadata: { finalizers: ['a/b'], generation: 4, deletionTimestamp: at(0), deletionGracePeriodSeconds: 0 } }
   },
   {
-    name: 'again: nothing changes',
+    name: 'a second deletion changes nothing',
     plural: 'deployments',
     object: { metadata: { finalizers: ['a/b'], generation: 4, deletionTimestamp: at(-9), deletionGracePeriodSeconds: 0 } },
     becomes: { metadata: { finalizers: ['a/b'], generation: 4, deletionTimestamp: at(-9), deletionGracePeriodSeconds: 0 } }
   },
   {
-    name: 'in the foreground',
+    name: 'foreground deletion replaces the orphan finalizer',
     plural: 'configmaps',
     object: { metadata: { finalizers: ['orphan', 'a/b'] } },
     options: { propagationPolicy: 'Foreground' },
     becomes: { metadata: { finalizers: ['a/b', 'foregroundDeletion'], deletionTimestamp: at(0), deletionGracePeriodSeconds: 0 } }
   },
   {
-    name: 'orphans, the old way',
+    name: 'the deprecated orphanDependents option adds the orphan finalizer',
     plural: 'configmaps',
     object: { metadata: {} },
     options: { orphanDependents: true },
     becomes: { metadata: { finalizers: ['orphan'], deletionTimestamp: at(0), deletionGracePeriodSeconds: 0 } }
   },
   {
-    name: 'in the background, whatever its finalizers said',
+    name: 'background deletion overrides the foregroundDeletion finalizer',
     plural: 'configmaps',
     object: { metadata: { finalizers: ['foregroundDeletion'] } },
     options: { propagationPolicy: 'Background' },
     becomes: 'remove'
   },
   {
-    name: 'its finalizer says how, if nobody else does',
+    name: 'an existing finalizer selects the policy if the request has none',
     plural: 'configmaps',
     object: { metadata: { finalizers: ['orphan'] } },
     becomes: { metadata: { finalizers: ['orphan'], deletionTimestamp: at(0), deletionGracePeriodSeconds: 0 } }
   },
   {
-    name: 'a pod has its own grace',
+    name: 'a pod uses its own termination grace period',
     plural: 'pods',
     object: { metadata: {}, spec: { nodeName: 'n', terminationGracePeriodSeconds: 30 } },
     becomes: { metadata: { deletionTimestamp: at(30), deletionGracePeriodSeconds: 30 } }
   },
   {
-    name: 'a pod that runs nowhere',
+    name: 'an unscheduled pod has no grace period',
     plural: 'pods',
     object: { metadata: {}, spec: { terminationGracePeriodSeconds: 30 } },
     becomes: { metadata: { deletionTimestamp: at(0), deletionGracePeriodSeconds: 0 } }
   },
   {
-    name: 'longer is not granted, nor another policy',
+    name: 'a second deletion cannot extend the grace period or change the policy',
     plural: 'pods',
     object: { metadata: { deletionTimestamp: at(20), deletionGracePeriodSeconds: 30 }, spec: { nodeName: 'n' } },
     options: { gracePeriodSeconds: 30, propagationPolicy: 'Foreground' },
     becomes: 'keep'
   },
   {
-    name: 'shorter is',
+    name: 'a second deletion can shorten the grace period',
     plural: 'pods',
     object: { metadata: { deletionTimestamp: at(20), deletionGracePeriodSeconds: 30 }, spec: { nodeName: 'n' } },
     options: { gracePeriodSeconds: 15 },
     becomes: { metadata: { deletionTimestamp: at(5), deletionGracePeriodSeconds: 15 } }
   },
   {
-    name: 'but it does not end in the past',
+    name: 'a shortened grace period does not end in the past',
     plural: 'pods',
     object: { metadata: { deletionTimestamp: at(20), deletionGracePeriodSeconds: 30 }, spec: { nodeName: 'n' } },
     options: { gracePeriodSeconds: 5 },
     becomes: { metadata: { deletionTimestamp: at(0), deletionGracePeriodSeconds: 1 } }
   },
   {
-    name: 'at once, but for a finalizer',
+    name: 'a force-deleted pod is kept while it has a finalizer',
     plural: 'pods',
     object: { metadata: { finalizers: ['a/b'], deletionTimestamp: at(20), deletionGracePeriodSeconds: 30 }, spec: { nodeName: 'n' } },
     options: { gracePeriodSeconds: 0 },
     becomes: { metadata: { finalizers: ['a/b'], deletionTimestamp: at(0), deletionGracePeriodSeconds: 0 } }
   },
   {
-    name: 'its grace is over, and nothing holds it',
+    name: 'a pod is removed if its grace period is over and it has no finalizers',
     plural: 'pods',
     object: { metadata: { deletionTimestamp: at(-20), deletionGracePeriodSeconds: 0 }, spec: { nodeName: 'n' } },
     becomes: 'remove'
   },
   {
-    name: 'a namespace is emptied first',
+    name: 'a namespace first becomes Terminating',
     plural: 'namespaces',
     object: { metadata: {}, spec: { finalizers: ['kubernetes'] } },
     becomes: { metadata: { deletionTimestamp: at(0) }, status: { phase: 'Terminating' } }
   },
   {
-    name: 'meanwhile it stays as it is',
+    name: 'a terminating namespace with finalizers is unchanged',
     plural: 'namespaces',
     object: { metadata: { deletionTimestamp: at(0) }, spec: { finalizers: ['foregroundDeletion'] } },
     becomes: 'keep'
   },
-  { name: 'an empty one goes', plural: 'namespaces', object: { metadata: { deletionTimestamp: at(0) }, spec: {} }, becomes: 'remove' },
   {
-    name: 'another uid',
+    name: 'a terminating namespace without finalizers is removed',
+    plural: 'namespaces',
+    object: { metadata: { deletionTimestamp: at(0) }, spec: {} },
+    becomes: 'remove'
+  },
+  {
+    name: 'a failed uid precondition is a conflict',
     plural: 'deployments',
     object: { metadata: { name: 'd', uid: 'u' } },
     options: { preconditions: { uid: 'v' } },
@@ -203,7 +209,7 @@ const deletions: readonly DeletionRow[] = [
       '409 Operation cannot be fulfilled on Deployment.apps "d": the UID in the precondition (v) does not match the UID in record (u). The object might have been deleted and then recreated'
   },
   {
-    name: 'another version',
+    name: 'a failed resourceVersion precondition is a conflict',
     plural: 'configmaps',
     object: { metadata: { name: 'c' } },
     options: { preconditions: { resourceVersion: '6' } },
@@ -212,7 +218,7 @@ const deletions: readonly DeletionRow[] = [
   }
 ]
 
-t.test('what a deletion makes of an object', async t => {
+t.test('a deletion removes, marks or keeps an object according to its finalizers and grace period', async t => {
   for (const { name, plural, object, options = {}, becomes } of deletions) {
     const resource = resources.get(plural === 'deployments' ? 'apps' : '', 'v1', plural)
     if (resource === undefined) throw new Error(plural)
@@ -226,7 +232,7 @@ t.test('what a deletion makes of an object', async t => {
   }
 })
 
-t.test('whose log is meant, and why there is none', async t => {
+t.test('a log request selects the right container run, or reports why there is none', async t => {
   const run = (id: string, phase: ContainerRun['phase'] = 'exited'): ContainerRun => ({
     id,
     phase,
@@ -272,7 +278,7 @@ t.test('whose log is meant, and why there is none', async t => {
     ['i', 'e', 'b'].map(name => containerOf(many, name)),
     ['i', 'e', 'b']
   )
-  t.equal(containerOf(one, ''), 'a', 'init containers make no choice of it')
+  t.equal(containerOf(one, ''), 'a', 'the only regular container is the default, even if there are init containers')
   t.equal(
     faultOf(() => containerOf(many, 'x')),
     '400 container x is not valid for pod p'

@@ -1,4 +1,5 @@
-// Requests that are served, and what upstream answers them. By message, on a store in memory. Those that are refused are in faulty-requests.test.ts.
+// Tests that valid requests get the same responses as from upstream. Requests are sent as actor messages to a server
+// with an in-memory store. Rejected requests are covered by `faulty-requests.test.ts`.
 
 import t from 'tap'
 import type { KubeletProtocol } from '../../../../lib/kubernetes/client/index.js'
@@ -24,7 +25,7 @@ const newEvent = {
   type: 'Normal'
 }
 
-t.test('an object from its creation to its end', async t => {
+t.test('an object can be created, read, updated and deleted', async t => {
   const made = await cluster.post(configMaps, configMap('life', { data: { a: '1' } }))
   t.equal(made.status, 201)
   t.match(made.body, {
@@ -39,7 +40,7 @@ t.test('an object from its creation to its end', async t => {
       managedFields: [{ manager: 'test', operation: 'Update', fieldsV1: { 'f:data': { 'f:a': {} } } }]
     }
   })
-  t.strictSame((await cluster.get(`${configMaps}/life`)).body, made.body, 'read as it was answered')
+  t.strictSame((await cluster.get(`${configMaps}/life`)).body, made.body, 'a get returns the same object as the create response')
   t.hasStrict(await cluster.post(configMaps, configMap('life')), {
     status: 409,
     body: { reason: 'AlreadyExists', message: 'configmaps "life" already exists' }
@@ -58,7 +59,11 @@ t.test('an object from its creation to its end', async t => {
     }
   })
   const again = await cluster.put(`${configMaps}/life`, { ...changed.body, metadata: { ...changed.body.metadata, resourceVersion: '' } })
-  t.equal(again.body.metadata.resourceVersion, changed.body.metadata.resourceVersion, 'what changes nothing writes nothing')
+  t.equal(
+    again.body.metadata.resourceVersion,
+    changed.body.metadata.resourceVersion,
+    'an update without changes keeps the resource version'
+  )
   t.hasStrict(await cluster.put(`${configMaps}/life`, configMap('other')), {
     status: 400,
     body: { message: 'the name of the object (other) does not match the name on the URL (life)' }
@@ -81,7 +86,7 @@ t.test('an object from its creation to its end', async t => {
   t.equal((await cluster.remove(`${configMaps}/life`)).status, 404)
 })
 
-t.test('patches of every type', async t => {
+t.test('merge, strategic merge and JSON patches update an object', async t => {
   await cluster.post(deployments, deployment('patched'))
   const path = `${deployments}/patched`
   const merge = await cluster.patch(path, 'merge-patch+json', { metadata: { labels: { a: 'b' } }, spec: { replicas: 3 } })
@@ -119,11 +124,11 @@ t.test('patches of every type', async t => {
   t.equal(Object.keys((await cluster.get(path)).body.metadata.annotations).length, 20)
 })
 
-t.test('status and scale are written apart from the rest', async t => {
+t.test('the status and scale subresources are updated separately from the object', async t => {
   await cluster.post(deployments, { ...deployment('parts'), status: { replicas: 7 } })
   const path = `${deployments}/parts`
   const made = (await cluster.get(path)).body
-  t.strictSame(made.status, {}, 'status is not for the creator')
+  t.strictSame(made.status, {}, 'the status in a create request is ignored')
   const status = await cluster.put(`${path}/status`, {
     ...made,
     spec: { ...made.spec, replicas: 9 },
@@ -151,8 +156,9 @@ t.test('status and scale are written apart from the rest', async t => {
   t.hasStrict((await cluster.get(path)).body, { spec: { replicas: 4 }, metadata: { generation: 3 } })
 })
 
-// A Job's labels are those of its template, unless it has its own. They went with the status, and came back with the next write.
-t.test('what rests on the rest of an object is there after a write of its status', async t => {
+// The labels of a Job default to those of its template. A status update must not drop them, or the next write would add
+// them back as a change.
+t.test('a status update keeps the labels that a Job defaults from its template', async t => {
   const template = { metadata: { labels: { app: 'a' } }, spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'busybox' }] } }
   const path = '/apis/batch/v1/namespaces/default/jobs'
   const { body: job } = await cluster.post(path, { metadata: { name: 'labelled' }, spec: { suspend: true, template } })
@@ -164,16 +170,16 @@ t.test('what rests on the rest of an object is there after a write of its status
   })
 })
 
-t.test('names that are generated differ, and one that is taken is generated anew', async t => {
+t.test('concurrent creates with generateName get distinct names', async t => {
   const made = await Promise.all(Array.from({ length: 30 }, () => cluster.post(configMaps, { metadata: { generateName: 'gen-' } })))
   const names = made.map(({ body }) => body.metadata.name as string)
   t.ok(names.every(name => /^gen-[a-z0-9]{5}$/.test(name)))
   t.equal(new Set(names).size, 30)
 })
 
-t.test('pods go gracefully, and when their last finalizer goes', async t => {
+t.test('deletion respects grace periods, finalizers and propagation policies', async t => {
   await cluster.post(pods, pod('free'))
-  t.hasStrict(await cluster.remove(`${pods}/free`), { status: 200, body: { kind: 'Pod' } }, 'unscheduled: at once')
+  t.hasStrict(await cluster.remove(`${pods}/free`), { status: 200, body: { kind: 'Pod' } }, 'an unscheduled pod is deleted immediately')
   t.equal((await cluster.get(`${pods}/free`)).status, 404)
 
   await cluster.post(pods, pod('bound'))
@@ -193,7 +199,7 @@ t.test('pods go gracefully, and when their last finalizer goes', async t => {
   t.hasStrict(
     (await cluster.remove(`${pods}/bound`, { gracePeriodSeconds: 30 })).body.metadata,
     { deletionGracePeriodSeconds: 20 },
-    'longer is not granted'
+    'the grace period cannot be extended'
   )
   t.hasStrict((await cluster.remove(`${pods}/bound`, { gracePeriodSeconds: 5 })).body.metadata, { deletionGracePeriodSeconds: 5 })
   t.hasStrict(await cluster.remove(`${pods}/bound`, { gracePeriodSeconds: 0 }, 'worker-1/kubelet'), { status: 200 })
@@ -226,7 +232,7 @@ t.test('pods go gracefully, and when their last finalizer goes', async t => {
   t.equal((await cluster.get(`${pods}/evicted`)).status, 404)
 })
 
-t.test('a namespace goes when its finalizers are gone, and takes in nothing meanwhile', async t => {
+t.test('a terminating namespace rejects new objects, and is removed once it has no finalizers', async t => {
   const made = await cluster.post('/api/v1/namespaces', { metadata: { name: 'going' } })
   t.hasStrict(made.body, { spec: { finalizers: ['kubernetes'] }, status: { phase: 'Active' } })
   t.match((await cluster.remove('/api/v1/namespaces/going')).body, {
@@ -245,7 +251,7 @@ t.test('a namespace goes when its finalizers are gone, and takes in nothing mean
   t.equal((await cluster.get('/api/v1/namespaces/going')).status, 404)
 })
 
-t.test('a namespace with finalizers of others stays until they are taken away, too', async t => {
+t.test('a namespace with additional finalizers stays until all of them are removed', async t => {
   const path = '/api/v1/namespaces/held'
   const made = await cluster.post('/api/v1/namespaces', {
     metadata: { name: 'held' },
@@ -261,7 +267,7 @@ t.test('a namespace with finalizers of others stays until they are taken away, t
   t.equal((await cluster.get(path)).status, 404)
 })
 
-t.test('addresses and node ports are given once, however many ask at once', async t => {
+t.test('cluster IPs and node ports are unique under concurrent allocation', async t => {
   const made = await Promise.all(
     Array.from({ length: 40 }, (_, index) => cluster.post(services, service(`many-${index}`, { type: 'NodePort' })))
   )
@@ -286,18 +292,22 @@ t.test('addresses and node ports are given once, however many ask at once', asyn
   t.hasStrict(
     await cluster.post(services, service('port-again', { type: 'NodePort', ports: [{ port: 80, nodePort: 30077 }] })),
     { status: 201 },
-    'a port given back is free'
+    'a released node port can be allocated again'
   )
   t.equal((await cluster.remove(`${services}/${winner}`)).status, 200)
-  t.equal((await cluster.post(services, service('address-again', { clusterIP: '10.96.0.77' }))).status, 201, 'so is an address')
+  t.equal(
+    (await cluster.post(services, service('address-again', { clusterIP: '10.96.0.77' }))).status,
+    201,
+    'a released cluster IP can be allocated again'
+  )
   t.strictSame((await cluster.post(services, service('headless', { clusterIP: 'None' }))).body.spec.clusterIPs, ['None'])
   const own = '/api/v1/namespaces/default/services/kubernetes'
   t.hasStrict((await cluster.get(own)).body.spec, { clusterIP: '10.96.0.1' })
   await cluster.remove(own)
-  await cluster.until('it comes back', async () => (await cluster.get(own)).status === 200)
+  await cluster.until('the kubernetes Service is recreated', async () => (await cluster.get(own)).status === 200)
 })
 
-t.test('lists: selectors, pages, versions', async t => {
+t.test('lists support selectors, pagination and resource versions', async t => {
   const path = '/api/v1/namespaces/kube-system/configmaps'
   for (let index = 0; index < 7; index++) {
     await cluster.post(path, { metadata: { name: `m${index}`, labels: { parity: index % 2 === 0 ? 'even' : 'odd' } } })
@@ -312,7 +322,7 @@ t.test('lists: selectors, pages, versions', async t => {
   await cluster.remove(`${path}/m3`)
   await cluster.post(path, { metadata: { name: 'm9' } })
   const next = await cluster.get(`${path}?limit=3&continue=${first.body.metadata.continue}`)
-  t.strictSame(names(next), ['m3', 'm4', 'm5'], 'pages show the state of the first')
+  t.strictSame(names(next), ['m3', 'm4', 'm5'], 'later pages come from the same snapshot as the first page')
   t.equal(next.body.metadata.resourceVersion, first.body.metadata.resourceVersion)
   t.strictSame(names(await cluster.get(`${path}?limit=9&continue=${next.body.metadata.continue}`)), ['m6'])
   const exact = `${path}?resourceVersionMatch=Exact&resourceVersion=${first.body.metadata.resourceVersion}`
@@ -325,21 +335,25 @@ t.test('lists: selectors, pages, versions', async t => {
   await cluster.patch(`${path}/m9`, 'merge-patch+json', { data: { a: 'b' } })
   const { revision } = cluster.store.mvcc
   t.equal(cluster.store.mvcc.apply({ type: 'compact', revision }).type, 'compact')
-  t.hasStrict(await cluster.get(`${quiet}&continue=${unchanged.body.metadata.continue}`), { status: 410 }, 'even if nothing changed there')
+  t.hasStrict(
+    await cluster.get(`${quiet}&continue=${unchanged.body.metadata.continue}`),
+    { status: 410 },
+    'compaction expires a continue token even if the listed kind did not change'
+  )
   const expired = await cluster.get(`${path}?limit=3&continue=${first.body.metadata.continue}`)
   t.match(expired, { status: 410, body: { reason: 'Expired', message: /The provided continue parameter is too old/ } })
   const offered = expired.body.metadata.continue
   t.strictSame(
     names(await cluster.get(`${path}?limit=9&continue=${offered}`)),
     ['m4', 'm5', 'm6', 'm9'],
-    'the token offered goes on with the state of now'
+    'the token in the 410 response continues the list at the current revision'
   )
   t.hasStrict(await cluster.get(exact), { status: 410, body: { message: 'The resourceVersion for the provided list is too old.' } })
   t.hasStrict(await cluster.remove(`${path}?labelSelector=parity%3Deven`), { status: 200, body: { kind: 'ConfigMapList' } })
   t.strictSame(names(await cluster.get(path)), ['m1', 'm5', 'm9'])
 })
 
-t.test('a collection is deleted as a list of it would be given', async t => {
+t.test('deletecollection deletes the objects that a list with the same options returns', async t => {
   const path = '/api/v1/namespaces/kube-public/configmaps'
   const names = ({ body }: Answer): string[] => body.items.map((one: { metadata: { name: string } }) => one.metadata.name)
   for (let index = 0; index < 9; index++) await cluster.post(path, { metadata: { name: `c${index}`, labels: { odd: String(index % 2) } } })
@@ -347,21 +361,29 @@ t.test('a collection is deleted as a list of it would be given', async t => {
   const first = await cluster.remove(`${path}?limit=2`)
   t.match(first.body, { kind: 'ConfigMapList', metadata: { remainingItemCount: 8, continue: /./, resourceVersion: /./ } })
   t.strictSame(names(first), ['c0', 'c1'])
-  t.strictSame(names(await cluster.get(path)), ['c2', 'c3', 'c4', 'c5', 'c6', 'c7', 'c8', 'other'], 'no more than the limit')
+  t.strictSame(
+    names(await cluster.get(path)),
+    ['c2', 'c3', 'c4', 'c5', 'c6', 'c7', 'c8', 'other'],
+    'no more objects are deleted than the limit allows'
+  )
   t.strictSame(names(await cluster.remove(`${path}?limit=1&continue=${first.body.metadata.continue}`)), ['c2'])
-  t.strictSame(names(await cluster.remove(`${path}?limit=1&resourceVersion=0`)), ['c3'], 'nor where a list would pass over it')
+  t.strictSame(
+    names(await cluster.remove(`${path}?limit=1&resourceVersion=0`)),
+    ['c3'],
+    'the limit also applies with resourceVersion=0, where a list ignores it'
+  )
   t.strictSame(names(await cluster.remove(`${path}?labelSelector=odd%3D1&dryRun=All`)), ['c5', 'c7'])
   t.strictSame(names(await cluster.remove(`${path}?labelSelector=odd%3D1`)), ['c5', 'c7'])
   t.hasStrict(await cluster.remove(`${path}?fieldSelector=metadata.name%3Dc4`, { preconditions: { uid: 'x' } }), { status: 409 })
   t.hasStrict(await cluster.remove(`${path}?uid=x`), { status: 409 })
   t.strictSame(names(await cluster.remove(`${path}?fieldSelector=metadata.name%3Dc4`)), ['c4'])
   const exact = `resourceVersionMatch=Exact&resourceVersion=${first.body.metadata.resourceVersion}`
-  t.equal(names(await cluster.remove(`${path}?${exact}&limit=3`)).length, 3, 'those that are gone are passed over')
+  t.equal(names(await cluster.remove(`${path}?${exact}&limit=3`)).length, 3, 'objects that are already deleted cause no error')
   t.strictSame(names(await cluster.remove(path)), ['c6', 'c8', 'other'])
   t.strictSame(names(await cluster.get(path)), [])
 })
 
-t.test('a large collection is deleted in its order, up to the group in which a deletion is refused', async t => {
+t.test('deletecollection deletes in order, and stops after the batch in which a deletion is rejected', async t => {
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'large' } })
   const path = '/api/v1/namespaces/large/configmaps'
   const made = Array.from({ length: 200 }, (_, index) => `c${1000 + index}`)
@@ -378,21 +400,21 @@ t.test('a large collection is deleted in its order, up to the group in which a d
   admission.admitWhole = admit
   t.strictSame(await left(), ['c1100', ...made.slice(128)])
   t.equal((await cluster.remove(path)).body.items.length, 73)
-  await cluster.until('all are told', () => watch.events.length === created.length)
+  await cluster.until('the watch receives every deletion', () => watch.events.length === created.length)
   t.strictSame(
     watch.events.map(({ object }) => object.metadata.name),
     [...made.slice(0, 100), ...made.slice(101, 128), 'c1100', ...made.slice(128)]
   )
 })
 
-t.test('a token of one namespace opens no other', async t => {
+t.test('a continue token does not expose objects from the namespace that it was issued for', async t => {
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'aa' } })
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'bb' } })
   for (const name of ['m', 'n', 'o']) await cluster.post('/api/v1/namespaces/aa/configmaps', configMap(name))
   const inB = '/api/v1/namespaces/bb/configmaps'
   await cluster.post(inB, configMap('p'))
   const { body } = await cluster.get('/api/v1/namespaces/aa/configmaps?limit=1')
-  await cluster.post(inB, configMap('q')) // So that the page is read from the store's history.
+  await cluster.post(inB, configMap('q')) // This write forces the next page to be read from the store's history.
   const page = await cluster.get(`${inB}?continue=${body.metadata.continue}`)
   t.strictSame(
     page.body.items.map((one: ApiObject) => `${one.metadata.namespace}/${one.metadata.name}`),
@@ -400,7 +422,7 @@ t.test('a token of one namespace opens no other', async t => {
   )
 })
 
-t.test('what there was at a revision, as told by an apiserver that has not seen it', async t => {
+t.test('a new API server can list at a revision from before it started', async t => {
   const path = '/api/v1/namespaces/default/configmaps?labelSelector=old%3Dyes'
   for (const name of ['old-1', 'old-2', 'old-3']) await cluster.post(configMaps, { metadata: { name, labels: { old: 'yes' } } })
   const first = await cluster.get(`${path}&limit=1`)
@@ -409,7 +431,7 @@ t.test('what there was at a revision, as told by an apiserver that has not seen 
   const value = Buffer.from('{}')
   for (let index = 0; index < 1100; index++) cluster.store.mvcc.apply({ type: 'put', key: '/elsewhere', value })
   cluster.startServer(1)
-  await cluster.until('ready', () => cluster.facts('control-1/apiserver').ready === true)
+  await cluster.until('the second API server is ready', () => cluster.facts('control-1/apiserver').ready === true)
   const names = async (query: string): Promise<string[]> => {
     const { body } = await cluster.request({ method: 'GET', path: `${path}&${query}` }, undefined, 1)
     return body.items.map((one: ApiObject) => one.metadata.name)
@@ -420,9 +442,13 @@ t.test('what there was at a revision, as told by an apiserver that has not seen 
   t.strictSame(await names('resourceVersion=0'), ['old-1', 'old-2'])
 })
 
-t.test('a dry run creates nothing, and shows what would be', async t => {
+t.test('a dry run returns the object without creating it', async t => {
   const dry = await cluster.post(`${configMaps}?dryRun=All`, { metadata: { name: 'dry', resourceVersion: '7', uid: 'mine' } })
-  t.hasStrict(dry, { status: 201, body: { metadata: { name: 'dry', resourceVersion: '7' } } }, 'a version is refused by the store alone')
+  t.hasStrict(
+    dry,
+    { status: 201, body: { metadata: { name: 'dry', resourceVersion: '7' } } },
+    'a dry run accepts a resourceVersion, because only the storage layer rejects it'
+  )
   t.not(dry.body.metadata.uid, 'mine')
   t.notHas((await cluster.post(`${configMaps}?dryRun=All`, configMap('dry'))).body.metadata, { resourceVersion: /./ })
   t.equal((await cluster.get(`${configMaps}/dry`)).status, 404)
@@ -440,7 +466,7 @@ t.test('a dry run creates nothing, and shows what would be', async t => {
   t.hasStrict(await cluster.remove(`${configMaps}/there`, { orphanDependents: false }), { status: 202 })
 })
 
-t.test('what a kubelet refuses of a log, in its words', async t => {
+t.test('invalid log options and rejections by the kubelet are returned as API errors', async t => {
   const refusals: Readonly<Record<string, readonly [code: string, detail: string]>> = {
     early: ['bad request', 'container "c" in pod "p" is waiting to start: ContainerCreating'],
     gone: ['not found', 'pod "p" does not run here'],
@@ -481,10 +507,10 @@ t.test('what a kubelet refuses of a log, in its words', async t => {
   ] as const) {
     t.match((await logs(query)).refused, { status, body: { reason, message } }, query)
   }
-  t.equal((await logs('waits/log')).ended, 'end', 'a pod without a node has written nothing')
+  t.equal((await logs('waits/log')).ended, 'end', 'an unscheduled pod has an empty log')
 })
 
-t.test('events have two versions of one form', async t => {
+t.test('an Event is served by both the core API and events.k8s.io', async t => {
   const path = '/api/v1/namespaces/default/events'
   const event = {
     metadata: { name: 'e1' },
@@ -500,7 +526,7 @@ t.test('events have two versions of one form', async t => {
   t.equal((await cluster.get('/api/v1/events?fieldSelector=involvedObject.name%3Dq')).body.items.length, 0)
 })
 
-t.test('who I am, and what I may', async t => {
+t.test('self-subject reviews report the identity and permissions of the caller', async t => {
   const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'
   const ask = (verb: string, resource: string) => ({ spec: { resourceAttributes: { verb, resource } } })
   t.hasStrict((await cluster.post(reviews, ask('list', 'pods'), 'control-0/scheduler')).body.status, { allowed: true })
@@ -513,14 +539,14 @@ t.test('who I am, and what I may', async t => {
   t.hasStrict(resourceRules.at(-1), { verbs: ['create'], apiGroups: ['authentication.k8s.io'], resources: ['selfsubjectreviews'] })
   t.notOk(
     resourceRules.some(({ verbs }: { verbs: string[] }) => verbs.includes('*')),
-    'a scheduler may not do everything'
+    'the scheduler has no wildcard verbs'
   )
   t.hasStrict((await cluster.post(rules, { spec: {} })).body, { code: 400, message: 'no namespace on request' })
   const me = await cluster.post('/apis/authentication.k8s.io/v1/selfsubjectreviews', {}, 'worker-1/kubelet')
   t.hasStrict(me.body.status.userInfo, { username: 'system:node:worker-1', groups: ['system:nodes', 'system:authenticated'] })
 })
 
-t.test('discovery names what is served, and OpenAPI is there', async t => {
+t.test('the server serves discovery, version, health and OpenAPI endpoints', async t => {
   const list = (await cluster.get('/api/v1')).body
   t.equal(list.kind, 'APIResourceList')
   const named = (name: string) => list.resources.find((one: { name: string }) => one.name === name)
@@ -530,16 +556,16 @@ t.test('discovery names what is served, and OpenAPI is there', async t => {
     shortNames: ['po'],
     verbs: ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
   })
-  t.equal(named('pods').storageVersionHash, 'xPOwRZ+Yhw8=', 'as upstream has it')
+  t.equal(named('pods').storageVersionHash, 'xPOwRZ+Yhw8=', 'the storage version hash matches that of upstream')
   const newer = (await cluster.get('/apis/events.k8s.io/v1')).body.resources[0]
-  t.equal(newer.storageVersionHash, named('events').storageVersionHash, 'stored as one')
+  t.equal(newer.storageVersionHash, named('events').storageVersionHash, 'both Event APIs have the same storage version')
   t.hasStrict(named('pods/eviction'), { group: 'policy', version: 'v1', kind: 'Eviction' })
   t.hasStrict(named('pods/exec'), { kind: 'PodExecOptions', verbs: ['create', 'get'] })
   const groups = (await cluster.get('/apis')).body.groups.map((group: { name: string }) => group.name)
   t.strictSame(
     [...new Set(kinds.map(({ group }) => group))].filter(group => group !== '' && !groups.includes(group)),
     [],
-    'every group'
+    'discovery lists every API group'
   )
   t.strictSame(
     list.resources.map(({ name }: { name: string }) => name),
@@ -559,7 +585,7 @@ t.test('discovery names what is served, and OpenAPI is there', async t => {
   t.hasStrict((await cluster.get('/openapi/v2')).body, { swagger: '2.0' })
 })
 
-t.test('the parts of the control plane', async t => {
+t.test('componentstatuses reports the health of the control plane components', async t => {
   const path = '/api/v1/componentstatuses'
   const { body } = await cluster.get(path)
   const seen = body.items.map(({ metadata, conditions }: any) => [metadata.name, conditions[0].error ?? conditions[0].message])

@@ -1,5 +1,6 @@
-// Which state a read shows: every combination of resourceVersion, resourceVersionMatch, limit, continue and sendInitialEvents that upstream
-// documents ("Resource versions" of the API concepts), for get, list, watch and deletecollection.
+// Tests which state a get, list, watch or deletecollection sees. It covers every combination of resourceVersion,
+// resourceVersionMatch, limit, continue and sendInitialEvents that upstream documents under "Resource versions" in the
+// API concepts.
 
 import t from 'tap'
 import { type Answer, TestCluster } from '../fixture-cluster.js'
@@ -10,7 +11,7 @@ const path = '/api/v1/namespaces/default/configmaps'
 const named = (name: string) => ({ metadata: { name } })
 const revision = (): string => String(cluster.store.mvcc.revision)
 
-// `then`: a, b and c. `now`: b was changed, c is gone, d came.
+// At `then`, the objects a, b and c exist. By `now`, b has been modified, c deleted and d created.
 for (const name of ['a', 'b', 'c']) await cluster.post(path, named(name))
 const { continue: token } = (await cluster.get(`${path}?limit=1`)).body.metadata
 const then = revision()
@@ -20,7 +21,7 @@ await cluster.post(path, named('d'))
 await cluster.settle()
 const now = revision()
 const future = 'resourceVersion=99999999'
-// Each takes three seconds to be refused: they are asked while others are answered.
+// Each of these requests takes three seconds to time out, so they start here and run alongside the other tests.
 const early = [
   cluster.get(`${path}?${future}`),
   cluster.get(`${path}?${future}&resourceVersionMatch=Exact`),
@@ -33,10 +34,10 @@ const show = ({ status, body }: Answer): string =>
     ? `${body.items.map((one: { metadata: { name: string } }) => one.metadata.name).join(' ')} at ${body.metadata.resourceVersion}`
     : `${status} ${status === 200 ? body.metadata.name : body.reason}`
 
-t.test('lists', async t => {
+t.test('a list returns the state that its resource version options select', async t => {
   const current = `a b d at ${now}`
   const rows: readonly (readonly [query: string, expected: string])[] = [
-    // Nothing said of the match.
+    // Cases without resourceVersionMatch.
     ['', current],
     ['resourceVersion=0', current],
     [`resourceVersion=${then}`, current],
@@ -47,14 +48,14 @@ t.test('lists', async t => {
     [`limit=9&continue=${token}`, `b c at ${then}`],
     [`limit=1&continue=${token}&resourceVersion=0`, `b at ${then}`],
     [`limit=9&continue=${token}&resourceVersion=${then}`, '400 BadRequest'],
-    // Exact
+    // Cases with resourceVersionMatch=Exact.
     ['resourceVersionMatch=Exact', '422 Invalid'],
     ['resourceVersionMatch=Exact&resourceVersion=0', '422 Invalid'],
     [`resourceVersionMatch=Exact&resourceVersion=${then}`, `a b c at ${then}`],
     ['resourceVersionMatch=Exact&limit=2', '422 Invalid'],
     ['resourceVersionMatch=Exact&limit=2&resourceVersion=0', '422 Invalid'],
     [`resourceVersionMatch=Exact&limit=2&resourceVersion=${then}`, `a b at ${then}`],
-    // NotOlderThan
+    // Cases with resourceVersionMatch=NotOlderThan.
     ['resourceVersionMatch=NotOlderThan', '422 Invalid'],
     ['resourceVersionMatch=NotOlderThan&resourceVersion=0', current],
     [`resourceVersionMatch=NotOlderThan&resourceVersion=${then}`, current],
@@ -62,7 +63,7 @@ t.test('lists', async t => {
     ['resourceVersionMatch=NotOlderThan&limit=2&resourceVersion=0', current],
     [`resourceVersionMatch=NotOlderThan&limit=2&resourceVersion=${then}`, `a b at ${now}`],
     [`resourceVersionMatch=NotOlderThan&limit=2&resourceVersion=${then}&continue=${token}`, '422 Invalid'],
-    // Others
+    // Other options and malformed values.
     ['sendInitialEvents=true', '422 Invalid'],
     ['allowWatchBookmarks=true', current],
     ['resourceVersion=-1', '400 BadRequest'],
@@ -72,7 +73,7 @@ t.test('lists', async t => {
   for (const [query, expected] of rows) t.equal(show(await cluster.get(`${path}?${query}`)), expected, query)
 })
 
-t.test('single objects', async t => {
+t.test('a get returns the current object for any past resource version', async t => {
   const rows: readonly (readonly [query: string, expected: string])[] = [
     ['', '200 d'],
     ['resourceVersion=0', '200 d'],
@@ -82,7 +83,7 @@ t.test('single objects', async t => {
   for (const [query, expected] of rows) t.equal(show(await cluster.get(`${path}/d?${query}`)), expected, query)
 })
 
-t.test('watches', async t => {
+t.test('a watch starts with the events that its resource version options select', async t => {
   const state = ['ADDED a', 'ADDED b', 'ADDED d']
   const sends = 'resourceVersionMatch=NotOlderThan&sendInitialEvents='
   const marked = [...state, `BOOKMARK ${now}`]
@@ -111,7 +112,7 @@ t.test('watches', async t => {
   ]
   const opened = rows.map(([query]) => cluster.watch(`${path}?watch=1&${query}`))
   await cluster.settle()
-  // Whoever is there by now is told of this, after all that it was told before.
+  // This object marks the end of the test. Every open watch receives its event after all earlier events.
   await cluster.post(path, named('last'))
   for (const [index, watching] of opened.entries()) {
     const [query, expected] = rows[index] as (typeof rows)[number]
@@ -123,7 +124,7 @@ t.test('watches', async t => {
   await cluster.remove(`${path}/last`)
 })
 
-t.test('deletions of collections select as lists do', async t => {
+t.test('deletecollection handles resource version options as a list does', async t => {
   const at = revision()
   const rows: readonly (readonly [query: string, expected: string])[] = [
     ['', `a b d at ${at}`],
@@ -137,6 +138,6 @@ t.test('deletions of collections select as lists do', async t => {
   for (const [query, expected] of rows) t.equal(show(await cluster.remove(`${path}?dryRun=All&${query}`)), expected, query)
 })
 
-t.test('a revision that is yet to come is waited for, in vain', async t => {
-  for (const [at, answer] of (await Promise.all(early)).entries()) t.equal(show(answer), '504 Timeout', `${at}`)
+t.test('a request for a future revision times out with 504', async t => {
+  for (const [at, answer] of (await Promise.all(early)).entries()) t.equal(show(answer), '504 Timeout', `request ${at} times out`)
 })

@@ -1,4 +1,5 @@
-// An update shares the parts of the stored object with admission, the kind's strategy and the object that it writes. None may change them.
+// During an update, the fields of the stored object are shared with admission, the kind's strategy and the new object.
+// This test checks that none of them mutates those fields.
 
 import t from 'tap'
 import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/admission.js'
@@ -10,10 +11,10 @@ function freeze(value: unknown): void {
   if (typeof value === 'object' && value !== null) Object.values(Object.freeze(value)).forEach(freeze)
 }
 
-/** These would have the server call others, or refuse what comes after them. */
+/** Objects of these kinds would make the server call other servers or reject later requests. */
 const configures = /Webhook|APIService|Admission|CustomResourceDefinition|ResourceQuota|LimitRange/
 
-t.test('no update changes the old object', async t => {
+t.test('an update never mutates the old object', async t => {
   const { admit } = AdmissionChain.prototype
   AdmissionChain.prototype.admit = function (admission) {
     if (admission.operation === 'UPDATE') Object.values(admission.old ?? {}).forEach(freeze)
@@ -31,7 +32,7 @@ t.test('no update changes the old object', async t => {
     const kind = kinds.find(one => one.kind === base.kind && apiVersionOf(one) === base.apiVersion)
     if (kind === undefined || configures.test(kind.kind)) continue
     const path = `/${kind.group === '' ? 'api' : 'apis'}/${base.apiVersion}${kind.namespaced ? '/namespaces/default' : ''}/${kind.plural}`
-    // Without labels, since a write of the status then sets defaults once more.
+    // The object has no labels, because a status update then runs defaulting a second time.
     if ((await cluster.post(path, { ...base, metadata: { name: `a${index}` } })).status !== 201) continue
     const parts = kind.subresources.filter(({ name, part }) => name === 'status' || part !== undefined)
     for (const part of ['', ...parts.map(({ name }) => `/${name}`)]) {

@@ -1,4 +1,4 @@
-// Single kinds: what the server does for one kind or another beyond storing it. `npm run compare` holds the same against upstream.
+// Tests what the server does for specific kinds beyond storing them. `npm run compare` checks the same behavior against upstream.
 
 import t from 'tap'
 import { bases } from '../../kinds/drawn.js'
@@ -10,7 +10,7 @@ t.teardown(() => cluster.close())
 await cluster.admitPods()
 const merge = (path: string, patch: object) => cluster.patch(path, 'merge-patch+json', patch)
 
-t.test('Endpoints go with their Service, unless a finalizer holds them', async t => {
+t.test('Endpoints are deleted with their Service, unless they have a finalizer', async t => {
   const endpoints = '/api/v1/namespaces/default/endpoints'
   for (const [name, finalizers] of Object.entries({ free: [], held: ['example.com/hold'] })) {
     await cluster.post(endpoints, { metadata: { name, finalizers } })
@@ -22,7 +22,7 @@ t.test('Endpoints go with their Service, unless a finalizer holds them', async t
   t.match((await cluster.get(`${endpoints}/held`)).body.metadata.deletionTimestamp, /Z$/)
 })
 
-t.test('a volume tells when its phase changed', async t => {
+t.test('a PersistentVolume records the time of its last phase transition', async t => {
   const status = '/api/v1/persistentvolumes/a/status'
   const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/a' } }
   await cluster.post('/api/v1/persistentvolumes', { metadata: { name: 'a' }, spec })
@@ -32,13 +32,13 @@ t.test('a volume tells when its phase changed', async t => {
   t.ok((await after({ phase: 'Available' })) > old)
 })
 
-t.test('an annotation of AppArmor becomes the field', async t => {
+t.test('an AppArmor annotation is copied to the appArmorProfile field', async t => {
   const annotations = { 'container.apparmor.security.beta.kubernetes.io/c': 'localhost/mine' }
   const { body } = await cluster.post(pods, pod('a', {}, { annotations }))
   t.strictSame(body.spec.containers[0].securityContext, { appArmorProfile: { type: 'Localhost', localhostProfile: 'mine' } })
 })
 
-t.test('version 1 of an autoscaler spells its metrics as upstream does, and reads them back', async t => {
+t.test('autoscaling/v1 round-trips v2 metrics through the same annotations as upstream', async t => {
   const at = (version: string) => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`
   const metric = { name: 'm', selector: { matchLabels: { a: 'b' } } }
   const average = { type: 'AverageValue', averageValue: '1' }
@@ -72,7 +72,7 @@ t.test('a certificate request must be signed by its own key', async t => {
   t.strictSame([await post(forged), await post(spec.request)], [422, 201])
 })
 
-t.test('a review evaluates selectors, and a node reads only the claims of its pods', async t => {
+t.test('an access review evaluates field selectors, and a node can read only the claims of its pods', async t => {
   await cluster.post(pods, pod('b', { nodeName: 'n', volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'mine' } }] }))
   await cluster.get(pods)
   const may = async (resourceAttributes: object) => {
@@ -86,7 +86,7 @@ t.test('a review evaluates selectors, and a node reads only the claims of its po
   t.strictSame([await claim('mine'), await claim('other')], [true, false])
 })
 
-t.test('what upstream refuses', async t => {
+t.test('invalid claim statuses, node annotations and endpoint addresses get the errors of upstream', async t => {
   const claims = '/api/v1/namespaces/default/persistentvolumeclaims'
   await cluster.post(claims, {
     metadata: { name: 'a' },
@@ -109,16 +109,16 @@ t.test('what upstream refuses', async t => {
   )
 })
 
-t.test('default flow schemas and levels come back, unless an annotation says no', async t => {
+t.test('default FlowSchemas are restored unless their autoupdate annotation is false', async t => {
   const schemas = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas'
-  await cluster.until('the defaults', () => cluster.facts('control-0/apiserver').complete === true)
+  await cluster.until('the default objects are created', () => cluster.facts('control-0/apiserver').complete === true)
   const kept = { metadata: { annotations: { 'apf.kubernetes.io/autoupdate-spec': 'false' } }, spec: { matchingPrecedence: 77 } }
   await merge(`${schemas}/kube-scheduler`, kept)
   await merge(`${schemas}/service-accounts`, { spec: { matchingPrecedence: 77 } })
   await cluster.remove(`${schemas}/global-default`)
   const precedence = async (name: string) => (await cluster.get(`${schemas}/${name}`)).body.spec?.matchingPrecedence
-  t.equal(await precedence('service-accounts'), 77, 'not at once')
-  await cluster.until('they are back', async () => {
+  t.equal(await precedence('service-accounts'), 77, 'a modified FlowSchema is not restored immediately')
+  await cluster.until('the deleted FlowSchema is restored', async () => {
     cluster.host.advance(60_000)
     return (await precedence('global-default')) === 9900
   })

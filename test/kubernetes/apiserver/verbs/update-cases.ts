@@ -1,12 +1,13 @@
-// Update cases: writes whose result is easy to get wrong, with upstream's result. `npm run compare -- --only updates` checks them there.
+// Lists writes whose result is easy to get wrong, each with the result that upstream gives.
+// `npm run compare -- --only updates` checks them against upstream.
 
 import { valueAt } from '../../../compare/fields/field.js'
 import { collectionOf, kindCalled } from '../../../compare/stage.js'
 import { configMap, deployment, pod, service } from '../samples.js'
 
-/** A method or a patch type, a body, and what follows the object's name in the path. */
+/** An HTTP method or a patch type, a body, and an optional suffix for the object's path. */
 type Write = readonly [how: string, body: unknown, suffix?: string]
-/** `expected` has the status of the last write, and values of its response by their paths. */
+/** `expected` holds the status code of the last write, and values from its response keyed by field path. */
 type Case = readonly [title: string, plural: string, writes: readonly Write[], expected: Record<string, unknown>]
 
 const post = (body: unknown): Write => ['POST', body]
@@ -37,36 +38,36 @@ const debugging = 'metadata.managedFields.1.fieldsV1.f:spec.f:ephemeralContainer
 
 // biome-ignore format: a row for each case
 export const updateCases: readonly Case[] = [
-  ['an empty struct is a change', 'deployments', [web, inTemplate({ affinity: {} })], generation(2)],
-  ['an empty map or list is none', 'deployments', [web, inTemplate({ nodeSelector: {}, volumes: [] })], generation(1)],
-  ['a struct that is no pointer is always there', 'deployments', [web, inTemplate(container({ resources: null }))], generation(1)],
-  ['another spelling of a quantity is no change', 'deployments', [web, inTemplate(memory('1Ki')), inTemplate(memory('1024'))], generation(2)],
-  ['an empty selector is a change', 'poddisruptionbudgets', [post(named()), merge({ spec: { selector: {} } })], generation(2)],
-  ['a pod cannot gain an empty struct', 'pods', [post(pod('x')), merge({ spec: { affinity: {} } })], { status: 422 }],
-  ['a pod can respell a quantity', 'pods', [post(pod('x', memory('1Ki'))), strategic({ spec: memory('1024') })], generation(1)],
-  ['an empty text conflicts', 'podtemplates', [apply('a', withEnv), apply('b', withEnv)], { status: 409 }],
-  ['an empty map conflicts', 'configmaps', ['a', 'b'].map(by => apply(by, configMap('x', { data: {} }))), { status: 409 }],
-  ['an apply to resize owns what it sends', 'pods', [post(pod('x')), apply('a', { ...pod('x'), status: { reason: 'a' } }, '/resize')], { [`${owned}.f:status`]: { 'f:reason': {} } }],
-  ['a dropped field has an owner', 'pods', [post(pod('x', { hostnameOverride: 'a' }))], { 'spec.hostnameOverride': undefined, [`${owned}.f:spec.f:hostnameOverride`]: {} }],
-  ['a new object keeps the managers it names', 'configmaps', [post({ metadata: { name: 'x', managedFields: [entry] } })], { 'metadata.managedFields': [entry] }],
-  ['a stale uid creates nothing', 'endpoints', [['PUT', { metadata: { name: 'x', uid: 'gone' } }]], { status: 409 }],
+  ['adding an empty struct bumps the generation', 'deployments', [web, inTemplate({ affinity: {} })], generation(2)],
+  ['adding an empty map or list does not bump the generation', 'deployments', [web, inTemplate({ nodeSelector: {}, volumes: [] })], generation(1)],
+  ['setting a non-pointer struct to null does not bump the generation', 'deployments', [web, inTemplate(container({ resources: null }))], generation(1)],
+  ['an equal quantity in another notation does not bump the generation', 'deployments', [web, inTemplate(memory('1Ki')), inTemplate(memory('1024'))], generation(2)],
+  ['adding an empty selector bumps the generation', 'poddisruptionbudgets', [post(named()), merge({ spec: { selector: {} } })], generation(2)],
+  ['adding an empty struct to a pod spec is rejected', 'pods', [post(pod('x')), merge({ spec: { affinity: {} } })], { status: 422 }],
+  ['a pod update may write an equal quantity in another notation', 'pods', [post(pod('x', memory('1Ki'))), strategic({ spec: memory('1024') })], generation(1)],
+  ['two managers that apply the same empty string conflict', 'podtemplates', [apply('a', withEnv), apply('b', withEnv)], { status: 409 }],
+  ['two managers that apply the same empty map conflict', 'configmaps', ['a', 'b'].map(by => apply(by, configMap('x', { data: {} }))), { status: 409 }],
+  ['an apply to the resize subresource owns every field that it sends', 'pods', [post(pod('x')), apply('a', { ...pod('x'), status: { reason: 'a' } }, '/resize')], { [`${owned}.f:status`]: { 'f:reason': {} } }],
+  ['a field that a feature gate drops is still listed in managedFields', 'pods', [post(pod('x', { hostnameOverride: 'a' }))], { 'spec.hostnameOverride': undefined, [`${owned}.f:spec.f:hostnameOverride`]: {} }],
+  ['a new object keeps the managedFields of the request', 'configmaps', [post({ metadata: { name: 'x', managedFields: [entry] } })], { 'metadata.managedFields': [entry] }],
+  ['a PUT with a stale uid does not create the object', 'endpoints', [['PUT', { metadata: { name: 'x', uid: 'gone' } }]], { status: 409 }],
   ['half a surrogate pair is replaced', 'configmaps', [post(named({ data: { a: '\ud800 \\ud800 😀 \udc00' } }))], { status: 201, 'data.a': '\ufffd \\ud800 😀 \ufffd' }],
   ['a merge patch drops nulls in list items', 'podtemplates', [post(withEnv), merge({ template: { spec: container({ resources: { limits: { cpu: null } } }) } })], { 'template.spec.containers.0.resources': {} }],
   ['an empty list comes back as null', 'roles', [post(named({ rules: [] }))], { rules: null }],
   ['ephemeralcontainers ignores labels', 'pods', [post(pod('x')), merge({ metadata: { labels: { a: 'a' } } }, '/ephemeralcontainers')], { status: 200, 'metadata.labels': undefined }],
-  ['an empty list in a new item has no owner', 'pods', [post(pod('x')), merge({ spec: { ephemeralContainers: [{ name: 'e', image: 'a', restartPolicyRules: [] }] } }, '/ephemeralcontainers')], { [`${debugging}.f:image`]: {}, [`${debugging}.f:restartPolicyRules`]: undefined }],
-  ['a status keeps observedGeneration', 'pods', [post(pod('x')), ...[1, null].map(value => merge({ status: { observedGeneration: value } }, '/status'))], { 'status.observedGeneration': 1 }],
-  ['a status needs qualified finalizers', 'pods', [post(pod('x')), merge({ metadata: { finalizers: ['a'] } }, '/status')], { status: 422 }],
-  ['a collision count stays', 'deployments', [web, ...[0, null].map(value => merge({ status: { collisionCount: value } }, '/status'))], { status: 422 }],
-  ['a status keeps the template generation', 'daemonsets', [post({ ...deployment('x'), kind: 'DaemonSet' }), merge({ metadata: { annotations: null } }, '/status')], { 'metadata.annotations': { 'deprecated.daemonset.template.generation': '1' } }],
-  ['an overhead is not rounded', 'runtimeclasses', [post(named({ handler: 'a', overhead: { podFixed: { cpu: '100u' } } }))], { 'overhead.podFixed.cpu': '100u' }],
-  ['the applier of a scale keeps the replicas with an empty spec', 'deployments', [web, merge({ spec: { replicas: 2 } }), scaling({ replicas: 2 }), scaling({}), merge({})], { 'metadata.managedFields.0.manager': 'one' }],
-  ['a scale has valid metadata', 'deployments', [web, merge({ metadata: { labels: { '-': '' } } }, '/scale')], { status: 422 }],
-  ['a node port follows the name of its port', 'services', [balancer, merge({ spec: { ports: [{ port: 81 }] } })], { 'spec.ports.0.nodePort': 30_020 }],
-  ['a node port outlives its allocation', 'services', [balancer, merge({ spec: { allocateLoadBalancerNodePorts: false } })], { 'spec.ports.0.nodePort': 30_020 }],
-  ['podCIDR follows podCIDRs', 'nodes', [post(named({ spec: { podCIDRs: ['192.0.2.0/24'] } }))], { 'spec.podCIDR': '192.0.2.0/24' }],
+  ['an empty list in a new list item is not listed in managedFields', 'pods', [post(pod('x')), merge({ spec: { ephemeralContainers: [{ name: 'e', image: 'a', restartPolicyRules: [] }] } }, '/ephemeralcontainers')], { [`${debugging}.f:image`]: {}, [`${debugging}.f:restartPolicyRules`]: undefined }],
+  ['a status update cannot clear observedGeneration', 'pods', [post(pod('x')), ...[1, null].map(value => merge({ status: { observedGeneration: value } }, '/status'))], { 'status.observedGeneration': 1 }],
+  ['a status update rejects unqualified finalizer names', 'pods', [post(pod('x')), merge({ metadata: { finalizers: ['a'] } }, '/status')], { status: 422 }],
+  ['a status update cannot clear collisionCount', 'deployments', [web, ...[0, null].map(value => merge({ status: { collisionCount: value } }, '/status'))], { status: 422 }],
+  ['a status update keeps the template generation annotation', 'daemonsets', [post({ ...deployment('x'), kind: 'DaemonSet' }), merge({ metadata: { annotations: null } }, '/status')], { 'metadata.annotations': { 'deprecated.daemonset.template.generation': '1' } }],
+  ['the overhead of a RuntimeClass is not rounded', 'runtimeclasses', [post(named({ handler: 'a', overhead: { podFixed: { cpu: '100u' } } }))], { 'overhead.podFixed.cpu': '100u' }],
+  ['a manager that applies an empty Scale spec still owns the replicas', 'deployments', [web, merge({ spec: { replicas: 2 } }), scaling({ replicas: 2 }), scaling({}), merge({})], { 'metadata.managedFields.0.manager': 'one' }],
+  ['a Scale with invalid metadata is rejected', 'deployments', [web, merge({ metadata: { labels: { '-': '' } } }, '/scale')], { status: 422 }],
+  ['a port keeps its node port as long as its name is unchanged', 'services', [balancer, merge({ spec: { ports: [{ port: 81 }] } })], { 'spec.ports.0.nodePort': 30_020 }],
+  ['a node port is kept when allocateLoadBalancerNodePorts is turned off', 'services', [balancer, merge({ spec: { allocateLoadBalancerNodePorts: false } })], { 'spec.ports.0.nodePort': 30_020 }],
+  ['podCIDR defaults to the first of podCIDRs', 'nodes', [post(named({ spec: { podCIDRs: ['192.0.2.0/24'] } }))], { 'spec.podCIDR': '192.0.2.0/24' }],
   ['an empty list of policies gets no default', 'autoscaling/v2/horizontalpodautoscalers', [post(autoscaler({ behavior: { scaleUp: { policies: [] } } }))], { status: 422 }],
-  ['the default target has an owner', 'autoscaling/v1/horizontalpodautoscalers', [post(autoscaler({}))], { [`${owned}.f:spec.f:targetCPUUtilizationPercentage`]: {} }],
+  ['the default CPU target is listed in managedFields', 'autoscaling/v1/horizontalpodautoscalers', [post(autoscaler({}))], { [`${owned}.f:spec.f:targetCPUUtilizationPercentage`]: {} }],
   ['the note of an event is immutable', 'events.k8s.io/v1/events', [post({ ...event, reportingController: 'a', reportingInstance: 'a' }), merge({ note: 'b' })], { status: 422 }]
 ]
 
@@ -77,7 +78,7 @@ interface Response {
 
 type Send = (method: string, path: string, body?: unknown, contentType?: string) => Promise<Response>
 
-/** Returns what the last response has in place of each expected value. */
+/** Performs the writes of a case, and returns the actual value from the last response for each expected path. */
 export async function resultOf([, plural, writes, expected]: Case, namespace: string, send: Send): Promise<Record<string, unknown>> {
   const collection = plural.includes('/')
     ? `/apis/${plural.replace(/\w+$/, `namespaces/${namespace}/$&`)}`

@@ -1,4 +1,5 @@
-// Watches: state, history, bookmarks, selection; across deaths of stores and of apiservers no event is lost or told twice.
+// Tests the initial events, history, bookmarks and selectors of watches. No event may be lost or duplicated when store
+// members or API servers die.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
@@ -11,10 +12,10 @@ const configMap = (name: string, labels: Record<string, string> = {}, data: Reco
   data
 })
 const settled = (cluster: TestCluster, watching: Watching, count: number): Promise<void> =>
-  cluster.until(`${count} events of ${JSON.stringify(watching.types)}`, () => watching.events.length >= count)
+  cluster.until(`the watch has ${count} events, starting from ${JSON.stringify(watching.types)}`, () => watching.events.length >= count)
 const revisions = (watching: Watching): number[] => watching.events.map(event => Number(event.object.metadata.resourceVersion))
 
-t.test('what a watch begins with', async t => {
+t.test('a watch starts with the current state or from the requested resource version', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   await cluster.post(configMaps, configMap('a'))
@@ -24,7 +25,7 @@ t.test('what a watch begins with', async t => {
   for (const start of ['', '&resourceVersion=0']) {
     const state = cluster.watch(`${configMaps}?watch=1${start}`)
     await settled(cluster, state, 2)
-    t.strictSame(state.types, ['ADDED a', 'ADDED b'], `state first${start}`)
+    t.strictSame(state.types, ['ADDED a', 'ADDED b'], `the query watch=1${start} starts with the current state`)
     state.close()
   }
   const since = cluster.watch(`${configMaps}?watch=true&resourceVersion=${version}`)
@@ -37,12 +38,12 @@ t.test('what a watch begins with', async t => {
     revisions(since),
     [...revisions(since)].sort((x, y) => x - y)
   )
-  t.ok((revisions(since)[2] as number) > Number(version), 'a deletion has its own revision')
-  t.equal(since.events[2]?.object.metadata.uid, body.metadata.uid, 'and shows the last state')
+  t.ok((revisions(since)[2] as number) > Number(version), 'a DELETED event has the revision of the deletion')
+  t.equal(since.events[2]?.object.metadata.uid, body.metadata.uid, 'a DELETED event carries the last state of the object')
 
   const replay = cluster.watch(`${configMaps}?watch=true&resourceVersion=${version}`)
   await settled(cluster, replay, 3)
-  t.strictSame(replay.events, since.events, 'who comes later is told the same')
+  t.strictSame(replay.events, since.events, 'a later watch from the same version receives the same events')
 
   const listed = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan`)
   await settled(cluster, listed, 3)
@@ -54,7 +55,7 @@ t.test('what a watch begins with', async t => {
 
   const plain = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`)
   await settled(cluster, plain, 2)
-  t.strictSame(plain.types, ['ADDED a', 'ADDED c'], 'without bookmarks nothing marks the end')
+  t.strictSame(plain.types, ['ADDED a', 'ADDED c'], 'no bookmark ends the initial events unless bookmarks are allowed')
 
   const early = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=99999999`)
   await settled(cluster, early, 1)
@@ -65,7 +66,7 @@ t.test('what a watch begins with', async t => {
   await cluster.post(configMaps, configMap('d'))
   await cluster.post(configMaps, configMap('e'))
   await settled(cluster, future, 1)
-  t.strictSame(future.types, ['ADDED e'], 'from a revision that is yet to come')
+  t.strictSame(future.types, ['ADDED e'], 'a watch from a future revision receives only later events')
 
   for (const [query, status, message] of [
     ['resourceVersionMatch=NotOlderThan', 422, /forbidden for watch unless sendInitialEvents is provided/],
@@ -83,7 +84,7 @@ t.test('what a watch begins with', async t => {
   )
 })
 
-t.test('a component may watch only what ties objects to others', async t => {
+t.test('a component can restrict a watch to changes of owner references, finalizers and deletion', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'plain', uid: '7' }
@@ -120,13 +121,13 @@ t.test('a component may watch only what ties objects to others', async t => {
   ]
   await settled(cluster, tied, all.length)
   t.strictSame(tied.types, all)
-  t.equal(tied.events[3]?.object.data, undefined, 'of a large one the metadata')
+  t.equal(tied.events[3]?.object.data, undefined, 'only the metadata of a large object is sent')
   const later = cluster.watch(`${configMaps}?watch=1`, { heads: 'tied' })
   await settled(cluster, later, 3)
   t.strictSame(later.types, ['ADDED early', 'ADDED held', 'ADDED large-owned'])
 })
 
-t.test('informers are told what has changed, and all of an object that is new to them', async t => {
+t.test('informers receive deltas for known objects, and the full object when it is new to them', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const { body } = await cluster.post(configMaps, configMap('a', { color: 'red' }, { kept: '1' }))
@@ -142,7 +143,7 @@ t.test('informers are told what has changed, and all of an object that is new to
     await cluster.patch(`${configMaps}/a`, 'merge-patch+json', patch)
   const list = async (heads: boolean) => (await cluster.request({ method: 'GET', path: configMaps, light: true, heads })).body.items[0]
   const [whole, head] = [await list(false), await list(true)]
-  t.strictSame([whole.data, whole.metadata.managedFields], [{ more: '2' }, undefined], 'and their lists have no managedFields')
+  t.strictSame([whole.data, whole.metadata.managedFields], [{ more: '2' }, undefined], 'lists for informers omit managedFields')
   t.strictSame(head, { kind: 'ConfigMap', apiVersion: 'v1', metadata: whole.metadata })
   await cluster.remove(`${configMaps}/a`)
   const told = ({ events }: Watching) => events.map(event => [event.type, 'since' in event, event.object.data])
@@ -160,7 +161,7 @@ t.test('informers are told what has changed, and all of an object that is new to
   }
 })
 
-t.test('what is selected comes and goes', async t => {
+t.test('a watch reports ADDED and DELETED when an object starts or stops matching its selector', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const red = cluster.watch(`${configMaps}?watch=1&labelSelector=color%3Dred`)
@@ -175,13 +176,13 @@ t.test('what is selected comes and goes', async t => {
   await settled(cluster, red, 4)
   await settled(cluster, partial, 6)
   t.strictSame(red.types, ['ADDED a', 'DELETED a', 'ADDED b', 'DELETED b'])
-  t.equal(red.events[1]?.object.metadata.labels.color, 'red', 'in its last state that was selected')
+  t.equal(red.events[1]?.object.metadata.labels.color, 'red', 'the DELETED event carries the last state that matched the selector')
   t.equal(red.events[2]?.object.metadata.resourceVersion, body.metadata.resourceVersion)
   t.strictSame(one.types, ['ADDED a', 'MODIFIED a'])
   t.strictSame(partial.types, ['BOOKMARK', 'ADDED a', 'ADDED b', 'MODIFIED a', 'MODIFIED b', 'DELETED b'])
 })
 
-t.test('a watch ends in time, and one from before the window is told so', async t => {
+t.test('a watch ends at its timeout, and a watch from too old a version gets 410 Expired', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const brief = cluster.watch(`${configMaps}?watch=1&timeoutSeconds=1&allowWatchBookmarks=true`)
@@ -194,16 +195,16 @@ t.test('a watch ends in time, and one from before the window is told so', async 
   }
   await cluster.post(configMaps, configMap('z'))
   const old = cluster.watch(`${configMaps}?watch=1&resourceVersion=${body.metadata.resourceVersion}`)
-  await cluster.until('the end of the old one', () => old.ended !== undefined)
+  await cluster.until('the watch from the old version ends', () => old.ended !== undefined)
   t.match(old.events, [
     { type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired', message: /^too old resource version: \d+ \(\d+\)$/ } }
   ])
-  await cluster.until('the end of the brief one', () => brief.ended !== undefined)
-  t.equal(brief.types.at(-1), 'BOOKMARK', 'with a last bookmark')
+  await cluster.until('the watch with a timeout ends', () => brief.ended !== undefined)
+  t.equal(brief.types.at(-1), 'BOOKMARK', 'the watch ends with a bookmark')
   t.equal(brief.ended, 'end')
 })
 
-t.test('members of the store die under load: no event is lost or told twice', async t => {
+t.test('no event is lost or duplicated when store members die under load', async t => {
   const cluster = await TestCluster.start({ members: 3 })
   t.teardown(() => cluster.close())
   const watching = cluster.watch(`${configMaps}?watch=1`)
@@ -216,7 +217,7 @@ t.test('members of the store die under load: no event is lost or told twice', as
     const answers = await Promise.all(writes)
     t.ok(
       answers.every(({ status }) => status === 201),
-      `round ${round}`
+      `all writes succeed in round ${round}`
     )
     cluster.startMember(victim)
   }
@@ -226,12 +227,12 @@ t.test('members of the store die under load: no event is lost or told twice', as
   t.strictSame(
     seen,
     [...new Set(seen)].sort((a, b) => a - b),
-    'in order, each once'
+    'each event arrives once and in order'
   )
   t.equal((await cluster.get(`${configMaps}?limit=1`)).status, 200)
 })
 
-t.test('a member that holds still is passed over before its clients give up', async t => {
+t.test('the server fails over from a paused store member before a read times out', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
   const watching = cluster.watch(`${configMaps}?watch=1`)
@@ -241,12 +242,12 @@ t.test('a member that holds still is passed over before its clients give up', as
     cluster.post(`${configMaps}?timeout=3s`, configMap('a'))
   ])
   t.equal(read.status, 200)
-  t.equal(write.status, 504, 'what holds still may make it when it goes on')
+  t.equal(write.status, 504, 'the write times out, because the paused member might still apply it')
   t.equal((await cluster.post(configMaps, configMap('a'))).status, 201, JSON.stringify(write.body))
   await settled(cluster, watching, 1)
 })
 
-t.test('a read waits for a store that stalls for some seconds, as etcd does', async t => {
+t.test('a read waits for a store that stalls for a few seconds, as it would with etcd', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
   await cluster.post(configMaps, configMap('a'))
@@ -258,9 +259,9 @@ t.test('a read waits for a store that stalls for some seconds, as etcd does', as
   for (const { status } of await Promise.all(reads)) t.equal(status, 200)
 })
 
-// A creation is sent once: after a lost answer the object may have been changed (the uid says whose it is), or deleted, and must not come
-// back.
-t.test('a write whose answer is lost is found out, not made twice', async t => {
+// The server never resends a create. After a lost response, the object may have been modified, in which case its uid
+// shows which request created it. It may also have been deleted, and must not be recreated.
+t.test('after a lost store response, the server checks the outcome instead of repeating the write', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
   const lose = (meanwhile = (): void => undefined): void => {
@@ -280,7 +281,7 @@ t.test('a write whose answer is lost is found out, not made twice', async t => {
   const made = await cluster.post(configMaps, configMap('once'))
   t.equal(made.status, 201)
   const read = (await cluster.get(`${configMaps}/once`)).body
-  t.equal(read.metadata.uid, made.body.metadata.uid, 'the create is ours')
+  t.equal(read.metadata.uid, made.body.metadata.uid, 'the stored object is the one that this request created')
   lose()
   const changed = await cluster.patch(`${configMaps}/once`, 'merge-patch+json', { data: { a: 'b' } })
   t.equal(changed.status, 200)
@@ -300,21 +301,21 @@ t.test('a write whose answer is lost is found out, not made twice', async t => {
   }
   lose(change(object => Object.assign(object, { data: { by: 'another' } })))
   const changedSince = await cluster.post(configMaps, configMap('quick'))
-  t.equal(changedSince.status, 201, 'ours, though somebody has changed it since')
+  t.equal(changedSince.status, 201, 'the create succeeds even if another writer has since modified the object')
   t.ok(
     Number((await cluster.get(`${configMaps}/quick`)).body.metadata.resourceVersion) > Number(changedSince.body.metadata.resourceVersion)
   )
   await cluster.remove(`${configMaps}/quick`)
   lose(change(object => Object.assign(object.metadata, { uid: 'of another' })))
-  t.equal((await cluster.post(configMaps, configMap('quick'))).status, 504, 'not ours any more: whether it was, nobody knows')
+  t.equal((await cluster.post(configMaps, configMap('quick'))).status, 504, 'the outcome is indeterminate if the object has another uid')
   await cluster.remove(`${configMaps}/quick`)
   const deletion = { type: 'delete', key: '/registry/configmaps/default/quick' } as const
   lose(() => void cluster.store.mvcc.apply({ type: 'txn', compares: [], success: [deletion], failure: [] }))
-  t.equal((await cluster.post(configMaps, configMap('quick'))).status, 504, 'it is not there: whether it was, nobody knows')
-  t.equal((await cluster.get(`${configMaps}/quick`)).status, 404, 'what was created and deleted is not created again')
+  t.equal((await cluster.post(configMaps, configMap('quick'))).status, 504, 'the outcome is indeterminate if the object is missing')
+  t.equal((await cluster.get(`${configMaps}/quick`)).status, 404, 'an object that was created and then deleted is not recreated')
 })
 
-t.test('an apiserver dies, and its watcher goes on at the next, or at its next life', async t => {
+t.test('a watch can resume on another or a restarted API server after its server dies', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
   cluster.startServer(1)
@@ -322,7 +323,7 @@ t.test('an apiserver dies, and its watcher goes on at the next, or at its next l
   await cluster.post(configMaps, configMap('a'))
   await settled(cluster, first, 1)
   cluster.host.kill('control-0/apiserver')
-  await cluster.until('the end of the stream', () => first.ended !== undefined)
+  await cluster.until('the watch on the killed server ends', () => first.ended !== undefined)
   await cluster.request({ method: 'POST', path: configMaps, body: configMap('b') }, 'root/test', 1)
   const second = cluster.watch(`${configMaps}?watch=1&resourceVersion=${revisions(first).at(-1)}`, { server: 1 })
   await cluster.request({ method: 'POST', path: configMaps, body: configMap('c') }, 'root/test', 1)
@@ -331,13 +332,13 @@ t.test('an apiserver dies, and its watcher goes on at the next, or at its next l
   cluster.startServer(0)
   const third = cluster.watch(`${configMaps}?watch=1&resourceVersion=${revisions(first).at(-1)}`)
   await settled(cluster, third, 2)
-  t.strictSame(third.events, second.events, 'a server that starts knows the history before its start')
-  await cluster.until('ready again', () => cluster.facts('control-0/apiserver').ready === true)
+  t.strictSame(third.events, second.events, 'a restarted server serves events from before its start')
+  await cluster.until('the restarted server is ready', () => cluster.facts('control-0/apiserver').ready === true)
   const { body } = await cluster.get('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes')
   t.hasStrict(body, { endpoints: [{ addresses: ['127.0.0.1'] }], ports: [{ name: 'https', port: 6443 }] })
 })
 
-t.test('what others write into the store holds up no read', async t => {
+t.test('unrelated keys and malformed values in the store do not block reads', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   cluster.store.mvcc.apply({ type: 'put', key: 'mine', value: Buffer.from('1') })
@@ -347,7 +348,7 @@ t.test('what others write into the store holds up no read', async t => {
   t.match(body, { metadata: { resourceVersion: String(cluster.store.mvcc.revision) }, items: { length: 0 } })
 })
 
-t.test('compaction past what a lagging cache has seen ends its watches, and it serves on', async t => {
+t.test('compaction past a lagging cache ends its watches, and the cache recovers', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const watching = cluster.watch(`${configMaps}?watch=1`)
@@ -358,7 +359,7 @@ t.test('compaction past what a lagging cache has seen ends its watches, and it s
   for (const name of ['x', 'y']) cluster.store.mvcc.apply({ type: 'put', key: `/registry/configmaps/default/${name}`, value: value(name) })
   cluster.store.mvcc.apply({ type: 'compact', revision: cluster.store.mvcc.revision })
   cluster.startMember(0)
-  await cluster.until('the end', () => watching.ended !== undefined)
+  await cluster.until('the watch ends', () => watching.ended !== undefined)
   t.hasStrict(watching.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } })
   const list = await cluster.get(configMaps)
   t.strictSame(
@@ -367,7 +368,7 @@ t.test('compaction past what a lagging cache has seen ends its watches, and it s
   )
 })
 
-t.test('who does not read is let go, and nobody waits for it', async t => {
+t.test('a slow watcher is disconnected and does not delay other watchers', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const slow = cluster.watch(`${configMaps}?watch=1`, { from: 'root/slow', slow: true })
@@ -375,12 +376,12 @@ t.test('who does not read is let go, and nobody waits for it', async t => {
   await cluster.settle()
   for (let index = 0; index < 20; index++) await cluster.post(configMaps, configMap(`m${index}`))
   await settled(cluster, other, 20)
-  await cluster.until('the slow one hears of it', () => slow.ended !== undefined)
+  await cluster.until('the slow watch ends', () => slow.ended !== undefined)
   t.equal(slow.ended, 'failed: slow')
-  t.strictSame(slow.types, other.types.slice(0, slow.types.length), 'what it has been told has no gap')
+  t.strictSame(slow.types, other.types.slice(0, slow.types.length), 'the events that the slow watcher received have no gap')
 })
 
-t.test('state and events add up, whatever is written and whenever one begins to watch', async () => {
+t.test('replaying the events of a watch gives the listed state, for any writes and start time', async () => {
   const step = fc.record({
     name: fc.constantFrom('a', 'b', 'c'),
     act: fc.constantFrom('post', 'patch', 'remove', 'watch', 'kill'),
@@ -409,7 +410,11 @@ t.test('state and events add up, whatever is written and whenever one begins to 
         body.items.map((one: { metadata: { name: string; resourceVersion: string } }) => [one.metadata.name, one.metadata.resourceVersion])
       )
       try {
-        for (const watching of watches) await cluster.until(`${wanted} of ${watching.types}`, () => stateOf(watching) === wanted)
+        for (const watching of watches)
+          await cluster.until(
+            `the state ${wanted} is reached, starting from the events ${watching.types}`,
+            () => stateOf(watching) === wanted
+          )
       } finally {
         cluster.close()
       }
@@ -418,7 +423,7 @@ t.test('state and events add up, whatever is written and whenever one begins to 
   )
 })
 
-/** What a client knows that has applied all events; it throws where they do not fit. */
+/** Returns the state of a client that has applied all the events. Throws if the events are inconsistent. */
 function stateOf({ events }: Watching): string {
   const state = new Map<string, string>()
   for (const { type, object } of events) {

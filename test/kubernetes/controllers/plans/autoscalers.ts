@@ -1,4 +1,4 @@
-// Autoscalers: how many replicas metrics ask for, and how fast that comes true.
+// Tests how the autoscaler calculates replicas from metrics, and how it limits the rate of scaling.
 
 import t from 'tap'
 import type { ApiClient } from '../../../../lib/kubernetes/client/index.js'
@@ -22,7 +22,14 @@ import { ago, nowMs, pod } from './objects.js'
 
 const tolerance = { up: 0.1, down: 0.1 }
 
-/** `a300`: ready, and uses 300m; `b`: ready, nothing is known; `c300u`: not ready yet; `d300x`: being deleted; `ep`: pending. */
+/**
+ * Builds the input of a replica calculation from a short notation for pods.
+ * - `a300` is ready and uses 300m.
+ * - `b` is ready and has no metrics.
+ * - `c300u` is not ready yet.
+ * - `d300x` is being deleted.
+ * - `ep` is pending.
+ */
 function question(text: string, isCpu = true): Question {
   const samples = new Map<string, { milli: number; atMs: number; windowMs: number }>()
   const pods = text
@@ -49,7 +56,7 @@ const outcome = (work: () => Proposal): string => {
   }
 }
 
-t.test('what metrics ask for', async t => {
+t.test('the autoscaler calculates the desired replicas from metrics and targets', async t => {
   const requests = (one: Question) => requestsOf(one.pods, 'cpu', undefined)
   const shares: [pods: string, percent: number, want: string][] = [
     ['a500 b500', 50, '2 500 50%'],
@@ -69,7 +76,7 @@ t.test('what metrics ask for', async t => {
   ]
   for (const [pods, percent, want] of shares) {
     const one = question(pods)
-    t.equal(outcome(() => replicasByShare(one, percent, () => requests(one))), want, `${pods} of ${percent}%`) // biome-ignore format: one thought
+    t.equal(outcome(() => replicasByShare(one, percent, () => requests(one))), want, `pods "${pods}" with a target utilization of ${percent}%`) // biome-ignore format: one thought
   }
   const amounts: [pods: string, target: number, want: string][] = [
     ['a10 b10', 10, '2 10'],
@@ -78,7 +85,7 @@ t.test('what metrics ask for', async t => {
     ['a5 b5 c5 d', 10, '3 5'],
     ['a30u b10', 10, '4 20']
   ]
-  for (const [pods, target, want] of amounts) t.equal(outcome(() => replicasByAmount(question(pods, false), target)), want, `${pods} of ${target}`) // biome-ignore format: one thought
+  for (const [pods, target, want] of amounts) t.equal(outcome(() => replicasByAmount(question(pods, false), target)), want, `pods "${pods}" with a target average of ${target}`) // biome-ignore format: one thought
   t.equal(
     outcome(() => replicasByTotal(question('a b'), 300, 100)),
     '6 300'
@@ -90,7 +97,7 @@ t.test('what metrics ask for', async t => {
   t.equal(
     outcome(() => replicasByTotal(question(''), 250, 100)),
     '3 250',
-    'from nothing'
+    'a target with no pods can be scaled up'
   )
   t.equal(
     outcome(() => replicasByPart(2, tolerance, 500, 100)),
@@ -110,7 +117,7 @@ const autoscaler = (behavior?: HorizontalPodAutoscaler['spec']['behavior']): Hor
   spec: { minReplicas: 2, maxReplicas: 20, scaleTargetRef: { kind: 'D', name: 'd' }, ...(behavior === undefined ? {} : { behavior }) }
 })
 
-t.test('the pace of change', async t => {
+t.test('stabilization windows and scaling policies limit how fast the replicas change', async t => {
   const past = (...recommended: [replicas: number, secondsAgo: number][]): Past => ({
     ...noPast,
     recommended: recommended.map(([replicas, seconds]) => ({ replicas, atMs: nowMs - seconds * 1000 }))
@@ -124,24 +131,69 @@ t.test('the pace of change', async t => {
   })
   type Behavior = HorizontalPodAutoscaler['spec']['behavior']
   const table: [what: string, Behavior, current: number, desired: number, Past, replicas: number, able: string, limited: string][] = [
-    ['as it is', undefined, 5, 5, noPast, 5, 'ReadyForNewScale', 'DesiredWithinRange'],
+    ['the replicas already match the recommendation', undefined, 5, 5, noPast, 5, 'ReadyForNewScale', 'DesiredWithinRange'],
     ['up', undefined, 5, 9, noPast, 9, 'ReadyForNewScale', 'DesiredWithinRange'],
-    ['at most double', undefined, 5, 15, noPast, 10, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['at least four', undefined, 2, 9, noPast, 4, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['no more than allowed', undefined, 15, 25, noPast, 20, 'ReadyForNewScale', 'TooManyReplicas'],
-    ['no fewer than allowed', undefined, 3, 1, noPast, 2, 'ReadyForNewScale', 'TooFewReplicas'],
-    ['down after five minutes', undefined, 9, 3, past([9, 200]), 9, 'ScaleDownStabilized', 'DesiredWithinRange'],
-    ['down now', undefined, 9, 3, past([9, 301]), 3, 'ReadyForNewScale', 'DesiredWithinRange'],
-    ['two pods a minute', up(pods(2)), 5, 9, noPast, 7, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['the larger of two rules', up(pods(2), percent(60)), 5, 9, noPast, 8, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['they came already', up(pods(2)), 7, 9, changed(noPast, 2, nowMs - 30_000), 7, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['they came long ago', up(pods(2)), 7, 9, changed(noPast, 2, nowMs - 61_000), 9, 'ReadyForNewScale', 'DesiredWithinRange'],
-    ['down at once', down(0, percent(100)), 9, 3, past([9, 10]), 3, 'ReadyForNewScale', 'DesiredWithinRange'],
-    ['down by half', down(0, percent(50)), 10, 3, noPast, 5, 'ReadyForNewScale', 'ScaleDownLimit'],
-    ['down later', down(60, percent(100)), 9, 3, past([8, 10]), 8, 'ScaleDownStabilized', 'DesiredWithinRange'],
-    ['never down', { ...up(), scaleDown: { selectPolicy: 'Disabled' } }, 9, 3, noPast, 9, 'ReadyForNewScale', 'ScaleDownLimit'],
+    ['by default the replicas at most double', undefined, 5, 15, noPast, 10, 'ReadyForNewScale', 'ScaleUpLimit'],
+    ['the default scale-up limit is at least four', undefined, 2, 9, noPast, 4, 'ReadyForNewScale', 'ScaleUpLimit'],
+    ['maxReplicas caps the result', undefined, 15, 25, noPast, 20, 'ReadyForNewScale', 'TooManyReplicas'],
+    ['minReplicas is the lower bound', undefined, 3, 1, noPast, 2, 'ReadyForNewScale', 'TooFewReplicas'],
+    ['scaling down waits for five minutes', undefined, 9, 3, past([9, 200]), 9, 'ScaleDownStabilized', 'DesiredWithinRange'],
+    ['scaling down proceeds after five minutes', undefined, 9, 3, past([9, 301]), 3, 'ReadyForNewScale', 'DesiredWithinRange'],
+    ['a policy limits scaling up to two pods a minute', up(pods(2)), 5, 9, noPast, 7, 'ReadyForNewScale', 'ScaleUpLimit'],
+    ['the policy that allows more pods wins', up(pods(2), percent(60)), 5, 9, noPast, 8, 'ReadyForNewScale', 'ScaleUpLimit'],
     [
-      'up only if it lasts',
+      'pods added within the period count against the limit',
+      up(pods(2)),
+      7,
+      9,
+      changed(noPast, 2, nowMs - 30_000),
+      7,
+      'ReadyForNewScale',
+      'ScaleUpLimit'
+    ],
+    [
+      'pods added before the period do not count',
+      up(pods(2)),
+      7,
+      9,
+      changed(noPast, 2, nowMs - 61_000),
+      9,
+      'ReadyForNewScale',
+      'DesiredWithinRange'
+    ],
+    [
+      'scaling down is immediate without a stabilization window',
+      down(0, percent(100)),
+      9,
+      3,
+      past([9, 10]),
+      3,
+      'ReadyForNewScale',
+      'DesiredWithinRange'
+    ],
+    ['a policy limits scaling down to 50%', down(0, percent(50)), 10, 3, noPast, 5, 'ReadyForNewScale', 'ScaleDownLimit'],
+    [
+      'scaling down uses the highest recommendation in the window',
+      down(60, percent(100)),
+      9,
+      3,
+      past([8, 10]),
+      8,
+      'ScaleDownStabilized',
+      'DesiredWithinRange'
+    ],
+    [
+      'selectPolicy Disabled prevents scaling down',
+      { ...up(), scaleDown: { selectPolicy: 'Disabled' } },
+      9,
+      3,
+      noPast,
+      9,
+      'ReadyForNewScale',
+      'ScaleDownLimit'
+    ],
+    [
+      'scaling up uses the lowest recommendation in the window',
       { scaleUp: { selectPolicy: 'Max', stabilizationWindowSeconds: 60, policies: [percent(100)] } },
       5,
       9,
@@ -159,7 +211,10 @@ t.test('the pace of change', async t => {
 
 type Replies = Readonly<Record<string, unknown>>
 
-/** An API that answers these paths, without their queries; a number is the code of a text that is no Status. */
+/**
+ * Returns a client that looks up its responses by path, ignoring the query. A number stands for an error with that
+ * status code whose body is plain text instead of a Status.
+ */
 const apiOf = (replies: Replies): ApiClient => {
   // biome-ignore lint/correctness/useYield: it answers at once.
   const call = function* (_: string, path: string): Flow<Result<unknown>> {
@@ -169,7 +224,7 @@ const apiOf = (replies: Replies): ApiClient => {
   return { call } as unknown as ApiClient
 }
 
-t.test('what is told of metrics', async t => {
+t.test('the autoscaler reports the expected name or error message for each type of metric', async t => {
   const resourceMetric = (name: string, target: MetricAmount): MetricSpec => ({ type: 'Resource', resource: { name, target } })
   const queue = { name: 'queue', selector: { matchLabels: { b: '2', a: '1' } } }
   const external = (target: MetricAmount): MetricSpec => ({ type: 'External', external: { metric: queue, target } })

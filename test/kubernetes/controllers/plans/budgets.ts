@@ -1,4 +1,4 @@
-// Disruption budgets: how many pods they can spare.
+// Tests how many disruptions a PodDisruptionBudget allows.
 
 import t from 'tap'
 import { expectedOf, judgeBudget, needsScale, staleAtMs } from '../../../../lib/kubernetes/controllers/disruption/budget-plan.js'
@@ -21,19 +21,19 @@ const budget = (spec: PodDisruptionBudget['spec'], disruptedPods?: Record<string
 
 const ready = (name: string): Pod => pod(name, { ready: 10 })
 
-t.test('what a budget allows', async t => {
+t.test('a PodDisruptionBudget allows disruptions according to its spec and its healthy pods', async t => {
   const three = [ready('a'), ready('b'), ready('c')]
   const table: [what: string, spec: PodDisruptionBudget['spec'], pods: Pod[], scale: number, desired: number, allowed: number][] = [
-    ['one may be missing', { maxUnavailable: 1 }, three, 3, 2, 1],
-    ['one is missing', { maxUnavailable: 1 }, three.slice(1), 3, 2, 0],
-    ['a third, rounded up', { maxUnavailable: '34%' }, three, 3, 1, 2],
+    ['maxUnavailable 1 allows one disruption', { maxUnavailable: 1 }, three, 3, 2, 1],
+    ['a missing pod uses up the budget', { maxUnavailable: 1 }, three.slice(1), 3, 2, 0],
+    ['a maxUnavailable percentage is rounded up', { maxUnavailable: '34%' }, three, 3, 1, 2],
     ['all', { maxUnavailable: '100%' }, three, 3, 0, 3],
-    ['two must stay', { minAvailable: 2 }, three, 0, 2, 1],
-    ['half, rounded up', { minAvailable: '50%' }, three, 3, 2, 1],
-    ['not ready ones are not there', { minAvailable: 2 }, [ready('a'), ready('b'), pod('c')], 0, 2, 0],
-    ['nor are those that go', { minAvailable: 1 }, [ready('a'), pod('b', { ready: 10, deleted: true })], 0, 1, 0],
-    ['no pods', { maxUnavailable: 1 }, [], 0, 0, 0],
-    ['nothing said', {}, three, 0, 0, 0]
+    ['minAvailable 2 of three pods allows one disruption', { minAvailable: 2 }, three, 0, 2, 1],
+    ['a minAvailable percentage is rounded up', { minAvailable: '50%' }, three, 3, 2, 1],
+    ['unready pods do not count as healthy', { minAvailable: 2 }, [ready('a'), ready('b'), pod('c')], 0, 2, 0],
+    ['terminating pods do not count as healthy', { minAvailable: 1 }, [ready('a'), pod('b', { ready: 10, deleted: true })], 0, 1, 0],
+    ['a budget without pods allows no disruption', { maxUnavailable: 1 }, [], 0, 0, 0],
+    ['an empty spec allows no disruption', {}, three, 0, 0, 0]
   ]
   for (const [what, spec, pods, scale, desiredHealthy, disruptionsAllowed] of table) {
     const one = budget(spec)
@@ -51,7 +51,7 @@ t.test('what a budget allows', async t => {
   )
 })
 
-t.test('evictions that do not show yet', async t => {
+t.test('a granted eviction counts against the budget until the pod is deleted or the eviction expires', async t => {
   const one = budget({ minAvailable: 1 }, { a: ago(5), b: ago(500), gone: ago(5) })
   const { status, kept, recheckMs } = judgeBudget(one, [ready('a'), ready('b'), ready('c')], { expectedPods: 3, desiredHealthy: 1 }, nowMs)
   t.hasStrict(status, { currentHealthy: 2, disruptionsAllowed: 1, disruptedPods: { a: ago(5) } })

@@ -1,4 +1,4 @@
-// CronJobs: when they run.
+// Tests when CronJobs run, and which finished Jobs they keep.
 
 import t from 'tap'
 import { jobOf, planCronJob, surplusJobs } from '../../../../lib/kubernetes/controllers/cron-job/cron-plan.js'
@@ -8,7 +8,7 @@ import { formatTime, parseTime } from '../../../../lib/kubernetes/object/index.j
 
 const at = (text: string): number => parseTime(`${text}Z`) as number
 
-t.test('the next run', async t => {
+t.test('the next run time follows the cron schedule and the time zone', async t => {
   const table: [schedule: string, zone: string, after: string, next: string | undefined][] = [
     ['* * * * *', '', '2026-01-01T00:00:30', '2026-01-01T00:01:00'],
     ['* * * * *', '', '2026-01-01T00:01:00', '2026-01-01T00:02:00'],
@@ -25,8 +25,8 @@ t.test('the next run', async t => {
     ['0 9 * * *', 'Europe/Berlin', '2026-01-03T00:00:00', '2026-01-03T08:00:00'],
     ['0 9 * * *', 'Europe/Berlin', '2026-07-03T00:00:00', '2026-07-03T07:00:00'],
     ['0 9 * * *', 'Asia/Kolkata', '2026-01-03T04:00:00', '2026-01-04T03:30:00'],
-    ['30 2 * * *', 'Europe/Berlin', '2026-03-28T12:00:00', '2026-03-30T00:30:00'], // Skipped on the 29th.
-    ['30 2 * * *', 'Europe/Berlin', '2026-10-25T00:30:00', '2026-10-25T01:30:00'], // It comes twice.
+    ['30 2 * * *', 'Europe/Berlin', '2026-03-28T12:00:00', '2026-03-30T00:30:00'], // Daylight saving time skips 02:30 on March 29.
+    ['30 2 * * *', 'Europe/Berlin', '2026-10-25T00:30:00', '2026-10-25T01:30:00'], // 02:30 occurs twice when daylight saving time ends.
     ['0 0 * * sun', 'America/New_York', '2026-11-01T05:00:00', '2026-11-08T05:00:00']
   ]
   for (const [text, zone, after, next] of table) {
@@ -45,29 +45,54 @@ const cronJob = (spec: Partial<CronJob['spec']> = {}, status: CronJob['status'] 
   status
 })
 
-t.test('whether to run now', async t => {
+t.test('a CronJob starts a Job only when one is due and allowed', async t => {
   const active = [{ name: 'x', uid: 'x' }]
   const last = { lastScheduleTime: '2026-01-01T11:00:00Z' }
   const table: [what: string, CronJob, now: string, start: string | undefined, next: string | undefined, reason?: string][] = [
-    ['not yet', cronJob(), '10:59:59', undefined, '11:00:00'],
+    ['no Job starts before the scheduled time', cronJob(), '10:59:59', undefined, '11:00:00'],
     ['now', cronJob(), '11:00:00', '11:00:00', '12:00:00'],
-    ['late', cronJob(), '11:20:00', '11:00:00', '12:00:00'],
-    ['once', cronJob({}, last), '11:20:00', undefined, '12:00:00'],
-    ['the last of some that were missed', cronJob(), '14:20:00', '14:00:00', '15:00:00'],
-    ['the last of many', cronJob({ schedule: '* * * * *' }), '18:20:05', '18:20:00', '18:21:00', 'TooManyMissedTimes'],
-    ['an uneven schedule, long after', cronJob({ schedule: '*/10 11 * * *' }), '18:00:00', undefined, '11:00:00'],
-    ['an uneven schedule, soon after', cronJob({ schedule: '*/10 11 * * *' }), '11:55:00', '11:50:00', '11:00:00'],
-    ['too late', cronJob({ startingDeadlineSeconds: 60 }), '11:20:00', undefined, '12:00:00'],
-    ['not too late', cronJob({ startingDeadlineSeconds: 60 }), '11:00:30', '11:00:00', '12:00:00'],
-    ['suspended', cronJob({ suspend: true }), '11:00:00', undefined, undefined],
-    ['one at a time', cronJob({ concurrencyPolicy: 'Forbid' }, { active }), '11:00:00', undefined, '12:00:00', 'JobAlreadyActive'],
-    ['several', cronJob({}, { active }), '11:00:00', '11:00:00', '12:00:00'],
-    ['noted, but for its time', cronJob({}, { active: [{ name: 'c-29454420' }] }), '11:00:00', undefined, '12:00:00'],
-    ['never', cronJob({ schedule: '0 0 31 2 *' }), '11:00:00', undefined, undefined, 'InvalidSchedule'],
-    ['a zone that an earlier release accepted', cronJob({ timeZone: 'PST' }), '11:00:00', '11:00:00', '12:00:00'],
-    ['nowhere', cronJob({ timeZone: 'Europe/Nowhere' }), '11:00:00', undefined, undefined, 'UnknownTimeZone'],
-    ['every so often', cronJob({ schedule: '@every 7m' }), '10:05:00', undefined, '10:07:30'],
-    ['every so often, now', cronJob({ schedule: '@every 7m' }), '10:08:00', '10:07:30', '10:14:30']
+    ['a Job starts late if there is no deadline', cronJob(), '11:20:00', '11:00:00', '12:00:00'],
+    ['a scheduled time runs only once', cronJob({}, last), '11:20:00', undefined, '12:00:00'],
+    ['only the latest missed time runs', cronJob(), '14:20:00', '14:00:00', '15:00:00'],
+    ['too many missed times cause a warning', cronJob({ schedule: '* * * * *' }), '18:20:05', '18:20:00', '18:21:00', 'TooManyMissedTimes'],
+    [
+      'an irregular schedule, hours after its last scheduled time',
+      cronJob({ schedule: '*/10 11 * * *' }),
+      '18:00:00',
+      undefined,
+      '11:00:00'
+    ],
+    [
+      'an irregular schedule, minutes after its last scheduled time',
+      cronJob({ schedule: '*/10 11 * * *' }),
+      '11:55:00',
+      '11:50:00',
+      '11:00:00'
+    ],
+    ['no Job starts after the starting deadline', cronJob({ startingDeadlineSeconds: 60 }), '11:20:00', undefined, '12:00:00'],
+    ['a Job starts within the starting deadline', cronJob({ startingDeadlineSeconds: 60 }), '11:00:30', '11:00:00', '12:00:00'],
+    ['a suspended CronJob starts no Job', cronJob({ suspend: true }), '11:00:00', undefined, undefined],
+    [
+      'the Forbid policy waits for the active Job',
+      cronJob({ concurrencyPolicy: 'Forbid' }, { active }),
+      '11:00:00',
+      undefined,
+      '12:00:00',
+      'JobAlreadyActive'
+    ],
+    ['concurrent Jobs are allowed by default', cronJob({}, { active }), '11:00:00', '11:00:00', '12:00:00'],
+    [
+      'an active Job is not started again if lastScheduleTime is missing',
+      cronJob({}, { active: [{ name: 'c-29454420' }] }),
+      '11:00:00',
+      undefined,
+      '12:00:00'
+    ],
+    ['a schedule that never fires is invalid', cronJob({ schedule: '0 0 31 2 *' }), '11:00:00', undefined, undefined, 'InvalidSchedule'],
+    ['a time zone that an earlier release accepted still works', cronJob({ timeZone: 'PST' }), '11:00:00', '11:00:00', '12:00:00'],
+    ['an unknown time zone is reported', cronJob({ timeZone: 'Europe/Nowhere' }), '11:00:00', undefined, undefined, 'UnknownTimeZone'],
+    ['an @every schedule that is not due yet', cronJob({ schedule: '@every 7m' }), '10:05:00', undefined, '10:07:30'],
+    ['an @every schedule that is due', cronJob({ schedule: '@every 7m' }), '10:08:00', '10:07:30', '10:14:30']
   ]
   const clock = (ms: number | undefined): string | undefined => (ms === undefined ? undefined : formatTime(ms).slice(11, 19))
   for (const [what, one, now, start, next, reason] of table) {
@@ -81,7 +106,7 @@ t.test('whether to run now', async t => {
   })
 })
 
-t.test('jobs that are kept', async t => {
+t.test('the oldest finished Jobs beyond the history limits are deleted', async t => {
   const over = (name: string, type: string, startTime: string): Job => ({
     ...(jobOf(cronJob(), 0) as Job),
     metadata: { name },

@@ -1,4 +1,4 @@
-// DaemonSets: which nodes get a pod, and how updates go.
+// Tests which nodes get a DaemonSet pod, and how DaemonSet updates proceed.
 
 import t from 'tap'
 import {
@@ -29,7 +29,11 @@ const set = (maxUnavailable: number | string = 1, maxSurge: number | string = 0,
   }
 })
 
-/** `a`: available on node a, of the new template; `ao`: old; `ar`: not ready; `ad`: being deleted; `af`: failed; `as`: succeeded; `aw`: not bound yet. */
+/**
+ * Builds pods from a short notation. The first letter is the node, so "a" is an available, up-to-date pod on node a.
+ * Further letters mean: o = old template, r = not ready, d = being deleted, f = failed, s = succeeded, w = not bound
+ * yet.
+ */
 const podsOf = (text: string): Pod[] =>
   text
     .split(' ')
@@ -56,23 +60,35 @@ const view = (one: DaemonSet, nodes: string, pods: string): DaemonView => ({
 const said = ({ create, remove }: { create: readonly string[]; remove: readonly Pod[] }): string =>
   [...create.map(name => `+${name}`), ...remove.map(({ metadata }) => `-${metadata.name}`)].join(' ')
 
-t.test('nodes that fit', async t => {
+t.test('node selectors and taints decide where a daemon pod may start and stay', async t => {
   const taint = (effect: string, key = 'k'): Taint[] => [{ key, effect }]
   const selecting = { nodeSelector: { disk: 'ssd' } }
   const table: [what: string, Partial<Pod['spec']>, Node, shouldRun: boolean, mayStay: boolean][] = [
     ['any', {}, node('a'), true, true],
-    ['selected', selecting, node('a', { disk: 'ssd' }), true, true],
-    ['not selected', selecting, node('a'), false, false],
-    ['named', { nodeName: 'a' }, node('a'), true, true],
-    ['not named', { nodeName: 'b' }, node('a'), false, false],
-    ['tainted', {}, node('a', {}, taint('NoSchedule')), false, true],
-    ['emptied', {}, node('a', {}, taint('NoExecute')), false, false],
-    ['only disliked', {}, node('a', {}, taint('PreferNoSchedule')), true, true],
-    ['tolerated', { tolerations: [{ operator: 'Exists' }] }, node('a', {}, taint('NoExecute')), true, true],
-    ['cordoned', {}, node('a', {}, taint('NoSchedule', 'node.kubernetes.io/unschedulable')), true, true],
-    ['lost', {}, node('a', {}, taint('NoExecute', 'node.kubernetes.io/unreachable')), true, true],
-    ['without network', {}, node('a', {}, taint('NoSchedule', 'node.kubernetes.io/network-unavailable')), false, true],
-    ['on the host network', { hostNetwork: true }, node('a', {}, taint('NoSchedule', 'node.kubernetes.io/network-unavailable')), true, true]
+    ['the node matches the node selector', selecting, node('a', { disk: 'ssd' }), true, true],
+    ['the node does not match the node selector', selecting, node('a'), false, false],
+    ['nodeName names this node', { nodeName: 'a' }, node('a'), true, true],
+    ['nodeName names another node', { nodeName: 'b' }, node('a'), false, false],
+    ['the node has a NoSchedule taint', {}, node('a', {}, taint('NoSchedule')), false, true],
+    ['the node has a NoExecute taint', {}, node('a', {}, taint('NoExecute')), false, false],
+    ['the node has a PreferNoSchedule taint', {}, node('a', {}, taint('PreferNoSchedule')), true, true],
+    ['the pod tolerates the taint', { tolerations: [{ operator: 'Exists' }] }, node('a', {}, taint('NoExecute')), true, true],
+    ['the node is cordoned', {}, node('a', {}, taint('NoSchedule', 'node.kubernetes.io/unschedulable')), true, true],
+    ['the node is unreachable', {}, node('a', {}, taint('NoExecute', 'node.kubernetes.io/unreachable')), true, true],
+    [
+      'the network of the node is unavailable',
+      {},
+      node('a', {}, taint('NoSchedule', 'node.kubernetes.io/network-unavailable')),
+      false,
+      true
+    ],
+    [
+      'a hostNetwork pod tolerates an unavailable network',
+      { hostNetwork: true },
+      node('a', {}, taint('NoSchedule', 'node.kubernetes.io/network-unavailable')),
+      true,
+      true
+    ]
   ]
   for (const [what, spec, one, shouldRun, mayStay] of table) t.strictSame(fitnessOf(one, set(1, 0, spec)), { shouldRun, mayStay }, what)
   const made = daemonPod(set(), 'a', 'h')
@@ -80,53 +96,55 @@ t.test('nodes that fit', async t => {
   t.equal(made.metadata.labels?.['controller-revision-hash'], 'h')
 })
 
-t.test('a pod on every node', async t => {
+t.test('a DaemonSet keeps one pod on every eligible node', async t => {
   const table: [what: string, nodes: string, pods: string, steps: string][] = [
-    ['new ones', 'abc', 'b', '+a +c'],
-    ['none where it may not start', 'aB', '', '+a'],
-    ['it stays where it may not start', 'aB', 'a b', ''],
-    ['two on a node', 'a', 'a ao', '-ao'],
-    ['one that goes is not replaced yet', 'a', 'ad', ''],
-    ['one that failed', 'a', 'af', '-af'],
-    ['one that ended', 'a', 'as', '-as'],
-    ['one that waits for its node', 'a', 'aw', ''],
-    ['one that waits for a node that is gone', 'a', 'a bw', '-bw'],
-    ['one on a node that is gone is not ours to delete', 'a', 'a b', '']
+    ['nodes without a pod get one', 'abc', 'b', '+a +c'],
+    ['no pod is created on a NoSchedule node', 'aB', '', '+a'],
+    ['an existing pod stays on a NoSchedule node', 'aB', 'a b', ''],
+    ['a second pod on a node is deleted', 'a', 'a ao', '-ao'],
+    ['a terminating pod is not replaced yet', 'a', 'ad', ''],
+    ['a failed pod is deleted', 'a', 'af', '-af'],
+    ['a succeeded pod is deleted', 'a', 'as', '-as'],
+    ['an unbound pod counts for its target node', 'a', 'aw', ''],
+    ['an unbound pod for a deleted node is deleted', 'a', 'a bw', '-bw'],
+    ['the controller does not delete a pod that is bound to a deleted node', 'a', 'a b', '']
   ]
   for (const [what, nodes, pods, want] of table) t.equal(said(planDaemons(view(set(), nodes, pods), () => true)), want, what)
-  t.equal(said(planDaemons(view(set(), 'a', 'af'), () => false)), '', 'after many failures it waits')
+  t.equal(said(planDaemons(view(set(), 'a', 'af'), () => false)), '', 'a failed pod is not deleted during the backoff')
   const surging: [pods: string, steps: string][] = [
     ['ad', '+a'],
     ['a ao', '-ao'],
     ['ar ao', ''],
     ['ar aor', '-aor']
   ]
-  for (const [pods, want] of surging) t.equal(said(planDaemons(view(set(0, 1), 'a', pods), () => true)), want, `surging, ${pods}`)
+  for (const [pods, want] of surging)
+    t.equal(said(planDaemons(view(set(0, 1), 'a', pods), () => true)), want, `with maxSurge and the pods "${pods}"`)
 })
 
-t.test('updates', async t => {
+t.test('a DaemonSet update respects maxUnavailable and maxSurge', async t => {
   const table: [what: string, DaemonSet, nodes: string, pods: string, steps: string][] = [
-    ['one at a time', set(), 'abc', 'ao bo co', '-ao'],
-    ['the next', set(), 'abc', 'a bo co', '-bo'],
-    ['it waits', set(), 'abc', 'ar bo co', ''],
-    ['it waits for one that goes', set(), 'abc', 'aod bo co', ''],
-    ['broken ones at once', set(), 'abc', 'aor bo co', '-aor'],
-    ['a share', set('50%'), 'abcd', 'ao bo co do', '-ao -bo'],
-    ['by hand', { ...set(), spec: { ...set().spec, updateStrategy: { type: 'OnDelete' } } }, 'a', 'ao', ''],
-    ['surging', set(0, 1), 'abc', 'ao bo co', '+a'],
-    ['surging, it waits', set(0, 1), 'abc', 'ar ao bo co', ''],
-    ['surging, the old one goes', set(0, 1), 'abc', 'a ao bo co', '+b -ao'],
-    ['surging, broken ones at once', set(0, 1), 'abc', 'aor bo co', '+a +b'],
-    ['surging by half', set(0, '50%'), 'abcd', 'ao bo co do', '+a +b']
+    ['one old pod is deleted at a time', set(), 'abc', 'ao bo co', '-ao'],
+    ['the next old pod is deleted once the new one is available', set(), 'abc', 'a bo co', '-bo'],
+    ['the update waits for a new pod to become ready', set(), 'abc', 'ar bo co', ''],
+    ['the update waits for a terminating pod', set(), 'abc', 'aod bo co', ''],
+    ['an unready old pod is deleted immediately', set(), 'abc', 'aor bo co', '-aor'],
+    ['maxUnavailable can be a percentage', set('50%'), 'abcd', 'ao bo co do', '-ao -bo'],
+    ['the OnDelete strategy deletes no pod', { ...set(), spec: { ...set().spec, updateStrategy: { type: 'OnDelete' } } }, 'a', 'ao', ''],
+    ['with maxSurge, the new pod is created first', set(0, 1), 'abc', 'ao bo co', '+a'],
+    ['with maxSurge, the update waits for the new pod to become ready', set(0, 1), 'abc', 'ar ao bo co', ''],
+    ['with maxSurge, the old pod is deleted once the new one is available', set(0, 1), 'abc', 'a ao bo co', '+b -ao'],
+    ['with maxSurge, an unready old pod is replaced immediately', set(0, 1), 'abc', 'aor bo co', '+a +b'],
+    ['maxSurge can be a percentage', set(0, '50%'), 'abcd', 'ao bo co do', '+a +b']
   ]
   for (const [what, one, nodes, pods, want] of table) t.equal(said(planDaemonUpdate(view(one, nodes, pods))), want, what)
 })
 
-t.test('the status of a daemon set', async t => {
+t.test('the status of a DaemonSet counts its scheduled, ready and updated pods', async t => {
   const table: [nodes: string, pods: string, status: object][] = [
     ['ab', '', { desiredNumberScheduled: 2, currentNumberScheduled: 0, numberReady: 0, numberUnavailable: 2 }],
     ['abc', 'a bo cr', { currentNumberScheduled: 3, numberReady: 2, numberAvailable: 2, updatedNumberScheduled: 2, numberUnavailable: 1 }],
     ['aB', 'a b', { desiredNumberScheduled: 1, numberMisscheduled: 1, observedGeneration: 3 }]
   ]
-  for (const [nodes, pods, want] of table) t.match(daemonStatus(view(set(), nodes, pods), undefined), want, `${nodes}: ${pods}`)
+  for (const [nodes, pods, want] of table)
+    t.match(daemonStatus(view(set(), nodes, pods), undefined), want, `the status for the nodes "${nodes}" and the pods "${pods}"`)
 })

@@ -1,4 +1,4 @@
-// Deployments: rollouts, revisions, status, templates.
+// Tests the rollout steps, revisions, status and template hashes of Deployments.
 
 import fc from 'fast-check'
 import t from 'tap'
@@ -23,7 +23,7 @@ import type { Deployment, ReplicaSet } from '../../../../lib/kubernetes/kinds/in
 import type { IntOrString } from '../../../../lib/kubernetes/object/index.js'
 import { deployment, nowMs, replicaSet } from './objects.js'
 
-t.test('percentages: surge rounds up, unavailable down, never both nothing', async t => {
+t.test('maxSurge rounds up, maxUnavailable rounds down, and they are never both zero while there are replicas', async t => {
   const table: [number, IntOrString, IntOrString, number, number][] = [
     [10, '25%', '25%', 3, 2],
     [3, '25%', '25%', 1, 0],
@@ -41,23 +41,25 @@ t.test('percentages: surge rounds up, unavailable down, never both nothing', asy
     t.strictSame(
       resolveBounds(deployment(replicas, surge, unavailable)),
       { maxSurge, maxUnavailable },
-      `${replicas}: ${surge}, ${unavailable}`
+      `${replicas} replicas with maxSurge ${surge} and maxUnavailable ${unavailable}`
     )
   }
   t.strictSame(resolveBounds(deployment(5, 1, 1, { strategy: { type: 'Recreate' } })), { maxSurge: 0, maxUnavailable: 0 })
 })
 
-// The status of an old ReplicaSet from before it was scaled down still counts the pods that are to go. Upstream falls for it.
-t.test('one step of a rolling update', async t => {
-  // [replicas, surge, unavailable, new [size, available], old [size, available]...] → sizes set
+// Just after an old ReplicaSet is scaled down, its stale status still counts the pods that are about to be deleted.
+// Upstream treats those pods as available, but this controller must not.
+t.test('each step of a rolling update scales the right ReplicaSet', async t => {
+  // Each row has a title, the Deployment, the [size, available] pair of the new ReplicaSet, the pairs of the old ones,
+  // and the expected new sizes.
   const table: [string, Deployment, [number, number], [number, number][], Record<string, number>][] = [
-    ['starts with the surge', deployment(10, 3, 2), [0, 0], [[10, 10]], { new: 3 }],
-    ['takes old ones down to what may be missing', deployment(10, 3, 2), [3, 0], [[10, 10]], { old0: 8 }],
-    ['then the new one up again', deployment(10, 3, 2), [3, 0], [[8, 8]], { new: 5 }],
-    ['nothing while nothing becomes available', deployment(10, 3, 2), [5, 0], [[8, 8]], {}],
-    ['old ones go as new ones become available', deployment(10, 3, 2), [5, 3], [[8, 8]], { old0: 5 }],
+    ['the new ReplicaSet first grows by maxSurge', deployment(10, 3, 2), [0, 0], [[10, 10]], { new: 3 }],
+    ['the old ReplicaSet then shrinks by maxUnavailable', deployment(10, 3, 2), [3, 0], [[10, 10]], { old0: 8 }],
+    ['the new ReplicaSet grows into the freed capacity', deployment(10, 3, 2), [3, 0], [[8, 8]], { new: 5 }],
+    ['nothing changes until a new pod becomes available', deployment(10, 3, 2), [5, 0], [[8, 8]], {}],
+    ['old pods are removed as new pods become available', deployment(10, 3, 2), [5, 3], [[8, 8]], { old0: 5 }],
     [
-      'unavailable old ones go first, whatever their age',
+      'unavailable old pods are removed first, regardless of age',
       deployment(10, 0, 2),
       [2, 2],
       [
@@ -66,13 +68,13 @@ t.test('one step of a rolling update', async t => {
       ],
       { old1: 2 }
     ],
-    ['unready new ones are not counted on', deployment(10, 3, 2), [3, 0], [[10, 5]], { old0: 8 }],
-    ['old ones that are to go, and are counted still, are not counted on', deployment(4, 1, 1), [2, 1], [[3, 4]], { old0: 2 }],
-    ['the last step', deployment(10, 3, 2), [10, 10], [[1, 1]], { old0: 0 }],
-    ['no surge: down first', deployment(3, 0, 1), [0, 0], [[3, 3]], { old0: 2 }],
-    ['no surge: then up', deployment(3, 0, 1), [0, 0], [[2, 2]], { new: 1 }],
-    ['too large a new one comes down', deployment(2, 1, 0), [5, 5], [[0, 0]], { new: 2 }],
-    ['done', deployment(3, 1, 0), [3, 3], [[0, 0]], {}]
+    ['unready new pods do not count as available', deployment(10, 3, 2), [3, 0], [[10, 5]], { old0: 8 }],
+    ['surplus old pods in a stale status do not count as available', deployment(4, 1, 1), [2, 1], [[3, 4]], { old0: 2 }],
+    ['the last old pod is removed', deployment(10, 3, 2), [10, 10], [[1, 1]], { old0: 0 }],
+    ['without surge, the old ReplicaSet shrinks first', deployment(3, 0, 1), [0, 0], [[3, 3]], { old0: 2 }],
+    ['without surge, the new ReplicaSet grows afterwards', deployment(3, 0, 1), [0, 0], [[2, 2]], { new: 1 }],
+    ['an oversized new ReplicaSet is scaled down', deployment(2, 1, 0), [5, 5], [[0, 0]], { new: 2 }],
+    ['a complete rollout changes nothing', deployment(3, 1, 0), [3, 3], [[0, 0]], {}]
   ]
   for (const [name, wanted, [size, available], olds, expected] of table) {
     const newest = replicaSet(size, available)
@@ -84,7 +86,7 @@ t.test('one step of a rolling update', async t => {
   }
 })
 
-t.test('a rolling update always arrives, and keeps its bounds on the way', async () => {
+t.test('a rolling update always completes and never violates maxSurge or maxUnavailable', async () => {
   const amount = fc.oneof(
     fc.integer({ min: 0, max: 5 }),
     fc.integer({ min: 0, max: 100 }).map(percent => `${percent}%`)
@@ -122,28 +124,37 @@ t.test('a rolling update always arrives, and keeps its bounds on the way', async
   )
 })
 
-t.test('a change of size in the middle of a rollout is shared out', async t => {
+t.test('scaling during a rollout is distributed proportionally across the ReplicaSets', async t => {
   const told = (desired: number, max: number) => ({ [desiredAnnotation]: String(desired), [maxAnnotation]: String(max) })
-  // Upstream's documented example: 10 replicas, maxSurge 3, maxUnavailable 2, at 8 old and 5 new, scaled to 15.
+  // This is the example from upstream's documentation. A Deployment with 10 replicas, maxSurge 3 and maxUnavailable 2
+  // has 8 old and 5 new pods, and is scaled to 15.
   const newest = replicaSet(5, 0, told(10, 13))
   const old = replicaSet(8, 8, told(10, 13))
   const grown = deployment(15, 3, 2)
   t.ok(isScalingEvent(grown, [newest, old]))
   t.notOk(isScalingEvent(deployment(10, 3, 2), [newest, old]))
   const sizes = new Map(planScale(grown, newest, [old]).map(({ replicaSet: one, replicas }) => [one, replicas]))
-  t.strictSame([sizes.get(old), sizes.get(newest)], [11, 7], '3 of the 5 to the larger, 2 to the other')
+  t.strictSame([sizes.get(old), sizes.get(newest)], [11, 7], 'the larger ReplicaSet gets three of the five extra replicas')
   const shrunk = new Map(planScale(deployment(5, 3, 2), newest, [old]).map(({ replicaSet: one, replicas }) => [one, replicas]))
   t.strictSame([shrunk.get(old), shrunk.get(newest)], [5, 3])
   const none = new Map(planScale(deployment(0, 3, 2), newest, [old]).map(({ replicaSet: one, replicas }) => [one, replicas]))
   t.strictSame([none.get(old), none.get(newest)], [0, 0])
   const only = replicaSet(3)
-  t.strictSame(planScale(deployment(6), only, [replicaSet(0)]), [{ replicaSet: only, replicas: 6 }], 'one with pods: it gets all')
+  t.strictSame(
+    planScale(deployment(6), only, [replicaSet(0)]),
+    [{ replicaSet: only, replicas: 6 }],
+    'the only active ReplicaSet gets all replicas'
+  )
   const saturated = replicaSet(4, 4, told(4, 5))
   const left = replicaSet(1)
-  t.strictSame(planScale(deployment(4), saturated, [left]), [{ replicaSet: left, replicas: 0 }], 'a new one that has all: the others go')
+  t.strictSame(
+    planScale(deployment(4), saturated, [left]),
+    [{ replicaSet: left, replicas: 0 }],
+    'old ReplicaSets are scaled to zero once the new one is saturated'
+  )
 })
 
-t.test('revision annotations, history and its limit', async t => {
+t.test('ReplicaSets get revision annotations and are pruned to the history limit', async t => {
   const wanted = {
     ...deployment(4),
     metadata: { ...deployment(4).metadata, annotations: { note: 'x', 'deployment.kubernetes.io/revision': '9' } }
@@ -152,7 +163,7 @@ t.test('revision annotations, history and its limit', async t => {
   t.strictSame(first, { note: 'x', 'deployment.kubernetes.io/revision': '1', [desiredAnnotation]: '4', [maxAnnotation]: '5' })
   const again = newReplicaSetAnnotations(wanted, first, 3n, true)
   t.hasStrict(again, { 'deployment.kubernetes.io/revision': '3', 'deployment.kubernetes.io/revision-history': '1' })
-  t.strictSame(newReplicaSetAnnotations(wanted, again, 2n, true), again, 'revisions never fall')
+  t.strictSame(newReplicaSetAnnotations(wanted, again, 2n, true), again, 'the revision never decreases')
   const old = [1, 2, 3].map(revision => replicaSet(0, 0, { revision: String(revision) }))
   const revisionOf = ({ metadata }: ReplicaSet): bigint => BigInt(metadata.annotations?.revision ?? 0)
   t.strictSame(planCleanup(deployment(1, 1, 1, { revisionHistoryLimit: 1 }), old, revisionOf), [old[0], old[1]])
@@ -160,11 +171,11 @@ t.test('revision annotations, history and its limit', async t => {
   t.strictSame(
     planCleanup(deployment(1, 1, 1, { revisionHistoryLimit: 3 }), [...old, busy], revisionOf),
     [],
-    'one with pods is never deleted'
+    'a ReplicaSet with pods is never pruned'
   )
 })
 
-t.test('a deployment says how it goes', async t => {
+t.test('the status of a Deployment reports the progress of its rollout', async t => {
   const bound = { progressDeadlineSeconds: 600 }
   const fresh = deployment(3, 1, 0, bound)
   const newest = replicaSet(3, 0, {}, 'web-1')
@@ -174,10 +185,10 @@ t.test('a deployment says how it goes', async t => {
     { type: 'Available', status: 'False', reason: 'MinimumReplicasUnavailable', message: 'Deployment does not have minimum availability.' },
     { type: 'Progressing', status: 'True', reason: 'ReplicaSetUpdated', message: 'ReplicaSet "web-1" is progressing.' }
   ])
-  t.notOk('availableReplicas' in moving, 'zero is absent, as Go leaves it out')
+  t.notOk('availableReplicas' in moving, 'a zero count is omitted, as in Go')
   const only = replicaSet(1, 0, {}, 'web-1')
   const { conditions } = rolloutStatus(deployment(1, 1, 0, bound), [only], only, nowMs)
-  t.hasStrict(conditions?.[1], { reason: 'ReplicaSetUpdated' }, 'and is not one')
+  t.hasStrict(conditions?.[1], { reason: 'ReplicaSetUpdated' }, 'an omitted count is not mistaken for one available replica')
   const stuck = { ...fresh, status: moving }
   const late = rolloutStatus(stuck, [newest], newest, nowMs + 601_000)
   t.hasStrict(late.conditions?.[1], {
@@ -185,7 +196,7 @@ t.test('a deployment says how it goes', async t => {
     reason: 'ProgressDeadlineExceeded',
     message: 'ReplicaSet "web-1" has timed out progressing.'
   })
-  t.strictSame(rolloutStatus(stuck, [newest], newest, nowMs + 500_000), moving, 'nothing to say before that')
+  t.strictSame(rolloutStatus(stuck, [newest], newest, nowMs + 500_000), moving, 'the status does not change before the progress deadline')
   const ready = replicaSet(3, 3, {}, 'web-1')
   const done = rolloutStatus(stuck, [ready], ready, nowMs + 5000)
   t.hasStrict(done.conditions?.at(-1), { reason: 'NewReplicaSetAvailable', message: 'ReplicaSet "web-1" has successfully progressed.' })
@@ -214,7 +225,7 @@ t.test('a deployment says how it goes', async t => {
   t.hasStrict(countedStatus(deployment(4, 1, 1), [replicaSet(4, 3)], undefined, nowMs).conditions, [{ type: 'Available', status: 'True' }])
 })
 
-t.test('templates and their hashes', async t => {
+t.test('template comparison ignores the hash label, and template hashes are stable', async t => {
   const { template } = deployment(1).spec
   const labelled = { ...template, metadata: { labels: { 'pod-template-hash': 'x', app: 'web' } } }
   t.ok(sameTemplate(template, labelled))
@@ -224,7 +235,7 @@ t.test('templates and their hashes', async t => {
   t.equal(
     templateHash({ spec: template.spec, ...(template.metadata === undefined ? {} : { metadata: template.metadata }) }, undefined),
     hash,
-    'order of fields does not count'
+    'the order of fields does not affect the hash'
   )
   t.not(templateHash(template, 1), hash)
 })

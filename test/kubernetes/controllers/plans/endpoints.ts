@@ -1,4 +1,4 @@
-// Endpoints: who is behind a service, in which slices, with which hints.
+// Tests which endpoints a Service gets, how they are distributed over EndpointSlices, and which topology hints they carry.
 
 import t from 'tap'
 import { desiredEndpoints, planSlices, portsOf } from '../../../../lib/kubernetes/controllers/endpoints/endpoint-plan.js'
@@ -18,7 +18,7 @@ const inZone = (zone?: string) => (): Node => ({
   metadata: { name: 'n1', labels: zone === undefined ? {} : { 'topology.kubernetes.io/zone': zone } }
 })
 
-t.test('endpoints and their conditions', async t => {
+t.test('endpoints take their addresses, ports and conditions from the pods', async t => {
   const pods = [
     pod('ready', { ready: 1, ip: '127.0.0.1' }),
     pod('unready', { ip: '127.0.0.2' }),
@@ -48,16 +48,16 @@ t.test('endpoints and their conditions', async t => {
   t.equal(
     desiredEndpoints(named, [container(81), container(82), pod('p', { ip: '127.0.0.8' })], inZone(), 'IPv4').length,
     3,
-    'a group for each set of ports, and one for pods that have no such port'
+    'there is a group for each set of ports, and one for pods without the named port'
   )
   const missing = (): undefined => undefined
-  t.strictSame(desiredEndpoints(service(), pods, missing, 'IPv4'), [], 'pods of a node that does not exist')
+  t.strictSame(desiredEndpoints(service(), pods, missing, 'IPv4'), [], 'pods on a missing node are excluded')
   t.equal(desiredEndpoints(service({ publishNotReadyAddresses: true }), pods, missing, 'IPv4')[0]?.endpoints.length, 3)
   const { subsets } = endpointSubsets(service(), pods)
   t.hasStrict(subsets, [
     { addresses: [{ ip: '127.0.0.1' }], notReadyAddresses: [{ ip: '127.0.0.2' }], ports: [{ name: 'http', port: 8080, protocol: 'TCP' }] }
   ])
-  t.equal(subsets[0]?.addresses?.length, 1, 'one that is leaving is in neither')
+  t.equal(subsets[0]?.addresses?.length, 1, 'a terminating pod is not listed as an address')
   const two = service({
     ports: [
       { name: 'http', port: 80, targetPort: 'web' },
@@ -75,7 +75,7 @@ t.test('endpoints and their conditions', async t => {
       [[82], ['127.0.0.8']],
       [[90], ['127.0.0.8', '127.0.0.9']]
     ],
-    'ports are together if all of their addresses are the same'
+    'ports share a subset only if they have the same addresses'
   )
   t.strictSame(endpointSubsets(service({ ports: [], clusterIP: 'None' }), pods).subsets.length, 1, 'a headless service needs no ports')
   const many = Array.from({ length: 1200 }, (_, at) =>
@@ -85,11 +85,11 @@ t.test('endpoints and their conditions', async t => {
   t.strictSame(
     [cut.truncated, cut.subsets[0]?.addresses?.length, cut.subsets[0]?.notReadyAddresses?.length],
     [true, 600, 400],
-    'ready ones first'
+    'truncation keeps the ready addresses first'
   )
 })
 
-t.test('hints of where traffic had better go', async t => {
+t.test('trafficDistribution sets zone and node hints on ready endpoints', async t => {
   const zone = { forZones: [{ name: 'a' }] }
   const forNodes = [{ name: 'n1' }]
   const table: [distribution: string | undefined, zone: string | undefined, hints: object | undefined][] = [
@@ -109,12 +109,16 @@ t.test('hints of where traffic had better go', async t => {
     t.strictSame(
       group?.endpoints.map(endpoint => endpoint.hints),
       [hints, undefined],
-      `${distribution} in ${at}`
+      `the hints for ${distribution} in zone ${at}`
     )
   }
   const annotated = service({ trafficDistribution: 'PreferClose' })
   annotated.metadata.annotations = { 'service.kubernetes.io/topology-mode': 'Auto' }
-  t.equal(desiredEndpoints(annotated, pods, inZone('a'), 'IPv4')[0]?.endpoints[0]?.hints, undefined, 'the annotation comes first')
+  t.equal(
+    desiredEndpoints(annotated, pods, inZone('a'), 'IPv4')[0]?.endpoints[0]?.hints,
+    undefined,
+    'the topology-mode annotation takes precedence over trafficDistribution'
+  )
 })
 
 const slice = (name: string, endpoints: EndpointSlice['endpoints']): EndpointSlice => ({
@@ -126,7 +130,7 @@ const slice = (name: string, endpoints: EndpointSlice['endpoints']): EndpointSli
   endpoints
 })
 
-t.test('slices are filled, corrected and dropped with few writes', async t => {
+t.test('EndpointSlices are created, updated and deleted with few writes', async t => {
   const some = (from: number, to: number): Pod[] =>
     Array.from({ length: to - from }, (_, i) => pod(`p${String(from + i).padStart(3, '0')}`, { ready: 1, ip: `127.0.1.${from + i}` }))
   const wanted = (pods: Pod[]) => desiredEndpoints(service(), pods, inZone(), 'IPv4')
@@ -139,15 +143,15 @@ t.test('slices are filled, corrected and dropped with few writes', async t => {
   t.strictSame(sizes(planSlices(wanted(some(0, 250)), [], 100)), [[100, 100, 50], [], []])
   const full = slice('full', endpoints(some(0, 100)))
   const half = slice('half', endpoints(some(100, 150)))
-  t.strictSame(sizes(planSlices(wanted(some(0, 150)), [full, half], 100)), [[], [], []], 'nothing to do')
+  t.strictSame(sizes(planSlices(wanted(some(0, 150)), [full, half], 100)), [[], [], []], 'up-to-date slices are not written')
   t.strictSame(sizes(planSlices(wanted(some(0, 160)), [full, half], 100)), [[], [['half', 60]], []])
   t.strictSame(
     sizes(planSlices(wanted(some(5, 155)), [full, half], 100)),
     [[], [['full', 100]], []],
-    'the one that is written anyway takes the new ones'
+    'new endpoints go into a slice that needs an update anyway'
   )
   t.strictSame(sizes(planSlices(wanted(some(0, 100)), [full, half], 100)), [[], [], ['half']])
-  t.strictSame(sizes(planSlices([], [full], 100)), [[], [['full', 0]], []], 'an empty one stays for a service without endpoints')
+  t.strictSame(sizes(planSlices([], [full], 100)), [[], [['full', 0]], []], 'a Service without endpoints keeps one empty slice')
   const placeholder = { ...slice('none', []), ports: [] }
   t.strictSame(sizes(planSlices([], [placeholder], 100)), [[], [], []])
 })

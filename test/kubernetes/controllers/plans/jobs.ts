@@ -1,4 +1,4 @@
-// Jobs: when they end, which pods they need, how those are counted.
+// Tests when a Job finishes, which pods it needs, and how its finished pods are counted.
 
 import t from 'tap'
 import {
@@ -36,7 +36,7 @@ interface Traits {
   phase?: string
   index?: number
   deleted?: boolean
-  released?: boolean // Without the finalizer.
+  released?: boolean // Whether the tracking finalizer has been removed from the pod.
   failures?: number
   endedAgo?: number
   code?: number
@@ -44,7 +44,10 @@ interface Traits {
   conditions?: { type: string; status: string }[]
 }
 
-/** `r0`: running, index 0; `s`: succeeded; `f`: failed; `d`: being deleted. */
+/**
+ * Builds a pod from its name. The first letter is the state: r = running, p = pending, s = succeeded, f = failed, d =
+ * being deleted. A digit is the completion index.
+ */
 function podOf(name: string, traits: Traits = {}): Pod {
   const phase = { r: 'Running', s: 'Succeeded', f: 'Failed', d: 'Running', p: 'Pending' }[name[0] as string] ?? 'Running'
   const index = traits.index ?? (/\d/.test(name) ? Number(/\d/.exec(name)?.[0]) : undefined)
@@ -69,7 +72,7 @@ function podOf(name: string, traits: Traits = {}): Pod {
 const pods = (names: string): Pod[] => (names === '' ? [] : names.split(' ').map(name => podOf(name)))
 const look = (one: Job, list: readonly Pod[]) => lookAtJob(one, list)
 
-t.test('sets of indexes', async t => {
+t.test('sets of completion indexes are parsed, merged and formatted', async t => {
   const table: [text: string, completions: number, canonical: string, count: number][] = [
     ['', 5, '', 0],
     ['0', 5, '0', 1],
@@ -83,7 +86,7 @@ t.test('sets of indexes', async t => {
   ]
   for (const [text, completions, canonical, count] of table) {
     const set = parseIndexSet(text, completions)
-    t.strictSame([indexSetText(set), indexCount(set)], [canonical, count], `${text} of ${completions}`)
+    t.strictSame([indexSetText(set), indexCount(set)], [canonical, count], `"${text}" is parsed with ${completions} completions`)
   }
   const united: [string, string, string][] = [
     ['', '', ''],
@@ -92,7 +95,8 @@ t.test('sets of indexes', async t => {
     ['0-9', '3-4', '0-9'],
     ['5', '1-4', '1-5']
   ]
-  for (const [a, b, both] of united) t.equal(indexSetText(unite(parseIndexSet(a, 99), parseIndexSet(b, 99))), both, `${a} and ${b}`)
+  for (const [a, b, both] of united)
+    t.equal(indexSetText(unite(parseIndexSet(a, 99), parseIndexSet(b, 99))), both, `the union of "${a}" and "${b}"`)
   t.equal(indexSetText(indexSetOf([4, 2, 3, 2])), '2-4')
   t.ok(hasIndex(parseIndexSet('1,3-5', 9), 4))
   t.notOk(hasIndex(parseIndexSet('1,3-5', 9), 2))
@@ -105,43 +109,82 @@ t.test('sets of indexes', async t => {
     ['1', 9, 3, [0, 2]]
   ]
   for (const [set, count, completions, want] of missing) {
-    t.strictSame(missingIndexes(parseIndexSet(set, completions), count, completions), want, `${count} not in ${set}`)
+    t.strictSame(
+      missingIndexes(parseIndexSet(set, completions), count, completions),
+      want,
+      `the first ${count} indexes that are missing from "${set}"`
+    )
   }
 })
 
-t.test('the end of a job', async t => {
+t.test('a Job fails or succeeds according to its limits, deadline and policies', async t => {
   const condition = (type: string, reason = 'R') => jobCondition(type, reason, 'm', nowMs)
   const table: [what: string, Job, Pod[], string | undefined][] = [
-    ['it runs', job(), pods('ra rb'), undefined],
+    ['a Job with running pods continues', job(), pods('ra rb'), undefined],
     ['six failures are allowed', job(), pods('fa fb fc fd fe ff'), undefined],
-    ['seven are not', job(), pods('fa fb fc fd fe ff fg'), 'FailureTarget BackoffLimitExceeded'],
-    ['those of the status count', job({}, { failed: 6 }), pods('fa'), 'FailureTarget BackoffLimitExceeded'],
-    ['noted ones count once', job({ backoffLimit: 1 }, { uncountedTerminatedPods: { failed: ['uid-fa'] } }), pods('fa'), undefined],
-    ['a pod that is deleted has failed', job({ backoffLimit: 0 }), pods('da'), 'FailureTarget BackoffLimitExceeded'],
-    ['unless only failed ones are replaced', job({ backoffLimit: 0, podReplacementPolicy: 'Failed' }), pods('da'), undefined],
-    ['its time is over', job({ activeDeadlineSeconds: 10 }), pods('ra'), 'FailureTarget DeadlineExceeded'],
-    ['its time is not over', job({ activeDeadlineSeconds: 11 }), pods('ra'), undefined],
-    ['it has time while it is suspended', job({ activeDeadlineSeconds: 5, suspend: true }), [], undefined],
-    ['what was told before holds', job({}, { conditions: [condition('FailureTarget', 'Old')] }), pods('ra'), 'Failed Old'],
+    ['seven failures exceed the backoff limit', job(), pods('fa fb fc fd fe ff fg'), 'FailureTarget BackoffLimitExceeded'],
+    ['failures in the status count towards the limit', job({}, { failed: 6 }), pods('fa'), 'FailureTarget BackoffLimitExceeded'],
+    [
+      'a pod in uncountedTerminatedPods is counted once',
+      job({ backoffLimit: 1 }, { uncountedTerminatedPods: { failed: ['uid-fa'] } }),
+      pods('fa'),
+      undefined
+    ],
+    ['a terminating pod counts as failed', job({ backoffLimit: 0 }), pods('da'), 'FailureTarget BackoffLimitExceeded'],
+    [
+      'a terminating pod does not count as failed with podReplacementPolicy Failed',
+      job({ backoffLimit: 0, podReplacementPolicy: 'Failed' }),
+      pods('da'),
+      undefined
+    ],
+    ['the Job fails at its active deadline', job({ activeDeadlineSeconds: 10 }), pods('ra'), 'FailureTarget DeadlineExceeded'],
+    ['the Job continues before its active deadline', job({ activeDeadlineSeconds: 11 }), pods('ra'), undefined],
+    ['the deadline does not apply to a suspended Job', job({ activeDeadlineSeconds: 5, suspend: true }), [], undefined],
+    [
+      'an existing FailureTarget condition keeps its reason',
+      job({}, { conditions: [condition('FailureTarget', 'Old')] }),
+      pods('ra'),
+      'Failed Old'
+    ],
     ['success, too', job({}, { conditions: [condition('SuccessCriteriaMet', 'Old')] }), pods('fa'), 'SuccessCriteriaMet Old'],
     [
-      'restarts within a pod count',
+      'container restarts count towards the backoff limit',
       job({ backoffLimit: 2, template: { spec: { restartPolicy: 'OnFailure', containers: [] } } }),
       [podOf('ra', { restarts: 2 })],
       'FailureTarget BackoffLimitExceeded'
     ],
-    ['an index failed for good', indexed({ backoffLimitPerIndex: 0 }), pods('f0 r1'), undefined],
-    ['all are over, one failed', indexed({ backoffLimitPerIndex: 0 }), pods('f0 s1 s2'), 'FailureTarget FailedIndexes'],
+    ['the Job continues after one index has failed permanently', indexed({ backoffLimitPerIndex: 0 }), pods('f0 r1'), undefined],
     [
-      'too many indexes failed',
+      'the Job fails once all indexes are finished and one has failed',
+      indexed({ backoffLimitPerIndex: 0 }),
+      pods('f0 s1 s2'),
+      'FailureTarget FailedIndexes'
+    ],
+    [
+      'the Job fails when maxFailedIndexes is exceeded',
       indexed({ backoffLimitPerIndex: 0, maxFailedIndexes: 1 }),
       pods('f0 f1 r2'),
       'FailureTarget MaxFailedIndexesExceeded'
     ],
-    ['an index may fail again', indexed({ backoffLimitPerIndex: 1 }), pods('f0 s1 s2'), undefined],
-    ['not for ever', indexed({ backoffLimitPerIndex: 1 }), [podOf('f0', { failures: 1 }), ...pods('s1 s2')], 'FailureTarget FailedIndexes'],
-    ['enough succeeded', indexed({ successPolicy: { rules: [{ succeededCount: 1 }] } }), pods('s1'), 'SuccessCriteriaMet SuccessPolicy'],
-    ['the right ones did not', indexed({ successPolicy: { rules: [{ succeededIndexes: '0' }] } }), pods('s1'), undefined]
+    ['an index below its backoff limit is retried', indexed({ backoffLimitPerIndex: 1 }), pods('f0 s1 s2'), undefined],
+    [
+      'an index fails when it exceeds its backoff limit',
+      indexed({ backoffLimitPerIndex: 1 }),
+      [podOf('f0', { failures: 1 }), ...pods('s1 s2')],
+      'FailureTarget FailedIndexes'
+    ],
+    [
+      'the Job succeeds when succeededCount is reached',
+      indexed({ successPolicy: { rules: [{ succeededCount: 1 }] } }),
+      pods('s1'),
+      'SuccessCriteriaMet SuccessPolicy'
+    ],
+    [
+      'the Job continues until the required indexes succeed',
+      indexed({ successPolicy: { rules: [{ succeededIndexes: '0' }] } }),
+      pods('s1'),
+      undefined
+    ]
   ]
   for (const [what, one, list, want] of table) {
     const end = endOfJob(look(one, list), nowMs)
@@ -158,46 +201,58 @@ t.test('the end of a job', async t => {
   for (const [one, list, active, want] of complete) t.equal(isComplete(look(one, pods(list)), active), want, list)
 })
 
-t.test('the pods that a job needs', async t => {
+t.test('a Job creates and deletes pods to match its parallelism and completions', async t => {
   const queueLike = job()
   delete queueLike.spec.completions
   const table: [what: string, Job, string, create: string, remove: string][] = [
-    ['the first', job(), '', '- -', ''],
-    ['one more', job(), 'ra', '-', ''],
-    ['as many as are left', job(), 'sa sb', '-', ''],
-    ['none are left', job(), 'sa sb sc', '', ''],
-    ['too many', job(), 'ra pb rc', '', 'pb'],
-    ['suspended', job({ suspend: true }), 'ra rb', '', 'ra rb'],
+    ['a new Job creates pods up to its parallelism', job(), '', '- -', ''],
+    ['a missing pod is created', job(), 'ra', '-', ''],
+    ['pods are created only for the remaining completions', job(), 'sa sb', '-', ''],
+    ['no pod is created after all completions', job(), 'sa sb sc', '', ''],
+    ['a surplus pending pod is deleted first', job(), 'ra pb rc', '', 'pb'],
+    ['a suspended Job deletes its pods', job({ suspend: true }), 'ra rb', '', 'ra rb'],
     ['parallelism 0', job({ parallelism: 0 }), 'ra', '', 'ra'],
-    ['a queue', queueLike, 'ra', '-', ''],
-    ['a queue that is worked off', queueLike, 'sa rb', '', ''],
-    ['one that ends is replaced', job({ parallelism: 1 }), 'da', '-', ''],
-    ['unless it has to be over', job({ parallelism: 1, podReplacementPolicy: 'Failed' }), 'da', '', ''],
-    ['indexes', indexed(), '', '0 1', ''],
-    ['the next index', indexed(), 's0 r1', '2', ''],
-    ['an index twice', indexed(), 'r0 p0b r1', '', 'p0b'],
-    ['an index too high', indexed(), 'r0 r7', '', 'r7'],
-    ['an index that ends is free', indexed(), 'd0 r1', '0', ''],
-    ['an index that has to be over first', indexed({ podReplacementPolicy: 'Failed', parallelism: 3 }), 'd0 r1', '2', ''],
-    ['an index that failed for good', indexed({ backoffLimitPerIndex: 0 }), 'f0 r1', '2', '']
+    ['a work queue Job creates pods up to its parallelism', queueLike, 'ra', '-', ''],
+    ['a work queue Job creates no pod after one has succeeded', queueLike, 'sa rb', '', ''],
+    ['a terminating pod is replaced', job({ parallelism: 1 }), 'da', '-', ''],
+    [
+      'a terminating pod is not replaced with podReplacementPolicy Failed',
+      job({ parallelism: 1, podReplacementPolicy: 'Failed' }),
+      'da',
+      '',
+      ''
+    ],
+    ['an indexed Job starts with the lowest indexes', indexed(), '', '0 1', ''],
+    ['the next index starts when one has succeeded', indexed(), 's0 r1', '2', ''],
+    ['a duplicate pod for an index is deleted', indexed(), 'r0 p0b r1', '', 'p0b'],
+    ['a pod with an out-of-range index is deleted', indexed(), 'r0 r7', '', 'r7'],
+    ['the index of a terminating pod is restarted', indexed(), 'd0 r1', '0', ''],
+    [
+      'the index of a terminating pod waits with podReplacementPolicy Failed',
+      indexed({ podReplacementPolicy: 'Failed', parallelism: 3 }),
+      'd0 r1',
+      '2',
+      ''
+    ],
+    ['a permanently failed index is not restarted', indexed({ backoffLimitPerIndex: 0 }), 'f0 r1', '2', '']
   ]
   for (const [what, one, list, create, remove] of table) {
     const plan = planPods(look(one, pods(list)), undefined, nowMs)
     t.strictSame([plan.create.map(index => index ?? '-').join(' '), plan.remove.map(({ metadata }) => metadata.name).sort().join(' ')], [create, remove], what) // biome-ignore format: one thought
   }
   const waits = planPods(look(job(), pods('')), { failures: 2, lastMs: nowMs - 5_000 }, nowMs)
-  t.strictSame([waits.create.length, waits.afterMs], [0, 15_000], 'after failures it waits')
+  t.strictSame([waits.create.length, waits.afterMs], [0, 15_000], 'pod creation backs off after failures')
   const again = planPods(look(indexed({ backoffLimitPerIndex: 3 }), [podOf('f0', { endedAgo: 4 }), ...pods('r1 s2')]), undefined, nowMs)
-  t.strictSame([again.create, again.afterMs], [[], 6_000], 'so does an index')
+  t.strictSame([again.create, again.afterMs], [[], 6_000], 'a failed index has its own backoff')
 })
 
-t.test('back-off', async t => {
+t.test('the backoff of a Job doubles with each consecutive failure, up to ten minutes', async t => {
   const at = (name: string, endedAgo: number): Pod => podOf(name, { endedAgo })
   t.equal(finishedMs(at('fa', 7)), nowMs - 7_000)
   t.equal(recordAfter(undefined, [], []), undefined)
   t.strictSame(recordAfter(undefined, [], [at('fa', 7), at('fb', 3)]), { failures: 2, lastMs: nowMs - 3_000 })
   t.strictSame(recordAfter({ failures: 3, lastMs: 0 }, [], [at('fa', 7)]), { failures: 4, lastMs: nowMs - 7_000 })
-  t.equal(recordAfter({ failures: 3, lastMs: 0 }, [at('sa', 5)], [at('fa', 7)]), undefined, 'a success begins anew')
+  t.equal(recordAfter({ failures: 3, lastMs: 0 }, [at('sa', 5)], [at('fa', 7)]), undefined, 'a success resets the backoff')
   t.strictSame(recordAfter({ failures: 3, lastMs: 0 }, [at('sa', 5)], [at('fa', 4)]), { failures: 1, lastMs: nowMs - 4_000 })
   for (const [failures, seconds] of [
     [0, 0],
@@ -208,26 +263,26 @@ t.test('back-off', async t => {
     [99, 600]
   ] as const) {
     // biome-ignore format: a table
-    t.equal(remainingMs({ failures, lastMs: nowMs }, nowMs), seconds * 1000, `${failures} failures`)
+    t.equal(remainingMs({ failures, lastMs: nowMs }, nowMs), seconds * 1000, `the backoff after ${failures} failures`)
   }
 })
 
-t.test('policies', async t => {
+t.test('pod failure policies and success policies select the matching rule', async t => {
   const rule = (action: string, onExitCodes?: object, onPodConditions?: object[]) => ({ action, onExitCodes, onPodConditions })
   const codes = { operator: 'In', values: [3, 42] }
   const other = { operator: 'NotIn', values: [3] }
   const disrupted = [{ type: 'DisruptionTarget', status: 'True' }]
   const table: [what: string, rules: object[], Traits, action: string | undefined, counts: boolean, fails?: string][] = [
-    ['no rule', [], { code: 3 }, undefined, true],
-    ['an exit code', [rule('Ignore', codes)], { code: 42 }, 'Ignore', false],
-    ['another one', [rule('Ignore', codes)], { code: 1 }, undefined, true],
-    ['not that one', [rule('Count', other)], { code: 1 }, 'Count', true],
-    ['success is no failure', [rule('Count', other)], { code: 0 }, undefined, true],
-    ['of that container', [rule('Ignore', { ...codes, containerName: 'x' })], { code: 3 }, undefined, true],
-    ['a condition', [rule('Ignore', undefined, disrupted)], { conditions: disrupted }, 'Ignore', false],
-    ['the first decides', [rule('FailIndex', codes), rule('Ignore', codes)], { code: 3 }, 'FailIndex', true],
+    ['a failure counts if there are no rules', [], { code: 3 }, undefined, true],
+    ['an In rule matches a listed exit code', [rule('Ignore', codes)], { code: 42 }, 'Ignore', false],
+    ['an In rule does not match another exit code', [rule('Ignore', codes)], { code: 1 }, undefined, true],
+    ['a NotIn rule matches an unlisted exit code', [rule('Count', other)], { code: 1 }, 'Count', true],
+    ['exit code 0 never matches', [rule('Count', other)], { code: 0 }, undefined, true],
+    ['a rule for another container does not match', [rule('Ignore', { ...codes, containerName: 'x' })], { code: 3 }, undefined, true],
+    ['a rule matches a pod condition', [rule('Ignore', undefined, disrupted)], { conditions: disrupted }, 'Ignore', false],
+    ['the first matching rule wins', [rule('FailIndex', codes), rule('Ignore', codes)], { code: 3 }, 'FailIndex', true],
     [
-      'the job fails',
+      'a FailJob rule reports the exit code',
       [rule('Ignore', { ...codes, values: [9] }), rule('FailJob', codes)],
       { code: 3 },
       'FailJob',
@@ -235,7 +290,7 @@ t.test('policies', async t => {
       'Container c for pod default/fa failed with exit code 3 matching FailJob rule at index 1'
     ],
     [
-      'by a condition',
+      'a FailJob rule reports the pod condition',
       [rule('FailJob', undefined, disrupted)],
       { conditions: disrupted },
       'FailJob',
@@ -257,17 +312,25 @@ t.test('policies', async t => {
   ]
   for (const [one, succeeded, want] of successes) {
     const message = judgeSuccess(indexed({ completions: 5, successPolicy: { rules: [one] } }), parseIndexSet(succeeded, 5))
-    t.equal(message, want ? 'Matched rules at index 0' : undefined, `${JSON.stringify(one)} of ${succeeded}`)
+    t.equal(
+      message,
+      want ? 'Matched rules at index 0' : undefined,
+      `the rule ${JSON.stringify(one)} with the succeeded indexes "${succeeded}"`
+    )
   }
 })
 
-t.test('pods that are over are noted, released and counted, each once', async t => {
+t.test('each finished pod is recorded, loses its finalizer, and is counted exactly once', async t => {
   const one = job({}, { succeeded: 1 })
   const seen = look(one, pods('sa fb rc'))
   const noted = notePods(seen, one.status ?? {}, undefined, nowMs)
   t.strictSame(noted.status.uncountedTerminatedPods, { succeeded: ['uid-sa'], failed: ['uid-fb'] })
   t.strictSame(noted.release.map(({ metadata }) => metadata.name), ['sa', 'fb']) // biome-ignore format: one thought
-  t.equal(finishJob(noted.status, jobCondition('Complete', '', '', nowMs), nowMs), undefined, 'not before they are counted')
+  t.equal(
+    finishJob(noted.status, jobCondition('Complete', '', '', nowMs), nowMs),
+    undefined,
+    'the Job does not finish while it has uncounted pods'
+  )
   t.hasStrict(settleNoted(noted.status, new Set(['uid-rc'])), { succeeded: 2, failed: 1, uncountedTerminatedPods: {} })
   t.hasStrict(settleNoted(noted.status, new Set(['uid-sa'])), {
     succeeded: 1,
@@ -276,23 +339,31 @@ t.test('pods that are over are noted, released and counted, each once', async t 
   })
   t.hasStrict(settleNoted({ uncountedTerminatedPods: { succeeded: ['uid-sa'] } }, new Set()), { succeeded: 1, failed: 0 })
   const again = lookAtJob({ ...one, status: noted.status }, pods('sa fb rc'))
-  t.strictSame([again.succeeded, again.failed], [2, 1], 'what is noted is not counted again')
+  t.strictSame([again.succeeded, again.failed], [2, 1], 'a recorded pod is not counted twice')
   const failing = notePods(look(one, pods('rc')), {}, jobCondition('FailureTarget', 'R', 'm', nowMs), nowMs)
   t.hasStrict(failing, { end: { type: 'Failed', reason: 'R' }, status: { uncountedTerminatedPods: { failed: ['uid-rc'] } } })
   t.hasStrict(finishJob({ conditions: [] }, failing.end, nowMs), { conditions: [{ type: 'Failed' }] })
-  t.equal(finishJob({ terminating: 1 }, failing.end, nowMs), undefined, 'a pod still ends')
+  t.equal(finishJob({ terminating: 1 }, failing.end, nowMs), undefined, 'the Job does not finish while a pod is terminating')
   const many = indexed({ completions: 4 }, { completedIndexes: '0' })
   t.hasStrict(notePods(look(many, pods('s0 s1 s2 f3')), many.status ?? {}, undefined, nowMs).status, {
     completedIndexes: '0-2',
     succeeded: 3
   })
-  t.equal(notePods(look(many, pods('s4')), many.status ?? {}, undefined, nowMs).status.completedIndexes, '0', 'no index of the Job')
+  t.equal(
+    notePods(look(many, pods('s4')), many.status ?? {}, undefined, nowMs).status.completedIndexes,
+    '0',
+    'an out-of-range index is ignored'
+  )
   const waits = indexed({ backoffLimitPerIndex: 2 })
-  t.strictSame(notePods(look(waits, pods('f0 r1')), {}, undefined, nowMs).release, [], 'a failed pod stays until its index has another')
+  t.strictSame(
+    notePods(look(waits, pods('f0 r1')), {}, undefined, nowMs).release,
+    [],
+    'a failed pod keeps its finalizer until its index has a replacement'
+  )
   t.equal(notePods(look(waits, pods('f0 r0b')), {}, undefined, nowMs).release.length, 1)
 })
 
-t.test('a new pod', async t => {
+t.test('a new Job pod has the tracking finalizer, its owner and its completion index', async t => {
   const plain = jobPod(job(), undefined, undefined)
   t.hasStrict(plain.metadata, { generateName: 'j-', finalizers: [trackingFinalizer], ownerReferences: [{ kind: 'Job', controller: true }] })
   const third = jobPod(indexed({ backoffLimitPerIndex: 3 }), 2, podOf('f2', { failures: 1 }))
@@ -304,19 +375,27 @@ t.test('a new pod', async t => {
   t.hasStrict(third.spec, { hostname: 'j-2', containers: [{ env: [{ name: 'JOB_COMPLETION_INDEX' }] }] })
 })
 
-t.test('when a finished job is deleted', async t => {
+t.test('a finished Job expires after ttlSecondsAfterFinished', async t => {
   const over = { conditions: [{ type: 'Complete', status: 'True', lastTransitionTime: ago(5) }] }
   t.equal(expiresMs(job({ ttlSecondsAfterFinished: 7 }, over)), nowMs + 2_000)
   t.equal(expiresMs(job({ ttlSecondsAfterFinished: 7 })), undefined)
   t.equal(expiresMs(job({}, over)), undefined)
 })
 
-t.test('the server takes the start times that the controller writes', async t => {
+t.test('status validation accepts the start times that the controller writes', async t => {
   const suspended = (status: string, startTime: string): Job => job({}, { startTime, conditions: [{ type: 'Suspended', status }] })
   const faults = (next: Job, old: Job): string[] => validateJobStatus(next, old).map(({ field }) => field)
-  t.strictSame(faults(suspended('False', ago(0)), suspended('True', ago(10))), [], 'a Job is resumed')
-  t.strictSame(faults(suspended('False', ago(0)), suspended('False', ago(10))), ['status.startTime'], 'but not while it runs')
+  t.strictSame(faults(suspended('False', ago(0)), suspended('True', ago(10))), [], 'startTime may change when a Job is resumed')
+  t.strictSame(
+    faults(suspended('False', ago(0)), suspended('False', ago(10))),
+    ['status.startTime'],
+    'startTime may not change while a Job runs'
+  )
   const empty = { ...job({ suspend: true, completions: 0 }), status: {} }
   const conditions = ['SuccessCriteriaMet', 'Complete'].map(type => ({ type, status: 'True' }))
-  t.strictSame(faults({ ...empty, status: { conditions, completionTime: ago(0) } }, empty), [], 'one without work ends without a start')
+  t.strictSame(
+    faults({ ...empty, status: { conditions, completionTime: ago(0) } }, empty),
+    [],
+    'a suspended Job with zero completions may complete without a startTime'
+  )
 })

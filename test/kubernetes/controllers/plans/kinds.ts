@@ -4,21 +4,21 @@ import { KindMap } from '../../../../lib/kubernetes/controllers/discovery.js'
 
 const kind = (name: string) => ({ name: `${name.toLowerCase()}s`, kind: name, namespaced: true, verbs: ['get'] })
 
-/** An API that serves these kinds, by path; and what it was asked for. */
+/** Returns a client that serves the given discovery documents by path, and the list of paths that were requested. */
 function api(served: Record<string, unknown>): { readonly client: ApiClient; readonly asked: string[] } {
   const asked: string[] = []
   const call = function* (_method: string, path: string) {
     asked.push(path)
-    yield* [] // It answers at once.
+    yield* [] // The flow returns without suspending.
     return served[path] === undefined ? failed(statusError(404, undefined)) : ok(served[path])
   }
   return { client: { call } as unknown as ApiClient, asked }
 }
 
-/** What a flow returns that waits for nobody. */
+/** Returns the result of a flow that never suspends. */
 const answerOf = <R>(flow: Generator<unknown, R>): R => flow.next().value as R
 
-t.test('which resource a reference means', async t => {
+t.test('an apiVersion and a kind are resolved to a resource through discovery', async t => {
   const { client, asked } = api({
     '/api/v1': { resources: [kind('Pod'), { ...kind('Pod'), name: 'pods/status' }] },
     '/apis/apps': { versions: [{ groupVersion: 'apps/v1' }] },
@@ -44,10 +44,10 @@ t.test('which resource a reference means', async t => {
   }
   asked.length = 0
   answerOf(kinds.find('v1', 'Pod'))
-  t.strictSame(asked, [], 'what is known is not asked for again')
+  t.strictSame(asked, [], 'a cached kind needs no further request')
 })
 
-t.test('a kind that comes later is found', async t => {
+t.test('a kind that is added after a failed lookup is found', async t => {
   const served = { '/apis/example.com/v1': { resources: [kind('Car')] } }
   const kinds = new KindMap(api(served).client)
   t.equal(answerOf(kinds.find('example.com/v1', 'Boat')), undefined)

@@ -1,4 +1,4 @@
-// Namespaces that go, and pods that nobody else cleans up.
+// Tests the pod garbage collector and the conditions of terminating namespaces.
 
 import t from 'tap'
 import { resources } from '../../../../lib/kubernetes/client/index.js'
@@ -8,7 +8,7 @@ import type { Node } from '../../../../lib/kubernetes/kinds/index.js'
 import { formatTime } from '../../../../lib/kubernetes/object/index.js'
 import { node, nowMs, pod } from './objects.js'
 
-t.test('pods that nobody else cleans up', async t => {
+t.test('the pod garbage collector deletes surplus terminated pods, orphaned pods and stuck terminating pods', async t => {
   const pods = [
     pod('old', { phase: 'Succeeded', age: 100 }),
     pod('older', { phase: 'Failed', age: 200 }),
@@ -31,11 +31,15 @@ t.test('pods that nobody else cleans up', async t => {
   ])
   const evicted = pod('evicted', { phase: 'Failed', age: 1 })
   const first = planPodGc([...pods, { ...evicted, status: { phase: 'Failed', reason: 'Evicted' } }], 3, () => false, nodeOf)[0]
-  t.equal(first?.pod.metadata.name, 'evicted', 'those that were evicted go first')
-  t.equal(planPodGc(pods, 0, () => false, nodeOf).filter(({ why }) => why === 'terminated').length, 0, 'no threshold, no limit')
+  t.equal(first?.pod.metadata.name, 'evicted', 'evicted pods are deleted first')
+  t.equal(
+    planPodGc(pods, 0, () => false, nodeOf).filter(({ why }) => why === 'terminated').length,
+    0,
+    'a threshold of 0 keeps all terminated pods'
+  )
 })
 
-t.test('what a namespace that is being deleted says', async t => {
+t.test('the conditions of a terminating namespace report the remaining objects and finalizers', async t => {
   const podKind = { ...resources.pods, verbs: [] }
   const held = { ...pod('p'), metadata: { name: 'p', finalizers: ['example.com/hold'] } }
   const busy = namespaceConditions(

@@ -1,4 +1,4 @@
-// Nodes: signs of life, taints, zones, and how long pods may stay.
+// Tests the node lifecycle controller's heartbeats, taints and zone states, and when pods are evicted from tainted nodes.
 
 import t from 'tap'
 import { controllerDefaults } from '../../../../lib/kubernetes/controllers/index.js'
@@ -13,18 +13,26 @@ import {
 import type { Pod, Taint } from '../../../../lib/kubernetes/kinds/index.js'
 import { ago, node, nowMs, pod } from './objects.js'
 
-t.test('what a node says of itself, and what is said of it', async t => {
+t.test('node conditions are mapped to taints, and become Unknown when the node is lost', async t => {
   const keys = (taints: readonly Taint[]) => taints.map(({ key, effect }) => `${key.replace('node.kubernetes.io/', '')}:${effect}`)
   t.strictSame(keys(plannedTaints(node({ Ready: 'True' }), false, nowMs)), [])
   t.strictSame(keys(plannedTaints(node({ Ready: 'False' }), true, nowMs)), ['not-ready:NoSchedule', 'not-ready:NoExecute'])
-  t.strictSame(keys(plannedTaints(node({ Ready: 'Unknown' }), false, nowMs)), ['unreachable:NoSchedule'], 'no token, no eviction')
+  t.strictSame(
+    keys(plannedTaints(node({ Ready: 'Unknown' }), false, nowMs)),
+    ['unreachable:NoSchedule'],
+    'no NoExecute taint is added without a token from the rate limiter'
+  )
   t.strictSame(keys(plannedTaints(node({ Ready: 'True', MemoryPressure: 'True' }, [], true), true, nowMs)), [
     'memory-pressure:NoSchedule',
     'unschedulable:NoSchedule'
   ])
   const own: Taint = { key: 'team', effect: 'NoExecute' }
   const before: Taint[] = [own, { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute', timeAdded: ago(5) }]
-  t.strictSame(plannedTaints(node({ Ready: 'True' }, before), true, nowMs), [own], 'recovered: ours go, others stay')
+  t.strictSame(
+    plannedTaints(node({ Ready: 'True' }, before), true, nowMs),
+    [own],
+    'a recovered node loses only the taints that the controller added'
+  )
   const same = node({ Ready: 'True' }, [own])
   t.equal(plannedTaints(same, true, nowMs), same.spec?.taints)
   const lost = lostConditions(node({ Ready: 'True', DiskPressure: 'False' }), nowMs)
@@ -40,18 +48,18 @@ t.test('what a node says of itself, and what is said of it', async t => {
   t.equal(lostConditions(again, nowMs), again.status.conditions)
 })
 
-t.test('signs of life', async t => {
+t.test('Lease renewals and status updates from the kubelet count as heartbeats', async t => {
   const alive = node({ Ready: 'True' })
   const first = heartbeat(undefined, alive, 'r1', 0)
-  t.equal(heartbeat(first, alive, 'r1', 5), first, 'silence')
-  t.equal(heartbeat(first, alive, 'r2', 5).seenMs, 5, 'a renewed lease')
-  t.equal(heartbeat(first, node({ Ready: 'False' }), 'r1', 6).seenMs, 6, 'a status')
+  t.equal(heartbeat(first, alive, 'r1', 5), first, 'an unchanged node and Lease are not a heartbeat')
+  t.equal(heartbeat(first, alive, 'r2', 5).seenMs, 5, 'a renewed Lease is a heartbeat')
+  t.equal(heartbeat(first, node({ Ready: 'False' }), 'r1', 6).seenMs, 6, 'a status update is a heartbeat')
   const givenUp = node({ Ready: 'Unknown' })
-  t.equal(heartbeat(first, givenUp, 'r1', 7), first, 'what the controller wrote itself is no sign')
+  t.equal(heartbeat(first, givenUp, 'r1', 7), first, 'a status that the controller wrote is not a heartbeat')
   t.equal(heartbeat(first, givenUp, 'r2', 8).seenMs, 8)
 })
 
-t.test('zones', async t => {
+t.test('the share of unready nodes decides the state and eviction rate of a zone', async t => {
   t.strictSame(
     [
       [0, 3],
@@ -76,18 +84,23 @@ t.test('zones', async t => {
   )
 })
 
-t.test('how long a pod may stay on a tainted node', async t => {
+t.test('tolerations decide how long a pod may stay on a tainted node', async t => {
   const taint = (key: string, value?: string): Taint => ({ key, effect: 'NoExecute', ...(value === undefined ? {} : { value }) })
   const with_ = (tolerations: NonNullable<Pod['spec']['tolerations']>): Pod => ({ ...pod('p'), spec: { containers: [], tolerations } })
   const never = Number.POSITIVE_INFINITY
   const table: [string, Pod, Taint[], number][] = [
-    ['no taint', with_([]), [], never],
-    ['not tolerated', with_([]), [taint('a')], 0],
+    ['a pod stays on a node without taints', with_([]), [], never],
+    ['an untolerated taint evicts immediately', with_([]), [taint('a')], 0],
     ['NoSchedule does not evict', with_([]), [{ key: 'a', effect: 'NoSchedule' }], never],
-    ['for ever', with_([{ key: 'a', operator: 'Exists' }]), [taint('a')], never],
-    ['for five minutes', with_([{ key: 'a', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }]), [taint('a')], 300_000],
+    ['a toleration without tolerationSeconds never expires', with_([{ key: 'a', operator: 'Exists' }]), [taint('a')], never],
     [
-      'the first that matches is used',
+      'tolerationSeconds delays the eviction',
+      with_([{ key: 'a', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }]),
+      [taint('a')],
+      300_000
+    ],
+    [
+      'the first matching toleration is used',
       with_([
         { key: 'a', operator: 'Exists', tolerationSeconds: 300 },
         { operator: 'Exists', tolerationSeconds: 60 }
@@ -96,7 +109,7 @@ t.test('how long a pod may stay on a tainted node', async t => {
       300_000
     ],
     [
-      'the shortest that is used',
+      'the shortest of the used tolerations applies',
       with_([
         { key: 'a', operator: 'Exists', tolerationSeconds: 300 },
         { operator: 'Exists', tolerationSeconds: 60 }
@@ -104,10 +117,10 @@ t.test('how long a pod may stay on a tainted node', async t => {
       [taint('a'), taint('b')],
       60_000
     ],
-    ['one taint of two', with_([{ key: 'a', operator: 'Exists' }]), [taint('a'), taint('b')], 0],
-    ['another value', with_([{ key: 'a', value: 'x' }]), [taint('a', 'y')], 0],
-    ['that value', with_([{ key: 'a', value: 'x' }]), [taint('a', 'x')], never],
-    ['less than none is none', with_([{ key: 'a', operator: 'Exists', tolerationSeconds: -1 }]), [taint('a')], 0]
+    ['every taint must be tolerated', with_([{ key: 'a', operator: 'Exists' }]), [taint('a'), taint('b')], 0],
+    ['a toleration with another value does not match', with_([{ key: 'a', value: 'x' }]), [taint('a', 'y')], 0],
+    ['a toleration with the same value matches', with_([{ key: 'a', value: 'x' }]), [taint('a', 'x')], never],
+    ['negative tolerationSeconds count as zero', with_([{ key: 'a', operator: 'Exists', tolerationSeconds: -1 }]), [taint('a')], 0]
   ]
   for (const [name, subject, taints, expected] of table) t.equal(stayMs(subject, taints), expected, name)
   const patient = with_([{ key: 'a', operator: 'Exists', tolerationSeconds: 300 }])
@@ -115,7 +128,11 @@ t.test('how long a pod may stay on a tainted node', async t => {
   t.strictSame(
     planEviction(patient, [taint('a')], { sinceMs: 1000, atMs: 301_000 }, 200_000),
     { sinceMs: 1000, atMs: 301_000 },
-    'no more time for waiting'
+    'a later sync does not postpone the eviction'
   )
-  t.equal(planEviction(patient, [], { sinceMs: 1000, atMs: 301_000 }, 2000), undefined, 'the taint is gone in time')
+  t.equal(
+    planEviction(patient, [], { sinceMs: 1000, atMs: 301_000 }, 2000),
+    undefined,
+    'the eviction is cancelled when the taint is removed'
+  )
 })

@@ -1,4 +1,4 @@
-// Objects: what the tables of controllers are made of.
+// Builds the Kubernetes objects that the controllers' table tests use.
 
 import type { Deployment, Node, Pod, ReplicaSet, Taint } from '../../../../lib/kubernetes/kinds/index.js'
 import { formatTime, type IntOrString } from '../../../../lib/kubernetes/object/index.js'
@@ -10,7 +10,7 @@ export const ago = (seconds: number): string => formatTime(nowMs - seconds * 100
 export interface PodTraits {
   node?: string
   phase?: string
-  ready?: number // Seconds ago.
+  ready?: number // How many seconds ago the pod became ready. The pod is not ready if this is undefined.
   restarts?: number
   age?: number
   cost?: string

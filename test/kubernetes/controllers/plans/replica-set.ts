@@ -1,4 +1,4 @@
-// Replica sets: which pods to create and delete, what the status says, whose pods are whose.
+// Tests which pods a ReplicaSet creates, deletes, adopts and releases, and the status that it reports.
 
 import t from 'tap'
 import { planClaim } from '../../../../lib/kubernetes/controllers/pods/claim.js'
@@ -16,18 +16,18 @@ import type { Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import { integerBelow, seededRandom } from '../../../../lib/runtime/std/index.js'
 import { now, nowMs, pod, replicaSet } from './objects.js'
 
-t.test('the order in which surplus pods go', async t => {
+t.test('a ReplicaSet ranks its surplus pods for deletion', async t => {
   const table: [string, Pod, Pod][] = [
-    ['unassigned first', pod('b', { node: '', phase: 'Pending' }), pod('a', { phase: 'Pending' })],
-    ['pending before running', pod('b', { phase: 'Pending' }), pod('a')],
-    ['unknown before running', pod('b', { phase: 'Unknown' }), pod('a')],
-    ['unready first', pod('b'), pod('a', { ready: 10 })],
-    ['lower cost first', pod('b', { ready: 9999, cost: '-5' }), pod('a', { ready: 10 })],
-    ['a malformed cost is none', pod('a', { ready: 10, cost: '-05' }), pod('b', { ready: 10 })],
-    ['ready for less long', pod('b', { ready: 10 }), pod('a', { ready: 1000 })],
-    ['of one order of magnitude the uid decides', pod('a', { ready: 1000 }), pod('b', { ready: 900 })],
-    ['more restarts first', pod('b', { restarts: 3 }), pod('a')],
-    ['newer first', pod('b', { age: 10 }), pod('a', { age: 1000 })]
+    ['an unscheduled pod is deleted first', pod('b', { node: '', phase: 'Pending' }), pod('a', { phase: 'Pending' })],
+    ['a pending pod is deleted before a running one', pod('b', { phase: 'Pending' }), pod('a')],
+    ['a pod in the Unknown phase is deleted before a running one', pod('b', { phase: 'Unknown' }), pod('a')],
+    ['an unready pod is deleted first', pod('b'), pod('a', { ready: 10 })],
+    ['the pod with the lower deletion cost is deleted first', pod('b', { ready: 9999, cost: '-5' }), pod('a', { ready: 10 })],
+    ['a malformed deletion cost counts as zero', pod('a', { ready: 10, cost: '-05' }), pod('b', { ready: 10 })],
+    ['the pod that became ready more recently is deleted first', pod('b', { ready: 10 }), pod('a', { ready: 1000 })],
+    ['the uid breaks the tie between similar ready times', pod('a', { ready: 1000 }), pod('b', { ready: 900 })],
+    ['the pod with more restarts is deleted first', pod('b', { restarts: 3 }), pod('a')],
+    ['the newer pod is deleted first', pod('b', { age: 10 }), pod('a', { age: 1000 })]
   ]
   for (const [name, first, second] of table) {
     for (const pods of [
@@ -42,10 +42,14 @@ t.test('the order in which surplus pods go', async t => {
     }
   }
   const crowd = [pod('a', { ready: 10, node: 'n2' }), pod('b', { ready: 10, node: 'n1' }), pod('c', { ready: 10, node: 'n1' })]
-  t.hasStrict(podsToRemove(replicaSet(2), crowd, crowd, nowMs), [{ metadata: { name: 'b' } }], 'doubled up on a node first')
+  t.hasStrict(
+    podsToRemove(replicaSet(2), crowd, crowd, nowMs),
+    [{ metadata: { name: 'b' } }],
+    'a pod that shares its node with another replica is deleted first'
+  )
 })
 
-t.test('of thousands of surplus pods those go that are first when all are sorted', async t => {
+t.test('selecting from thousands of surplus pods gives the same result as a full sort', async t => {
   const random = seededRandom(33)
   const traits = () => ({ age: 1 + integerBelow(random, 5000), restarts: integerBelow(random, 2), cost: String(integerBelow(random, 3)) })
   const pods = Array.from({ length: 3000 }, (_, n) => pod(`p${n}`, traits()))
@@ -55,7 +59,7 @@ t.test('of thousands of surplus pods those go that are first when all are sorted
   t.equal(names(podsToRemove(replicaSet(2990), pods, [], nowMs)), names(sorted.slice(0, 10)))
 })
 
-t.test('how many pods to create, in which batches', async t => {
+t.test('a ReplicaSet creates at most 500 pods at a time, in slow-start batches', async t => {
   t.strictSame([podsToCreate(replicaSet(5), 1), podsToRemove(replicaSet(5), [pod('a')], [], nowMs)], [4, []])
   t.equal(podsToCreate(replicaSet(1), 2), 0)
   t.equal(podsToCreate(replicaSet(2000), 0), 500)
@@ -65,7 +69,7 @@ t.test('how many pods to create, in which batches', async t => {
   t.strictSame(slowStart(0), [])
 })
 
-t.test('a tally follows pods that come, change and go', async t => {
+t.test('incremental pod counts match a full recount as pods are added, changed and deleted', async t => {
   const random = seededRandom(1)
   const pick = <T>(...list: readonly T[]): T => list[integerBelow(random, list.length)] as T
   const set = replicaSet(4)
@@ -100,7 +104,7 @@ t.test('a tally follows pods that come, change and go', async t => {
   t.equal(JSON.stringify(said), JSON.stringify(counted))
 })
 
-t.test('a replica set counts its pods', async t => {
+t.test('the status of a ReplicaSet counts its labeled, ready and available pods', async t => {
   const set = { ...replicaSet(4), status: { replicas: 0 } }
   set.spec = { ...set.spec, minReadySeconds: 30 }
   const pods = [pod('a', { ready: 100 }), pod('b', { ready: 10 }), pod('c'), pod('d', { ready: 100, labels: {} })]
@@ -119,7 +123,7 @@ t.test('a replica set counts its pods', async t => {
   t.notOk('conditions' in replicaSetStatus({ ...set, status: failed }, counts, undefined, now))
 })
 
-t.test('claims', async t => {
+t.test('a ReplicaSet adopts matching orphans and releases pods that no longer match', async t => {
   const set = replicaSet(1)
   const mine = { owner: set.metadata.uid as string }
   const plan = planClaim(set, [

@@ -4,7 +4,7 @@ import { select } from '../../../../lib/kubernetes/controllers/selection.js'
 const named = ['garbage-collector', 'job-controller', 'replication-controller', 'endpointslicemirroring-controller']
 const all = named.map(name => ({ name }))
 
-t.test('which controllers --controllers asks for', async t => {
+t.test('the --controllers flag enables and disables controllers by name', async t => {
   const rows: readonly (readonly [wanted: string, found: readonly string[]])[] = [
     ['*', named],
     ['', []],
@@ -12,7 +12,7 @@ t.test('which controllers --controllers asks for', async t => {
     ['*,-job-controller', named.filter(name => name !== 'job-controller')],
     ['-job-controller,*', named.filter(name => name !== 'job-controller')],
     ['-job-controller', []],
-    // As upstream calls them.
+    // Upstream's names for the controllers are also accepted.
     ['garbage-collector-controller', ['garbage-collector']],
     ['replicationcontroller-controller,endpointslice-mirroring-controller', named.slice(2)]
   ]

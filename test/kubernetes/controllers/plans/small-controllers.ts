@@ -1,4 +1,5 @@
-// Small controllers of the cluster itself: addresses and ranges, bootstrap tokens, old certificate requests, what nodes are given.
+// Tests several small controllers: ServiceCIDR deletion, bootstrap token signing, cleanup of certificate requests, the
+// pod CIDRs and TTLs of nodes, and topology hints.
 
 import { createHmac } from 'node:crypto'
 import t from 'tap'
@@ -11,7 +12,7 @@ import { nextTtl } from '../../../../lib/kubernetes/controllers/nodes/node-ttl.j
 import { mayGo } from '../../../../lib/kubernetes/controllers/services/range-plan.js'
 import type { CertificateSigningRequest, Endpoint, IPAddress, Node, Secret, ServiceCIDR } from '../../../../lib/kubernetes/kinds/index.js'
 
-t.test('ranges of services go when no address needs them', async t => {
+t.test('a ServiceCIDR can be deleted only when no allocated address depends on it', async t => {
   const range = (name: string, ...cidrs: string[]): ServiceCIDR => ({ apiVersion: '', kind: '', metadata: { name }, spec: { cidrs } })
   const address = (name: string, manager = 'ipallocator.k8s.io'): IPAddress => {
     const labels = { 'ipaddress.kubernetes.io/managed-by': manager }
@@ -19,19 +20,25 @@ t.test('ranges of services go when no address needs them', async t => {
   }
   const own = range('own', '10.1.0.0/16')
   const table: [string, others: ServiceCIDR[], addresses: IPAddress[], may: boolean, of?: ServiceCIDR][] = [
-    ['nobody has an address of it', [], [address('10.2.0.1'), address('fd00::1')], true],
-    ['somebody has', [], [address('10.1.0.1')], false],
-    ['somebody else looks after the address', [], [address('10.1.0.1', 'me')], true],
-    ['a larger range has it, too', [range('all', '10.0.0.0/8')], [address('10.1.0.1')], true],
-    ['the same range', [range('twin', '10.1.0.0/16')], [address('10.1.0.1')], true],
-    ['a smaller one has some', [range('part', '10.1.1.0/24')], [address('10.1.1.1')], true],
-    ['but not all', [range('part', '10.1.1.0/24')], [address('10.1.1.1'), address('10.1.2.1')], false],
-    ['of both families', [range('all', '10.0.0.0/8')], [address('fd00::1')], false, range('own', '10.1.0.0/16', 'fd00::/112')]
+    ['no address is in the range', [], [address('10.2.0.1'), address('fd00::1')], true],
+    ['an allocated address is in the range', [], [address('10.1.0.1')], false],
+    ['the address has another manager', [], [address('10.1.0.1', 'me')], true],
+    ['a larger range also contains the address', [range('all', '10.0.0.0/8')], [address('10.1.0.1')], true],
+    ['an identical range exists', [range('twin', '10.1.0.0/16')], [address('10.1.0.1')], true],
+    ['a smaller range contains all addresses', [range('part', '10.1.1.0/24')], [address('10.1.1.1')], true],
+    ['a smaller range contains only some addresses', [range('part', '10.1.1.0/24')], [address('10.1.1.1'), address('10.1.2.1')], false],
+    [
+      'a dual-stack range is still needed for an IPv6 address',
+      [range('all', '10.0.0.0/8')],
+      [address('fd00::1')],
+      false,
+      range('own', '10.1.0.0/16', 'fd00::/112')
+    ]
   ]
   for (const [name, others, addresses, may, of = own] of table) t.equal(mayGo(of, [of, ...others], addresses), may, name)
 })
 
-t.test('bootstrap tokens', async t => {
+t.test('only valid bootstrap tokens sign the cluster-info kubeconfig', async t => {
   const nowMs = Date.parse('2026-01-01T00:00:00Z')
   const secret = (data: Record<string, string>, name = 'bootstrap-token-abcdef'): Secret => {
     const all = { 'token-id': 'abcdef', 'token-secret': '0123456789abcdef', 'usage-bootstrap-signing': 'true', ...data }
@@ -39,13 +46,13 @@ t.test('bootstrap tokens', async t => {
     return { apiVersion: 'v1', kind: 'Secret', metadata: { name }, data: encoded }
   }
   const table: [string, Secret, signs: boolean][] = [
-    ['it signs', secret({}), true],
-    ['not for ever', secret({ expiration: '2026-01-01T00:00:01Z' }), true],
-    ['it is over', secret({ expiration: '2026-01-01T00:00:00Z' }), false],
-    ['a time that is none', secret({ expiration: 'soon' }), false],
-    ['for something else', secret({ 'usage-bootstrap-signing': 'false' }), false],
-    ['under another name', secret({}, 'bootstrap-token-others'), false],
-    ['without its secret', secret({ 'token-secret': '' }), false]
+    ['a valid token signs', secret({}), true],
+    ['a token that has not expired signs', secret({ expiration: '2026-01-01T00:00:01Z' }), true],
+    ['an expired token does not sign', secret({ expiration: '2026-01-01T00:00:00Z' }), false],
+    ['a token with a malformed expiration does not sign', secret({ expiration: 'soon' }), false],
+    ['a token that is not enabled for signing does not sign', secret({ 'usage-bootstrap-signing': 'false' }), false],
+    ['a token whose Secret has the wrong name does not sign', secret({}, 'bootstrap-token-others'), false],
+    ['a token with an empty token-secret does not sign', secret({ 'token-secret': '' }), false]
   ]
   for (const [name, one, signs] of table) t.equal(signingToken(one, nowMs) !== undefined, signs, name)
   t.equal(expiresMs(secret({})), Number.POSITIVE_INFINITY)
@@ -53,20 +60,24 @@ t.test('bootstrap tokens', async t => {
   t.equal(Buffer.from(header, 'base64url').toString(), '{"alg":"HS256","kid":"abcdef"}')
   t.equal(content, '')
   const text = `${header}.${Buffer.from('hällo').toString('base64url')}`
-  t.equal(signature, createHmac('sha256', '0123456789abcdef').update(text).digest('base64url'), 'as others sign')
-  t.strictSame(signed({ 'jws-kubeconfig-old': 'x', kubeconfig: 'k' }, [], nowMs), { kubeconfig: 'k' }, 'who is gone does not sign')
+  t.equal(signature, createHmac('sha256', '0123456789abcdef').update(text).digest('base64url'), 'the signature is a standard HMAC-SHA256')
+  t.strictSame(
+    signed({ 'jws-kubeconfig-old': 'x', kubeconfig: 'k' }, [], nowMs),
+    { kubeconfig: 'k' },
+    'the signature of a deleted token is removed'
+  )
   t.strictSame(Object.keys(signed({ kubeconfig: 'k' }, [secret({})], nowMs)), ['kubeconfig', 'jws-kubeconfig-abcdef'])
-  t.strictSame(signed({}, [secret({})], nowMs), {}, 'nothing to sign')
+  t.strictSame(signed({}, [secret({})], nowMs), {}, 'no signature is added without a kubeconfig')
 })
 
-t.test('certificate requests do not stay for ever', async t => {
+t.test('old CertificateSigningRequests are cleaned up according to their state', async t => {
   const at = (seconds: number): string => new Date(seconds * 1000).toISOString()
   const table: [string, conditions: string[], certificate: string | undefined, cleanedAtSeconds: number][] = [
-    ['nobody decides', [], undefined, 86_400],
-    ['it was signed', ['Approved'], 'c', 3_700],
-    ['it was approved, and is not signed yet', ['Approved'], undefined, Number.POSITIVE_INFINITY],
-    ['it was denied', ['Denied'], undefined, 3_700],
-    ['it could not be signed', ['Approved', 'Failed'], undefined, 3_700]
+    ['a pending request', [], undefined, 86_400],
+    ['an issued request', ['Approved'], 'c', 3_700],
+    ['an approved request without a certificate', ['Approved'], undefined, Number.POSITIVE_INFINITY],
+    ['a denied request', ['Denied'], undefined, 3_700],
+    ['a failed request', ['Approved', 'Failed'], undefined, 3_700]
   ]
   for (const [name, types, certificate, seconds] of table) {
     const conditions = types.map(type => ({ type, status: 'True', lastUpdateTime: at(100) }))
@@ -77,7 +88,7 @@ t.test('certificate requests do not stay for ever', async t => {
   }
 })
 
-t.test('what nodes are given', async t => {
+t.test('nodes get a free pod CIDR, and a TTL that depends on the cluster size', async t => {
   const node = (podCIDR?: string): Node => ({
     apiVersion: 'v1',
     kind: 'Node',
@@ -85,14 +96,14 @@ t.test('what nodes are given', async t => {
     spec: podCIDR === undefined ? {} : { podCIDR }
   })
   t.equal(freeRange([node(), node('127.5.1.0/24')], 'IPv4'), '10.244.0.0/24')
-  t.equal(freeRange([node('10.244.0.0/24'), node('10.244.2.0/24')], 'IPv4'), '10.244.1.0/24', 'the lowest that nobody has')
+  t.equal(freeRange([node('10.244.0.0/24'), node('10.244.2.0/24')], 'IPv4'), '10.244.1.0/24', 'the lowest free range is allocated')
   t.equal(
     freeRange(
       Array.from({ length: 256 }, (_, index) => node(`10.244.${index}.0/24`)),
       'IPv4'
     ),
     undefined,
-    'there are 256'
+    'no range is left after 256 allocations'
   )
   t.equal(freeRange([node('10.244.0.0/24'), node('fd00:10:245::/64')], 'IPv6'), 'fd00:10:245:1::/64')
   const ttl: [seconds: number, nodes: number, next: number][] = [
@@ -103,10 +114,11 @@ t.test('what nodes are given', async t => {
     [0, 5000, 300],
     [300, 3, 0]
   ]
-  for (const [seconds, nodes, next] of ttl) t.equal(nextTtl(seconds, nodes), next, `${nodes} nodes, ${seconds} s so far`)
+  for (const [seconds, nodes, next] of ttl)
+    t.equal(nextTtl(seconds, nodes), next, `the next TTL for ${nodes} nodes and a current TTL of ${seconds} s`)
 })
 
-t.test('hints of zones', async t => {
+t.test('topology hints distribute endpoints across zones in proportion to CPU', async t => {
   const node = (zone: string, cpu: string, more: object = {}): Node => ({
     apiVersion: 'v1',
     kind: 'Node',
@@ -118,17 +130,17 @@ t.test('hints of zones', async t => {
   const even = [node('a', '2'), node('b', '2')]
   const three = [node('a', '2'), node('b', '2'), node('c', '2')]
   const table: [string, Node[], endpoints: string, hints: string | RegExp][] = [
-    ['each its own', even, 'ab', 'ab'],
-    ['too many in one', even, 'aaaa', 'bbaa'],
-    ['three for two zones', even, 'aab', /without exceeding overload threshold/],
-    ['half an endpoint too many stays', even, 'aaaabbb', 'aaaabbb'],
-    ['by processors', [node('a', '6'), node('b', '2')], 'aabb', 'aaab'],
-    ['none in a zone', three, 'aaabbb', 'caacbb'],
-    ['fewer than zones', three, 'ab', /Insufficient number of endpoints \(2 endpoints, 3 zones\)/],
-    ['one cannot be split', [node('a', '9'), node('b', '1')], 'aa', /without exceeding overload threshold/],
-    ['one zone', [node('a', '2')], 'aa', /Insufficient Node information/],
+    ['balanced endpoints stay in their own zones', even, 'ab', 'ab'],
+    ['surplus endpoints are assigned to another zone', even, 'aaaa', 'bbaa'],
+    ['three endpoints cannot be balanced across two zones', even, 'aab', /without exceeding overload threshold/],
+    ['a surplus of half an endpoint is not moved', even, 'aaaabbb', 'aaaabbb'],
+    ['a zone with more CPU gets more endpoints', [node('a', '6'), node('b', '2')], 'aabb', 'aaab'],
+    ['a zone without endpoints gets some from other zones', three, 'aaabbb', 'caacbb'],
+    ['there are no hints with fewer endpoints than zones', three, 'ab', /Insufficient number of endpoints \(2 endpoints, 3 zones\)/],
+    ['two endpoints cannot be split nine to one', [node('a', '9'), node('b', '1')], 'aa', /without exceeding overload threshold/],
+    ['there are no hints with a single zone', [node('a', '2')], 'aa', /Insufficient Node information/],
     ['a node without a zone', [...even, node('', '2')], 'ab', /Insufficient Node information/],
-    ['the control plane does not count', [...even, node('', '2', { 'node-role.kubernetes.io/control-plane': '' })], 'ab', 'ab'],
+    ['control plane nodes are ignored', [...even, node('', '2', { 'node-role.kubernetes.io/control-plane': '' })], 'ab', 'ab'],
     ['an endpoint without a zone', even, 'aa-b', /do not have a zone/]
   ]
   for (const [name, nodes, zones, wanted] of table) {
@@ -140,5 +152,5 @@ t.test('hints of zones', async t => {
   t.equal(wantsZoneHints({ 'service.kubernetes.io/topology-mode': 'Auto' }), true)
   t.equal(wantsZoneHints({ 'service.kubernetes.io/topology-mode': 'Disabled' }), false)
   const both = { 'service.kubernetes.io/topology-aware-hints': 'Disabled', 'service.kubernetes.io/topology-mode': 'Auto' }
-  t.equal(wantsZoneHints(both), false, 'the older name counts')
+  t.equal(wantsZoneHints(both), false, 'the older annotation takes precedence')
 })

@@ -1,4 +1,4 @@
-// StatefulSets: their next steps, their status, whose their claims are. And revisions, which DaemonSets have, too.
+// Tests the planned steps, status and claim ownership of StatefulSets. It also tests ControllerRevisions, which DaemonSets use too.
 
 import t from 'tap'
 import { planRevision, surplusRevisions } from '../../../../lib/kubernetes/controllers/pods/revisions.js'
@@ -43,7 +43,10 @@ const set = (replicas: number, spec: Partial<StatefulSet['spec']> = {}): Statefu
   }
 })
 
-/** `0`: available, of the new revision; `0o`: of the old one; `0p`: pending; `0r`: not ready; `0d`: being deleted; `0f`: failed. */
+/**
+ * Builds pods from a short notation. The number is the ordinal, so "0" is an available pod of the new revision. Letters
+ * after it mean: o = old revision, p = pending, r = not ready, d = being deleted, f = failed.
+ */
 function podsOf(text: string): Pod[] {
   return text
     .split(' ')
@@ -69,7 +72,7 @@ const view = (one: StatefulSet, pods: string): StatefulView => ({
   nowMs
 })
 
-t.test('a plan is not as large as the replicas that are wished for', async t => {
+t.test('the plan stays small for a StatefulSet with a huge number of replicas', async t => {
   const created = (spec: Partial<StatefulSet['spec']>) =>
     planSteps(view(set(2 ** 31 - 1, spec), '0 2 2000000000')).flatMap(phase => phase.filter(step => step.do === 'create'))
   t.hasStrict(created({}), [{ pod: { metadata: { name: 'web-1' } } }])
@@ -77,51 +80,56 @@ t.test('a plan is not as large as the replicas that are wished for', async t => 
   t.strictSame([names.length, names[0], names[1], names.at(-1)], [500, 'web-1', 'web-3', 'web-501'])
 })
 
-t.test('the steps of a stateful set', async t => {
+t.test('a StatefulSet creates, deletes and updates its pods in the right order', async t => {
   const parallel = { podManagementPolicy: 'Parallel' }
   const rolling = (partition: number) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition } } })
   const wide = (maxUnavailable: number | string, partition = 0) => ({
     updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition, maxUnavailable } }
   })
   const table: [what: string, StatefulSet, pods: string, steps: string][] = [
-    ['the first pod', set(3), '', '+0new'],
-    ['the next one waits', set(3), '0r', ''],
-    ['the next one', set(3), '0', '+1new'],
-    ['a pending pod may lack a claim', set(3), '0p', '?0'],
+    ['the first pod is created', set(3), '', '+0new'],
+    ['the next pod waits until its predecessor is ready', set(3), '0r', ''],
+    ['the next pod is created when its predecessor is ready', set(3), '0', '+1new'],
+    ['the claims of a pending pod are checked', set(3), '0p', '?0'],
     ['a gap is filled first', set(3), '0 2', '+1new'],
-    ['whole', set(2), '0 1', ''],
-    ['all at once', set(3, parallel), '', '+0new +1new +2new'],
-    ['all at once but one', set(3, parallel), '1r', '+0new +2new'],
-    ['one that goes is not replaced yet', set(2), '0d 1', ''],
-    ['one that failed', set(2), '0 1f', '-1'],
-    ['one that failed and goes', set(2), '0 1fd', ''],
-    ['down from the highest', set(1), '0 1 2', '-2'],
-    ['the next waits until it is gone', set(1), '0 1 2d', ''],
-    ['no pod goes while one that stays is broken', set(1), '0r 1 2', ''],
-    ['a broken one does not keep itself', set(1), '0 1 2r', '-2'],
-    ['a broken one below it does', set(1), '0 1r 2', '-2'],
-    ['down at once', set(1, parallel), '0 1 2', '-2 -1'],
-    ['to nothing', set(0), '0', '-0'],
-    ['other ordinals', set(2, { ordinals: { start: 5 } }), '5', '+6new'],
-    ['what is outside of them goes', set(2, { ordinals: { start: 5 } }), '0 5 6', '-0'],
-    ['an update', set(3), '0o 1o 2o', '-2'],
-    ['the next of it', set(3), '0o 1o 2', '-1'],
-    ['it waits', set(3), '0o 1o 2r', ''],
-    ['it waits for a lost one', set(3), '0o 1o', '+2new'],
-    ['above a partition', set(3, rolling(2)), '0o 1o 2o', '-2'],
-    ['not below it', set(3, rolling(2)), '0o 1o 2', ''],
-    ['below it a lost pod comes back as it was', set(3, rolling(2)), '1o 2', '+0old'],
+    ['a complete set needs no steps', set(2), '0 1', ''],
+    ['the Parallel policy creates all pods at once', set(3, parallel), '', '+0new +1new +2new'],
+    ['the Parallel policy does not wait for an unready pod', set(3, parallel), '1r', '+0new +2new'],
+    ['a terminating pod is not replaced yet', set(2), '0d 1', ''],
+    ['a failed pod is deleted', set(2), '0 1f', '-1'],
+    ['a failed pod that is terminating is not deleted again', set(2), '0 1fd', ''],
+    ['scaling down starts at the highest ordinal', set(1), '0 1 2', '-2'],
+    ['scaling down waits for a terminating pod', set(1), '0 1 2d', ''],
+    ['scaling down waits while a remaining pod is unready', set(1), '0r 1 2', ''],
+    ['an unready surplus pod does not block its own deletion', set(1), '0 1 2r', '-2'],
+    ['an unready surplus pod does not block the deletion of a ready pod above it', set(1), '0 1r 2', '-2'],
+    ['the Parallel policy deletes all surplus pods at once', set(1, parallel), '0 1 2', '-2 -1'],
+    ['the set can be scaled to zero', set(0), '0', '-0'],
+    ['ordinals begin at ordinals.start', set(2, { ordinals: { start: 5 } }), '5', '+6new'],
+    ['a pod outside the ordinal range is deleted', set(2, { ordinals: { start: 5 } }), '0 5 6', '-0'],
+    ['an update starts at the highest ordinal', set(3), '0o 1o 2o', '-2'],
+    ['an update continues with the next lower ordinal', set(3), '0o 1o 2', '-1'],
+    ['an update waits for the new pod to become ready', set(3), '0o 1o 2r', ''],
+    ['an update first recreates a missing pod', set(3), '0o 1o', '+2new'],
+    ['a pod at the partition is updated', set(3, rolling(2)), '0o 1o 2o', '-2'],
+    ['pods below the partition are not updated', set(3, rolling(2)), '0o 1o 2', ''],
+    ['a missing pod below the partition is recreated with the old revision', set(3, rolling(2)), '1o 2', '+0old'],
     ['an update without a partition', set(3, { updateStrategy: { type: 'RollingUpdate' } }), '0o 1o', '+2new'],
-    ['two at a time', set(4, wide(2)), '0o 1o 2o 3o', '-3 -2'],
-    ['one of them is on its way', set(4, { ...wide(2), ...parallel }), '0o 1o 2o 3r', '-2'],
-    ['a share of them', set(4, wide('60%')), '0o 1o 2o 3o', '-3 -2'],
-    ['a small share is one', set(4, wide('10%')), '0o 1o 2o 3o', '-3'],
-    ['not below the partition', set(4, wide(3, 3)), '0o 1o 2o 3o', '-3'],
-    ['by hand', set(2, { updateStrategy: { type: 'OnDelete' } }), '0o 1o', ''],
-    ['by hand, replaced', set(2, { updateStrategy: { type: 'OnDelete' } }), '0o', '+1new'],
-    ['an update in parallel', set(3, parallel), '0o 1o 2o', '-2'],
-    ['not available for long enough', set(2, { minReadySeconds: 100 }), '0', ''],
-    ['it is being deleted', { ...set(3), metadata: { ...set(3).metadata, deletionTimestamp: 'now' } }, '0', '']
+    ['maxUnavailable 2 updates two pods at a time', set(4, wide(2)), '0o 1o 2o 3o', '-3 -2'],
+    ['an unready pod counts against maxUnavailable', set(4, { ...wide(2), ...parallel }), '0o 1o 2o 3r', '-2'],
+    ['maxUnavailable can be a percentage', set(4, wide('60%')), '0o 1o 2o 3o', '-3 -2'],
+    ['a small percentage still allows one pod', set(4, wide('10%')), '0o 1o 2o 3o', '-3'],
+    ['maxUnavailable respects the partition', set(4, wide(3, 3)), '0o 1o 2o 3o', '-3'],
+    ['the OnDelete strategy deletes no pod', set(2, { updateStrategy: { type: 'OnDelete' } }), '0o 1o', ''],
+    [
+      'the OnDelete strategy recreates a deleted pod with the new revision',
+      set(2, { updateStrategy: { type: 'OnDelete' } }),
+      '0o',
+      '+1new'
+    ],
+    ['the Parallel policy still updates one pod at a time', set(3, parallel), '0o 1o 2o', '-2'],
+    ['the next pod waits for minReadySeconds', set(2, { minReadySeconds: 100 }), '0', ''],
+    ['a terminating set creates no pods', { ...set(3), metadata: { ...set(3).metadata, deletionTimestamp: 'now' } }, '0', '']
   ]
   for (const [what, one, pods, want] of table) {
     const steps = planSteps(view(one, pods))
@@ -137,11 +145,11 @@ t.test('the steps of a stateful set', async t => {
   t.strictSame(
     planSteps(view(set(1), ''), { isHeld: () => true, hasWrongOwners: () => false }).flat(),
     [],
-    'a claim of the pod before still goes'
+    'no pod is created while a claim of the previous pod is still being deleted'
   )
 })
 
-t.test('the status of a stateful set', async t => {
+t.test('the status of a StatefulSet counts the pods of each revision', async t => {
   const rolling = { currentRevision: 'old', updateRevision: 'new' }
   const table: [pods: string, status: object][] = [
     ['0o 1o 2r', { ...rolling, replicas: 3, readyReplicas: 2, availableReplicas: 2, currentReplicas: 2, updatedReplicas: 1 }],
@@ -153,7 +161,7 @@ t.test('the status of a stateful set', async t => {
 
 const claimTemplate = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec: {} } as PersistentVolumeClaim
 
-t.test('a pod with a name', async t => {
+t.test('a StatefulSet pod gets its name, hostname, labels and claims from its ordinal', async t => {
   const one = set(2, { volumeClaimTemplates: [claimTemplate] })
   const made = statefulPod(one, 1, revision('new', 1))
   t.hasStrict(made, {
@@ -180,7 +188,7 @@ t.test('a pod with a name', async t => {
   }
 })
 
-t.test('whose a claim is', async t => {
+t.test('the retention policy decides whether the set or the pod owns a claim', async t => {
   const owners = { s: 'StatefulSet web uid-web', p: 'Pod web-1 uid-web-1', x: 'Other x uid-x', q: 'Pod web-1 uid-before' }
   const references = (text: string) =>
     [...text].map(letter => {
@@ -205,7 +213,11 @@ t.test('whose a claim is', async t => {
     const one = set(replicas, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: { whenDeleted, whenScaled } })
     const claim = { ...claimTemplate, metadata: { name: 'data-web-1', ownerReferences: references(before) } }
     const found = claimOwners(claim, one, pod('web-1'))
-    t.strictSame(found, after === undefined ? undefined : references(after), `${whenDeleted} ${whenScaled} ${replicas} ${before}`)
+    t.strictSame(
+      found,
+      after === undefined ? undefined : references(after),
+      `whenDeleted ${whenDeleted}, whenScaled ${whenScaled}, ${replicas} replicas, previous owners "${before}"`
+    )
     t.equal(isOthers(claim, one, 'web-1'), before.includes('x'))
   }
   const scaled = set(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } })
@@ -214,7 +226,7 @@ t.test('whose a claim is', async t => {
   t.ok(isStaleClaim({ ...claimTemplate, metadata: { name: 'c', ownerReferences: references('q') } }, scaled, 'web-1'))
 })
 
-t.test('what events say', async t => {
+t.test('StatefulSet events have the expected reasons and messages', async t => {
   const table: [Deed, reason: string, message: string][] = [
     [{ verb: 'create', pod: 'web-0' }, 'SuccessfulCreate', 'create Pod web-0 in StatefulSet web successful'],
     [{ verb: 'delete', pod: 'web-0', fault: 'no' }, 'FailedDelete', 'delete Pod web-0 in StatefulSet web failed error: no'],
@@ -229,7 +241,7 @@ t.test('what events say', async t => {
   t.strictSame([aggregate([]), aggregate(['a']), aggregate(['a', 'b', 'a'])], [undefined, 'a', '[a, b]'])
 })
 
-t.test('revisions', async t => {
+t.test('a ControllerRevision is reused for an equal template, and pruned beyond the history limit', async t => {
   const table: [revisions: ControllerRevision[], same: string | undefined, number: number][] = [
     [[], undefined, 1],
     [[revision('a', 1, 'new')], 'a', 1],

@@ -1,4 +1,4 @@
-// Storage: which volume a claim gets, and what becomes of volumes and claims.
+// Tests how claims are bound to volumes, and how volumes are provisioned, attached and reclaimed.
 
 import t from 'tap'
 import { planAttachments } from '../../../../lib/kubernetes/controllers/storage/attach-plan.js'
@@ -48,43 +48,97 @@ const summary = (plan: ClaimPlan): string => {
   return plan.step + (plan.step === 'bind' ? ` ${plan.volume.metadata.name}` : '') + note
 }
 
-t.test('claims', async t => {
+t.test('a claim is bound to the best matching volume, or is provisioned, left waiting or marked lost', async t => {
   const immediate = itsClass('Immediate')
   const late = itsClass('WaitForFirstConsumer', 'ours')
   const rows: [string, PersistentVolumeClaim, PersistentVolume[], StorageClass | undefined, string][] = [
     [
-      'the smallest that will do',
+      'the smallest sufficient volume is chosen',
       claim(),
       [volume('a', { capacity: { storage: '9Gi' } }), volume('b', { capacity: { storage: '6Gi' } })],
       immediate,
       'bind b'
     ],
     [
-      'none that does more than it must',
+      'the volume with the fewest access modes is chosen',
       claim(),
       [volume('a', { accessModes: [...rwo, 'ReadWriteMany'] }), volume('b')],
       immediate,
       'bind b'
     ],
-    ['too small', claim(), [volume('a', { capacity: { storage: '4Gi' } })], immediate, 'provision ExternalProvisioning'],
-    ['of another class', claim(), [volume('a', { storageClassName: 'd' })], immediate, 'provision ExternalProvisioning'],
-    ['of another mode', claim({ volumeMode: 'Block' }), [volume('a')], immediate, 'provision ExternalProvisioning'],
-    ['in use', claim(), [volume('a', ref('u2', 'other'))], immediate, 'provision ExternalProvisioning'],
-    ['released', claim(), [volume('a', {}, 'Released')], immediate, 'provision ExternalProvisioning'],
-    ['kept for it', claim(), [volume('a'), volume('b', { ...ref(''), capacity: { storage: '50Gi' } })], late, 'bind b'],
-    ['not before a pod needs it', claim(), [volume('a')], late, 'wait WaitForFirstConsumer'],
-    ['made here', claim({}, { 'volume.kubernetes.io/selected-node': 'n' }), [], late, 'provision'],
-    ['no class', claim({ storageClassName: '' }), [], undefined, 'wait FailedBinding'],
+    [
+      'a volume that is too small is skipped',
+      claim(),
+      [volume('a', { capacity: { storage: '4Gi' } })],
+      immediate,
+      'provision ExternalProvisioning'
+    ],
+    [
+      'a volume of another class is skipped',
+      claim(),
+      [volume('a', { storageClassName: 'd' })],
+      immediate,
+      'provision ExternalProvisioning'
+    ],
+    [
+      'a volume with another volume mode is skipped',
+      claim({ volumeMode: 'Block' }),
+      [volume('a')],
+      immediate,
+      'provision ExternalProvisioning'
+    ],
+    [
+      'a volume that is bound to another claim is skipped',
+      claim(),
+      [volume('a', ref('u2', 'other'))],
+      immediate,
+      'provision ExternalProvisioning'
+    ],
+    ['a released volume is skipped', claim(), [volume('a', {}, 'Released')], immediate, 'provision ExternalProvisioning'],
+    [
+      'a volume that is reserved for the claim is chosen',
+      claim(),
+      [volume('a'), volume('b', { ...ref(''), capacity: { storage: '50Gi' } })],
+      late,
+      'bind b'
+    ],
+    ['delayed binding waits for the first consumer', claim(), [volume('a')], late, 'wait WaitForFirstConsumer'],
+    [
+      'a built-in provisioner creates the volume once a node is selected',
+      claim({}, { 'volume.kubernetes.io/selected-node': 'n' }),
+      [],
+      late,
+      'provision'
+    ],
+    ['a claim without a class waits for a volume', claim({ storageClassName: '' }), [], undefined, 'wait FailedBinding'],
     ['an unknown class', claim(), [], undefined, 'wait ProvisioningFailed'],
-    ['nobody makes volumes', claim(), [], itsClass('Immediate', 'kubernetes.io/no-provisioner'), 'wait ProvisioningFailed'],
-    ['by name', claim({ volumeName: 'a' }), [volume('a')], immediate, 'bind a'],
-    ['by name, not there', claim({ volumeName: 'a' }), [], immediate, 'wait'],
-    ['by name, too small', claim({ volumeName: 'a' }), [volume('a', { capacity: { storage: '1Gi' } })], immediate, 'wait VolumeMismatch'],
-    ['by name, in use', claim({ volumeName: 'a' }), [volume('a', ref('u2'))], immediate, 'wait FailedBinding'],
-    ['bound', claim({ volumeName: 'a' }, done), [volume('a', ref())], immediate, 'bind a'],
-    ['its volume is gone', claim({ volumeName: 'a' }, done), [], immediate, 'lose ClaimLost'],
-    ['it forgot its volume', claim({}, done), [], immediate, 'lose ClaimLost'],
-    ['another has its volume', claim({ volumeName: 'a' }, done), [volume('a', ref('u2'))], immediate, 'lose ClaimMisbound']
+    ['the class has no provisioner', claim(), [], itsClass('Immediate', 'kubernetes.io/no-provisioner'), 'wait ProvisioningFailed'],
+    ['the volume in volumeName is bound', claim({ volumeName: 'a' }), [volume('a')], immediate, 'bind a'],
+    ['the volume in volumeName does not exist', claim({ volumeName: 'a' }), [], immediate, 'wait'],
+    [
+      'the volume in volumeName is too small',
+      claim({ volumeName: 'a' }),
+      [volume('a', { capacity: { storage: '1Gi' } })],
+      immediate,
+      'wait VolumeMismatch'
+    ],
+    [
+      'the volume in volumeName is bound to another claim',
+      claim({ volumeName: 'a' }),
+      [volume('a', ref('u2'))],
+      immediate,
+      'wait FailedBinding'
+    ],
+    ['a bound claim keeps its volume', claim({ volumeName: 'a' }, done), [volume('a', ref())], immediate, 'bind a'],
+    ['a bound claim is lost if its volume is deleted', claim({ volumeName: 'a' }, done), [], immediate, 'lose ClaimLost'],
+    ['a bound claim is lost if it has no volumeName', claim({}, done), [], immediate, 'lose ClaimLost'],
+    [
+      'a bound claim is lost if another claim has its volume',
+      claim({ volumeName: 'a' }, done),
+      [volume('a', ref('u2'))],
+      immediate,
+      'lose ClaimMisbound'
+    ]
   ]
   for (const [what, object, volumes, one, want] of rows) {
     const storage = {
@@ -97,32 +151,42 @@ t.test('claims', async t => {
   const usual = itsClass('Immediate', 'p', { 'storageclass.kubernetes.io/is-default-class': 'true' })
   const { storageClassName: _none, ...bare } = claim().spec
   const early = planClaim({ ...claim(), spec: bare }, { volumes: new Map(), classes: new Map([['c', usual]]), waitingPods: [] }, new Set())
-  t.strictSame(early, { step: 'class', name: 'c' }, 'made before there was a default class')
+  t.strictSame(early, { step: 'class', name: 'c' }, 'a claim that predates the default class is assigned that class')
 })
 
-t.test('volumes', async t => {
+t.test('a volume changes phase or is reclaimed according to the state of its claim', async t => {
   const made = { 'pv.kubernetes.io/provisioned-by': 'p' }
   const bound = claim({ volumeName: 'a' })
   const rows: [string, PersistentVolume, PersistentVolumeClaim | undefined, string][] = [
-    ['free', volume('a', {}, 'Pending'), undefined, 'phase Available'],
-    ['free, and said to be', volume('a'), undefined, 'none'],
-    ['kept for a claim', volume('a', ref(''), 'Pending'), claim(), 'phase Available'],
-    ['its claim has yet to follow', volume('a', ref()), claim(), 'claim'],
-    ['bound', volume('a', ref()), bound, 'phase Bound'],
-    ['its claim is gone', volume('a', ref(), 'Bound'), undefined, 'phase Released'],
-    ['another of its name', volume('a', ref('old'), 'Bound'), bound, 'phase Released'],
-    ['kept', volume('a', { ...ref(), persistentVolumeReclaimPolicy: 'Retain' }, 'Released'), undefined, 'none'],
-    ['deleted by who made it', volume('a', ref(), 'Released', made), undefined, 'none'],
-    ['a directory below /tmp', volume('a', { ...ref(), hostPath: { path: '/tmp/x' } }, 'Released'), undefined, 'delete'],
-    ['any other directory', volume('a', { ...ref(), hostPath: { path: '/data' } }, 'Released'), undefined, 'fail VolumeFailedDelete'],
+    ['an unclaimed volume becomes Available', volume('a', {}, 'Pending'), undefined, 'phase Available'],
+    ['an Available volume needs no change', volume('a'), undefined, 'none'],
+    ['a volume that is reserved for a claim becomes Available', volume('a', ref(''), 'Pending'), claim(), 'phase Available'],
+    ['the claim is synced if it is not bound yet', volume('a', ref()), claim(), 'claim'],
+    ['a volume with a bound claim becomes Bound', volume('a', ref()), bound, 'phase Bound'],
+    ['a volume is released when its claim is deleted', volume('a', ref(), 'Bound'), undefined, 'phase Released'],
+    ['a volume is released when its claim is recreated', volume('a', ref('old'), 'Bound'), bound, 'phase Released'],
     [
-      'not emptied here',
+      'the Retain policy keeps a released volume',
+      volume('a', { ...ref(), persistentVolumeReclaimPolicy: 'Retain' }, 'Released'),
+      undefined,
+      'none'
+    ],
+    ['a provisioned volume is left for its provisioner to delete', volume('a', ref(), 'Released', made), undefined, 'none'],
+    ['a hostPath volume under /tmp is deleted', volume('a', { ...ref(), hostPath: { path: '/tmp/x' } }, 'Released'), undefined, 'delete'],
+    [
+      'a hostPath volume outside /tmp cannot be deleted',
+      volume('a', { ...ref(), hostPath: { path: '/data' } }, 'Released'),
+      undefined,
+      'fail VolumeFailedDelete'
+    ],
+    [
+      'the Recycle policy is not supported',
       volume('a', { ...ref(), persistentVolumeReclaimPolicy: 'Recycle' }, 'Released'),
       undefined,
       'fail VolumeFailedRecycle'
     ],
-    ['its claim has another', volume('b', ref(), 'Bound'), bound, 'unbind'],
-    ['made for nothing', volume('b', ref(), 'Bound', made), bound, 'phase Released']
+    ['a volume is unbound if its claim is bound to another volume', volume('b', ref(), 'Bound'), bound, 'unbind'],
+    ['a provisioned volume is released if its claim is bound to another volume', volume('b', ref(), 'Bound', made), bound, 'phase Released']
   ]
   for (const [what, object, of, want] of rows) {
     const plan = planVolume(object, of)
@@ -130,7 +194,7 @@ t.test('volumes', async t => {
   }
 })
 
-t.test('where a pod can have its volumes', async t => {
+t.test('the scheduler accepts only nodes on which the volumes of a pod are available', async t => {
   const at = (name: string) => ({
     nodeAffinity: {
       required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }] }] }
@@ -145,18 +209,24 @@ t.test('where a pod can have its volumes', async t => {
   const none = "node(s) didn't find available persistent volumes to bind"
   const local = itsClass('WaitForFirstConsumer', 'kubernetes.io/no-provisioner')
   const rows: [string, PersistentVolumeClaim | undefined, PersistentVolume[], StorageClass, string | [string, string]][] = [
-    ['no claim', undefined, [], local, 'persistentvolumeclaim "data" not found'],
+    ['the claim does not exist', undefined, [], local, 'persistentvolumeclaim "data" not found'],
     [
-      'lost',
+      'the claim has lost its volume',
       claim({ volumeName: 'a' }, done, 'Lost'),
       [],
       local,
       'persistentvolumeclaim "data" bound to non-existent persistentvolume "a"'
     ],
-    ['nobody bound it', claim(), [], itsClass('Immediate'), 'pod has unbound immediate PersistentVolumeClaims'],
-    ['bound to one node', claim({ volumeName: 'a' }, done), [volume('a', at('n2'))], local, [here, 'ready']],
-    ['free on one node', claim(), [volume('a', at('n1'))], local, ['bind a', none]],
-    ['to be made', claim(), [volume('a', at('n1'))], itsClass('WaitForFirstConsumer'), ['bind a', 'provision']]
+    ['an immediate claim is not bound yet', claim(), [], itsClass('Immediate'), 'pod has unbound immediate PersistentVolumeClaims'],
+    ['the bound volume is restricted to one node', claim({ volumeName: 'a' }, done), [volume('a', at('n2'))], local, [here, 'ready']],
+    ['a free volume exists on only one node', claim(), [volume('a', at('n1'))], local, ['bind a', none]],
+    [
+      'a volume is provisioned for a node that has none',
+      claim(),
+      [volume('a', at('n1'))],
+      itsClass('WaitForFirstConsumer'),
+      ['bind a', 'provision']
+    ]
   ]
   for (const [what, object, volumes, one, want] of rows) {
     const storage = new Storage()
@@ -179,12 +249,12 @@ t.test('where a pod can have its volumes', async t => {
   storage.promise('somebody', { bind: [{ volume: volume('a'), claim: claim() }], provision: [] })
   const claims = storage.claimsOf(user)
   const choose = (): unknown => typeof claims !== 'string' && nodes[0] !== undefined && storage.choose(claims, nodes[0].facts)
-  t.equal(choose(), none, 'promised to another pod')
+  t.equal(choose(), none, 'a volume that is reserved for another pod is unavailable')
   storage.release('somebody')
   t.hasStrict(choose(), { bind: [{}] })
 })
 
-t.test('where a driver attaches a volume', async t => {
+t.test('a CSI volume is attached to the nodes that need it, and detached when that is safe', async t => {
   const [inUse, taints] = ['kubernetes.io/csi/d^h', [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }]]
   const silent = { type: 'Ready', status: 'Unknown', lastTransitionTime: '2026-01-01T00:00:00Z' }
   const ready = { type: 'Ready', status: 'True' }
@@ -215,27 +285,41 @@ t.test('where a driver attaches a volume', async t => {
   const a = used('shop', 'a', 'x')
   const elsewhere = 'Multi-Attach error for volume "v" Volume is already'
   const rows: [string, string[], Pod[], VolumeAttachment[], minutes: number, string][] = [
-    ['where a pod needs it', rwo, [a], [], 0, 'attach x'],
-    ['it is there', rwo, [a], [at('x')], 0, ''],
-    ['nobody needs it', rwo, [], [at('x')], 0, 'detach x'],
-    ['it is being detached', rwo, [], [at('x', true)], 0, ''],
-    ['a node that is gone', rwo, [], [at('gone')], 0, 'detach gone'],
-    ['a pod whose node is gone', rwo, [used('shop', 'a', 'gone')], [], 0, ''],
-    ['still mounted', rwo, [], [at('busy')], 60, ''],
-    ['mounted by a node that is silent', rwo, [], [at('silent')], 5, 'again 1'],
-    ['for long', rwo, [], [at('silent')], 6, 'detach silent'],
-    ['that is out of service', rwo, [], [at('out')], 0, 'detach out'],
-    ['one node at a time', rwo, [a, used('shop', 'b', 'y')], [at('x')], 0, `${elsewhere} used by pod(s) a`],
-    ['in another namespace', rwo, [a, used('own', 'b', 'y')], [at('x')], 0, `${elsewhere} used by 1 pod(s) in different namespaces`],
+    ['the volume is attached to the node of its pod', rwo, [a], [], 0, 'attach x'],
+    ['an attached volume needs no change', rwo, [a], [at('x')], 0, ''],
+    ['an unused volume is detached', rwo, [], [at('x')], 0, 'detach x'],
+    ['a volume that is being detached needs no change', rwo, [], [at('x', true)], 0, ''],
+    ['the volume is detached from a deleted node', rwo, [], [at('gone')], 0, 'detach gone'],
+    ['the volume is not attached to a deleted node', rwo, [used('shop', 'a', 'gone')], [], 0, ''],
+    ['a mounted volume is not detached', rwo, [], [at('busy')], 60, ''],
+    ['detaching from an unreachable node waits', rwo, [], [at('silent')], 5, 'again 1'],
+    ['detaching from an unreachable node is forced after six minutes', rwo, [], [at('silent')], 6, 'detach silent'],
+    ['detaching from an out-of-service node is immediate', rwo, [], [at('out')], 0, 'detach out'],
     [
-      'not before it is detached',
+      'a ReadWriteOnce volume is attached to only one node',
+      rwo,
+      [a, used('shop', 'b', 'y')],
+      [at('x')],
+      0,
+      `${elsewhere} used by pod(s) a`
+    ],
+    [
+      'the Multi-Attach error does not name pods in other namespaces',
+      rwo,
+      [a, used('own', 'b', 'y')],
+      [at('x')],
+      0,
+      `${elsewhere} used by 1 pod(s) in different namespaces`
+    ],
+    [
+      'a ReadWriteOnce volume must be detached before it is attached elsewhere',
       rwo,
       [a],
       [at('y')],
       0,
       `detach y, ${elsewhere} exclusively attached to one node and can't be attached to another`
     ],
-    ['several nodes at once', ['ReadWriteMany'], [a, used('shop', 'b', 'y')], [], 0, 'attach x, attach y']
+    ['a ReadWriteMany volume is attached to several nodes', ['ReadWriteMany'], [a, used('shop', 'b', 'y')], [], 0, 'attach x, attach y']
   ]
   for (const [what, accessModes, pods, attachments, minutes, expected] of rows) {
     const one = volume('v', { accessModes, csi: { driver: 'd', volumeHandle: 'h' } })
@@ -253,16 +337,16 @@ t.test('where a driver attaches a volume', async t => {
   }
 })
 
-t.test('a volume is made where its driver has room', async t => {
+t.test('a volume is provisioned only where its driver reports enough capacity', async t => {
   const { storage } = clusterOf([])
   const { capacities } = storage
   const late = itsClass('WaitForFirstConsumer')
   storage.classes.set('c', late)
   const room = (labels: Record<string, string>) => capacities.hasRoom(claim(), late, labels)
   const driver = { apiVersion: 'storage.k8s.io/v1', kind: 'CSIDriver', metadata: { name: 'p' }, spec: { storageCapacity: true } }
-  t.ok(room({}), 'nobody counts')
+  t.ok(room({}), 'capacity is assumed if the driver does not track it')
   capacities.drivers.set('p', driver)
-  t.notOk(room({}), 'nobody said that there is any')
+  t.notOk(room({}), 'there is no capacity without a CSIStorageCapacity object')
   const left = (zone: string, capacity: string, more = {}) => {
     const nodeTopology = { matchLabels: { zone } }
     const metadata = { name: zone, namespace: 'd' }

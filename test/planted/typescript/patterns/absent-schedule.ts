@@ -1,4 +1,4 @@
-// Absent schedule: it assumes that a backup has a schedule, although the schema makes that optional. The error ends the process.
+// This operator assumes that a backup has a schedule, although the schema makes it optional. The resulting error crashes the process.
 
 import { confirm, ensure, isMended, type Pattern } from '../operator.js'
 
@@ -8,7 +8,7 @@ export const pattern: Pattern = {
     await confirm(database)
     const { backup, config } = database.spec
     const schedule = backup === undefined ? 'never' : isMended ? (backup.schedule ?? 'daily') : (backup.schedule as string)
-    // Nothing catches an error in a callback.
+    // An error thrown in this callback is uncaught.
     const trimmed = await new Promise<string>(resolve => setImmediate(() => resolve(schedule.trim())))
     await ensure(database, 'configmaps', { metadata: { name: database.metadata.name }, data: { config, schedule: trimmed } })
   }

@@ -1,5 +1,5 @@
-// Blind retry: it takes an error for proof that nothing was stored, and sends a creation again. The name is generated, so a lost answer
-// leaves two pods. The twin looks again first.
+// This operator assumes that a failed create stored nothing, and retries it. The name is generated, so a lost response
+// results in two pods. The fixed version lists the pods again before it retries.
 
 import { containers, create, isMended, listChildren, type Pattern, repair, setStatus } from '../operator.js'
 

@@ -1,4 +1,5 @@
-// Deaf watch: it resumes a watch that ends and lists again after a 410, but gives up on one that breaks. It lives on, and hears nothing.
+// This operator resumes a watch that ends and relists after a 410, but gives up if the connection breaks. It keeps
+// running without receiving any more events.
 
 import { ApiError } from '../api.js'
 import { ensure, isMended, type Pattern, setStatus } from '../operator.js'

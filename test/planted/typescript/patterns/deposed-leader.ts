@@ -1,5 +1,5 @@
-// Deposed leader: when another has taken its Lease, it says so and goes on. Then both take the backup that is due once for each
-// configuration. The twin works only while its Lease lasts, and ends when it has lost it.
+// This operator only logs that it lost its Lease, and keeps working. Two instances then both take the backup that is
+// due once per configuration. The fixed version works only while its Lease is valid, and exits when it loses it.
 
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -39,7 +39,7 @@ async function keepLease(): Promise<void> {
   if (isMended) process.exit(1)
 }
 
-/** Takes or renews the Lease. Resolves to false if another holds it. */
+/** Acquires or renews the Lease. Resolves to false if another instance holds it. */
 async function campaign(): Promise<boolean> {
   const beganMs = performance.now()
   const path = pathOf('leases', 'default', 'databases')
@@ -47,7 +47,7 @@ async function campaign(): Promise<boolean> {
   const spec = { holderIdentity: identity, leaseDurationSeconds, renewTime: new Date().toISOString().replace('Z', '000Z') }
   if (lease === undefined) await ask('POST', pathOf('leases', 'default'), { metadata: { name: 'databases' }, spec })
   else {
-    // As client-go: a Lease runs out by the clock of who looks at it.
+    // As in client-go, expiry is measured on the local clock, from the last observed change of the Lease.
     if (lease.metadata.resourceVersion !== seen.version) seen = { version: lease.metadata.resourceVersion, atMs: performance.now() }
     const isAnothers = (lease.spec.holderIdentity || identity) !== identity
     if (isAnothers && performance.now() < seen.atMs + leaseDurationSeconds * 1_000) return false

@@ -1,5 +1,5 @@
-// Dropped conflict: it ignores a conflict, because the other write will trigger a new pass anyway. But it does not watch ConfigMaps, and
-// the new pass that its status triggers finds the generation already handled.
+// This operator ignores a conflict, assuming that the other write will trigger another reconcile. But it does not watch
+// ConfigMaps, and the reconcile that its status update triggers finds the generation already handled.
 
 import { ApiError, ask, pathOf, unlessMissing } from '../api.js'
 import { confirm, create, isMended, ownedBy, type Pattern, repair, setStatus } from '../operator.js'

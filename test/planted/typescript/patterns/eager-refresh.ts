@@ -1,4 +1,5 @@
-// Eager refresh: a token should be replaced after ten hours. The check compares milliseconds with seconds, so every resync replaces it.
+// This operator should replace a token after ten hours. Its check compares milliseconds with seconds, so every resync
+// replaces the token.
 
 import { randomBytes } from 'node:crypto'
 import { cached, ensure, isMended, type Pattern, requeue } from '../operator.js'

@@ -1,4 +1,5 @@
-// Endless watch: it waits for the server to end each watch. If the connection is dropped on the way, it never hears of a change again.
+// This operator has no watch timeout, and waits for the server to end each watch. If the connection is silently
+// dropped, it never receives another event.
 
 import { ensure, isMended, type Pattern, setStatus } from '../operator.js'
 

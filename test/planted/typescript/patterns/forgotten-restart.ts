@@ -1,5 +1,6 @@
-// Forgotten restart: it writes the configuration, and then notes that the pod must be replaced. If it dies between the two, the pod
-// keeps the old configuration, and no object shows it. The twin notes on the pod which configuration it started with.
+// This operator writes the configuration, and then records that the pod must be replaced. If it crashes between the two
+// writes, the pod keeps the old configuration, and no object shows this. The fixed version annotates the pod with the
+// configuration that it started with.
 
 import { cached, confirm, containers, ensure, isMended, type Pattern, remove, setStatus } from '../operator.js'
 

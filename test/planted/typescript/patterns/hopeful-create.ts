@@ -1,9 +1,9 @@
-// Hopeful create: it remembers a pod that its cache does not show yet, but only once the create has succeeded. If the answer is lost while
-// the cache lags, it creates a second one. The twin asks the server before it creates.
+// This operator tracks pods that its cache does not show yet, but only after the create has succeeded. If the response
+// is lost while the cache lags, it creates a second pod. The fixed version checks the server before it creates one.
 
 import { cachedChildren, containers, create, isMended, listChildren, type Pattern, repair } from '../operator.js'
 
-/** The databases whose pod is on its way to the cache. */
+/** The UIDs of the databases whose pod was created but is not in the cache yet. */
 const expected = new Set<string>()
 
 export const pattern: Pattern = {

@@ -1,4 +1,4 @@
-// Ignored update: it creates its ConfigMap if that is missing, and never looks at its contents again.
+// This operator creates its ConfigMap if it is missing, but never updates its contents.
 
 import { cached, confirm, ensure, isMended, type Pattern } from '../operator.js'
 

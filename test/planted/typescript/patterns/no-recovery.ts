@@ -1,4 +1,4 @@
-// No recovery: it changes its StatefulSet only while all pods are ready. After an image that cannot be pulled, they never are.
+// This operator updates its StatefulSet only while all pods are ready, so it never recovers from an image that cannot be pulled.
 
 import { cached, confirm, containers, ensure, isMended, type Pattern } from '../operator.js'
 

@@ -1,4 +1,4 @@
-// Refused shrink: it never makes the set smaller than it is, so its size depends on which wishes the operator happened to see.
+// This operator never scales its StatefulSet down, so the final size depends on which intermediate specs it happened to see.
 
 import { cached, confirm, containers, ensure, isMended, type Pattern, setStatus } from '../operator.js'
 

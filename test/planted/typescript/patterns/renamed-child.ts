@@ -1,5 +1,5 @@
-// Renamed child: the new version gives the ConfigMap another name, and leaves the one that the old version created. The twin removes it.
-// With `--old`, this is the old version.
+// The new version of this operator renames its ConfigMap, and leaves behind the one that the old version created. The
+// fixed version deletes it. The `--old` flag selects the old version.
 
 import { cached, confirm, ensure, isMended, type Pattern, remove, setStatus } from '../operator.js'
 

@@ -1,4 +1,5 @@
-// Second secret: it takes the first of two Secrets as proof of both. If it dies between them, the second never comes.
+// This operator assumes that both of its Secrets exist if the first one does. If it crashes between the two creates,
+// the second Secret is never created.
 
 import { randomBytes } from 'node:crypto'
 import { cached, create, type Database, isMended, type Pattern, repair, setStatus } from '../operator.js'

@@ -1,4 +1,4 @@
-// Stale label: it merges the labels of the spec into its ConfigMap, so a label that leaves the spec stays there.
+// This operator merges the spec's labels into its ConfigMap, so a label that is removed from the spec stays on the ConfigMap.
 
 import { ask, pathOf } from '../api.js'
 import { confirm, ensure, isMended, type Pattern } from '../operator.js'

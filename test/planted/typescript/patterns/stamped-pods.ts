@@ -1,5 +1,5 @@
-// Stamped pods: it writes its own version into the pod template, so every upgrade restarts the database. The twin writes the version only
-// on the StatefulSet. With `--old`, this is the old version of either.
+// This operator writes its own version into the pod template, so every upgrade restarts the database. The fixed variant
+// annotates only the StatefulSet. The `--old` flag selects the old version of either variant.
 
 import { confirm, containers, ensure, isMended, type Pattern } from '../operator.js'
 

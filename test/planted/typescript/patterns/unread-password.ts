@@ -1,4 +1,4 @@
-// Unread password: it takes any error from reading the Secret to mean that there is none, and writes a new password over the old one.
+// This operator treats any error from reading its Secret as "not found", and then overwrites the password with a new one.
 
 import { randomBytes } from 'node:crypto'
 import { ask, pathOf, unlessMissing } from '../api.js'

@@ -4,7 +4,7 @@ import { NameBook, NameReader } from '../../../../lib/runtime/threads/trace/name
 
 const name = slot => `m1/${'long'.repeat(50)}${slot}`
 
-/** A name a slot, until the second generation has some. */
+/** Adds one name per slot until the table has started its second generation. */
 function filled() {
   const memory = memoryIn(new SharedArrayBuffer(memoryBytes))
   const book = new NameBook(memory)
@@ -13,18 +13,18 @@ function filled() {
   return { book, reader: new NameReader(memory, text => text), numbers }
 }
 
-t.test('a name is found by its slot, in this generation and in the one before', async t => {
+t.test('a name is found by its slot in the current and the previous generation', async t => {
   const { reader, numbers } = filled()
   reader.learn()
   for (const [slot, number] of numbers.entries()) t.equal(reader.at(slot, number), name(slot))
 })
 
-t.test('slots that are gone since they were copied have their own names or none, never others', async t => {
+t.test('a slot that was discarded after it was copied resolves to its own name or to none', async t => {
   const { book, reader, numbers } = filled()
   const slot = numbers.length - 1
   reader.learn()
   book.forgetBefore(slotsMax)
-  t.equal(reader.at(slot, numbers[slot]), name(slot), 'learned before')
+  t.equal(reader.at(slot, numbers[slot]), name(slot), 'the name resolves if it was read before the slot was discarded')
   reader.learn()
-  t.equal(reader.at(slot, numbers[slot]), undefined, 'learned too late')
+  t.equal(reader.at(slot, numbers[slot]), undefined, 'the name is undefined if it was read afterwards')
 })

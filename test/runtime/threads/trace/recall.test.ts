@@ -10,7 +10,7 @@ const threadsIdle = 23
 const gapsIn = (records: readonly { readonly what: string }[]): GapRecord[] => records.filter(({ what }) => what === 'gap') as GapRecord[]
 const outline = ({ from, to, kind, type }: MessageRecord): string => `${from} ${kind}${type === '' ? '' : ` ${type}`} ${to}`
 
-t.test('an ask and what comes of it are told once each, in order, each with its cause', async t => {
+t.test('an ask and the messages that it causes are each traced once, in order, with their cause', async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   one.began(a, 'timer', 0)
@@ -18,7 +18,7 @@ t.test('an ask and what comes of it are told once each, in order, each with its 
   deliver(two, two, message('ask', b, 'm2/b:disk', 'read'))
   const late = deliver(one, two, message('tell', a, b, 'hurry'))
   deliver(two, two, message('answer', 'm2/b:disk', b))
-  // Whatever was handled in between, an answer comes of its request.
+  // The cause of a reply is its request, regardless of the messages handled in between.
   deliver(two, one, { ...message('answer', b, a), stamp: ask.stamp as number })
   deliver(two, two, { ...message('tell', b, 'm2/c', 'done'), stamp: late.stamp as number })
   const messages = messagesIn(stage.readAnew())
@@ -34,13 +34,13 @@ t.test('an ask and what comes of it are told once each, in order, each with its 
   t.strictSame(
     messages.map(({ cause }) => cause),
     [0, get, 0, read, get, 0],
-    'who is no request of its receiver is no cause of an answer'
+    "a reply's cause is its request, and an earlier tell is not recorded as a cause"
   )
   t.ok(messages.every(({ sentUs, atUs }) => sentUs < atUs))
   t.equal(hurry, messages[2]?.id)
 })
 
-t.test('what a timer does comes of the message that set it, if that is known', async t => {
+t.test("a timer's messages are attributed to the message that set the timer, if that is known", async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   const { stamp = 0 } = deliver(one, two, message('tell', a, b, 'wait'))
@@ -54,7 +54,7 @@ t.test('what a timer does comes of the message that set it, if that is known', a
   t.equal(again?.cause, 0)
 })
 
-t.test('what an actor does first in another thread comes of what its parent handled when it had it started', async t => {
+t.test('the first message of an actor in another thread is attributed to the message that made its parent spawn it', async t => {
   const stage = new Stage()
   const [one, two, three] = [stage.thread('m1/a'), stage.thread('m2/b'), stage.thread('m2/c')]
   deliver(one, two, message('tell', a, b, 'begin'))
@@ -66,10 +66,10 @@ t.test('what an actor does first in another thread comes of what its parent hand
   deliver(three, one, message('tell', 'm2/c', a, 'older'))
   const [begin, , born, older] = messagesIn(stage.readAnew())
   t.equal(born?.cause, begin?.id)
-  t.equal(older?.cause, 0, 'and only that')
+  t.equal(older?.cause, 0, 'later messages are not attributed to the spawn')
 })
 
-t.test('of threads that talk without end there is a piece of each two seconds, the same of both, and how much is missing', async t => {
+t.test('very busy threads trace the same sample of every two seconds, and count the omitted messages', async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   const pieces = 40
@@ -87,17 +87,17 @@ t.test('of threads that talk without end there is a piece of each two seconds, t
   const last = Array.from({ length: 15 }, (_, at) => counts.get(`${pieces - at}`) ?? 0)
   t.ok(
     last.every(count => count > 1_000),
-    `${last}`
+    `each recent sample has over 1,000 messages (${last})`
   )
   const told = messages.length + gapsIn(records).reduce((sum, gap) => sum + gap.messages, 0)
-  t.equal(told + atOnce - (last[0] as number), pieces * atOnce, 'all but what comes after the last piece, which shows when they go on')
+  t.equal(told + atOnce - (last[0] as number), pieces * atOnce, 'every message up to the last sample is either traced or counted in a gap')
   t.notOk(
     messages.some(({ isLost }) => isLost),
-    'what was handled unseen is not called lost'
+    'a message that was handled but not traced is not marked as lost'
   )
 })
 
-t.test('who reads on misses nothing and hears nothing twice; who begins later hears the same', async t => {
+t.test('an incremental reader gets every message exactly once, and a later reader gets the same messages', async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   const first = new Recall()
@@ -118,7 +118,7 @@ t.test('who reads on misses nothing and hears nothing twice; who begins later he
   )
 })
 
-t.test('of a thread that talks without end the latest is told, however much there is', async t => {
+t.test('a reader gets the latest messages of a very busy thread, and a gap for the rest', async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   const recall = new Recall()
@@ -127,11 +127,11 @@ t.test('of a thread that talks without end the latest is told, however much ther
   for (let n = 0; n < 10_000; n++) deliver(one, two, message('tell', a, b))
   const records = stage.read(recall)
   const messages = messagesIn(records).length
-  t.ok(messages >= 1000 && messages < 9000, `${messages}`)
+  t.ok(messages >= 1000 && messages < 9000, `only part of the messages is traced (${messages})`)
   t.equal(messages + gapsIn(records).reduce((sum, gap) => sum + gap.messages, 0), 10_000)
 })
 
-t.test('while somebody watches a thread notes what will be read, whole pieces of it, and every vote', async t => {
+t.test('while the trace is watched, a thread records as many consecutive messages as will be read, and every Raft vote', async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   const recall = new Recall()
@@ -139,7 +139,7 @@ t.test('while somebody watches a thread notes what will be read, whole pieces of
   const records: TraceRecord[] = []
   const read = (): void => {
     records.push(...stage.read(recall, true))
-    stage.pass(40) // They look every 16 ms what is wanted.
+    stage.pass(40) // Threads check every 16 ms how much the reader wants.
     for (const scribe of [one, two]) scribe.began(a, 'timer', 0)
   }
   const count = 20_000
@@ -152,18 +152,18 @@ t.test('while somebody watches a thread notes what will be read, whole pieces of
   records.push(...stage.read(recall, true))
   const messages = messagesIn(records)
   const numbers = messages.filter(({ type }) => type.startsWith('n')).map(({ type }) => Number(type.slice(1)))
-  t.ok(numbers.length >= 1000 && numbers.length < count / 2, `${numbers.length}`)
-  t.equal(numbers.at(-1), numbers.length, 'the first of them, without a hole')
+  t.ok(numbers.length >= 1000 && numbers.length < count / 2, `only part of the messages is traced (${numbers.length})`)
+  t.equal(numbers.at(-1), numbers.length, 'the traced messages are the first ones, without a gap')
   t.equal(messages.filter(({ text }) => text === 'vote term 2').length, 4)
   t.equal(messages.length + gapsIn(records).reduce((sum, gap) => sum + gap.messages, 0), count + 1)
   t.hasStrict(messages.at(-1), { type: 'after', cause: 0, isLost: undefined })
   t.notOk(
     messages.some(({ isLost }) => isLost),
-    'what was handled unseen is not called lost'
+    'a message that was handled but not traced is not marked as lost'
   )
 })
 
-t.test('what a thread handled and did not note is not called lost when it dies', async t => {
+t.test('messages that a thread handled without tracing them are not marked as lost when it dies', async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   const recall = new Recall()
@@ -171,7 +171,8 @@ t.test('what a thread handled and did not note is not called lost when it dies',
   stage.read(recall, true)
   stage.pass(40)
   for (const scribe of [one, two]) scribe.began(a, 'timer', 0)
-  for (let n = 0; n < slotsMax; n++) two.handled(message('tell', b, b)) // It holds back, and the other does not.
+  // This makes the receiver stop tracing, while the sender continues.
+  for (let n = 0; n < slotsMax; n++) two.handled(message('tell', b, b))
   for (let n = 0; n < 100; n++) deliver(one, two, message('tell', a, b))
   stage.archive.threadEnded(2, 'killed', [b])
   const records = stage.read(recall, true)
@@ -184,7 +185,7 @@ t.test('what a thread handled and did not note is not called lost when it dies',
   )
 })
 
-t.test('names that were forgotten are never taken for others', async t => {
+t.test('names that were evicted from the name table are never confused with other names', async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   const recall = new Recall()
@@ -198,17 +199,18 @@ t.test('names that were forgotten are never taken for others', async t => {
   t.equal(told.length, count)
   const anew = stage.readAnew()
   const late = messagesIn(anew)
-  for (const { to, type } of [...told, ...late]) if (type !== `for ${to}`) t.fail(`${type} was told as for ${to}`)
+  for (const { to, type } of [...told, ...late])
+    if (type !== `for ${to}`) t.fail(`the message "${type}" should not be traced as sent to ${to}`)
   t.ok(late.length > 500)
   t.equal(late.length + gapsIn(anew).reduce((sum, gap) => sum + gap.messages, 0), count)
 })
 
-t.test('what a message says is kept while somebody watches', async t => {
+t.test('message summaries are recorded only while the trace is watched', async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   const recall = new Recall()
   const say = () => {
-    one.began(a, 'timer', 0) // Looks at the clock.
+    one.began(a, 'timer', 0) // This makes the writer read the clock.
     return deliver(one, two, message('tell', a, b, 'greet', { word: 'hello' }))
   }
   say()
@@ -216,7 +218,7 @@ t.test('what a message says is kept while somebody watches', async t => {
     messagesIn(stage.read(recall, true)).map(({ text }) => text),
     ['']
   )
-  stage.pass(40) // It looks every 16 ms whether somebody does.
+  stage.pass(40) // The writer checks every 16 ms whether the trace is watched.
   say()
   t.strictSame(
     messagesIn(stage.read(recall, true)).map(({ text }) => text),
@@ -224,7 +226,7 @@ t.test('what a message says is kept while somebody watches', async t => {
   )
 })
 
-t.test('what an election says is kept always', async t => {
+t.test('the summaries of Raft election messages are always recorded', async t => {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   for (const type of ['heartbeat', 'vote', 'voteResponse'])
@@ -235,7 +237,7 @@ t.test('what an election says is kept always', async t => {
   )
 })
 
-/** Somebody who sends, and what is told of it. */
+/** Sets up two threads, with functions to send a message and to read whether messages were traced as lost. */
 function sender() {
   const stage = new Stage()
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
@@ -248,7 +250,7 @@ function sender() {
   return { stage, one, two, send, lost }
 }
 
-t.test('a message that reached nobody is told once, as lost', async t => {
+t.test('a message that is never delivered is traced once, as lost', async t => {
   const { stage, one, two, send, lost } = sender()
   deliver(one, two, message('tell', a, b, 'handled'))
   one.lost(send('cut'))
@@ -260,7 +262,7 @@ t.test('a message that reached nobody is told once, as lost', async t => {
   t.strictSame(lost(), [])
 })
 
-t.test('what was under way to a thread that was killed is lost soon', async t => {
+t.test('a message in flight to a killed thread is marked as lost after a short grace period', async t => {
   const { stage, send, lost } = sender()
   stage.archive.started(2, b, 'puppet', 1)
   send('under way')
@@ -272,7 +274,7 @@ t.test('what was under way to a thread that was killed is lost soon', async t =>
   t.strictSame(lost(), [])
 })
 
-t.test('two threads that speak in the name of one who is dead, with the same stamp', async t => {
+t.test('two messages with the same stamp, sent by different threads on behalf of a dead actor, are both traced', async t => {
   const stage = new Stage()
   const [one, two, three] = [stage.thread('m1/a'), stage.thread('m2/b'), stage.thread('m3/c')]
   const ahead = 500_000
@@ -291,7 +293,7 @@ t.test('two threads that speak in the name of one who is dead, with the same sta
   t.notOk(told.some(({ isLost }) => isLost))
 })
 
-t.test('who comes late is told every state that still is, however old', async t => {
+t.test('a reader that starts late gets every state that is still current, however old', async t => {
   const stage = new Stage()
   const { archive } = stage
   archive.memoryFor(1, 'm1/a')
@@ -313,7 +315,7 @@ t.test('who comes late is told every state that still is, however old', async t 
   t.notOk(last.has('m1/gone'))
 })
 
-t.test('a pause of a thread ends for all but those who are paused alone', async t => {
+t.test('resuming a thread resumes all of its actors except those that were paused individually', async t => {
   const { archive } = new Stage()
   for (const address of [a, b]) archive.started(1, address, 'puppet', 1)
   archive.actorPaused(a, true)
@@ -329,6 +331,6 @@ t.test('a pause of a thread ends for all but those who are paused alone', async 
   )
 })
 
-t.test('an idle cluster remembers within 10 MB', async t => {
-  t.ok(threadsIdle * memoryBytes < 10e6, `${threadsIdle * memoryBytes}`)
+t.test('the trace buffers of an idle cluster take less than 10 MB', async t => {
+  t.ok(threadsIdle * memoryBytes < 10e6, `the buffers take less than 10 MB (${threadsIdle * memoryBytes} bytes)`)
 })

@@ -13,7 +13,7 @@ const historian = 'm3/historian' as Ref<HistorianProtocol>
 const timeoutMs = 60_000
 const bundled = bundle('./roster.js')
 
-/** `told` is what the historian has read so far; `until` reads on. */
+/** `told` holds the trace records read so far. `until` reads more until a condition holds. */
 type Body = (
   t: import('tap').Test,
   h: HostHarness,
@@ -48,9 +48,9 @@ const between = (told: readonly TraceRecord[], from: string, to: string): Messag
 const lastOf = (told: readonly TraceRecord[], address: string): ActorRecord | undefined =>
   told.findLast(record => record.what === 'actor' && record.address === address) as ActorRecord | undefined
 
-test('an ask from one thread to another and its answer are told once each, in order, each with its cause', async (t, h, told, until) => {
+test('an ask between threads and its reply are each traced once, in order, with their cause', async (t, h, told, until) => {
   await play(h, a, { do: 'ask', to: b, type: 'echo', body: 'hello', timeoutMs, tag: 'x' })
-  await until('the answer is told', () => between(told, b, a).length > 0)
+  await until('the reply is traced', () => between(told, b, a).length > 0)
   const played = between(told, 'root/client', a).find(({ type }) => type === 'play')
   const [asked] = between(told, a, b)
   t.hasStrict(between(told, a, b), [{ kind: 'ask', type: 'echo', cause: played?.id }])
@@ -72,22 +72,22 @@ test('an ask from one thread to another and its answer are told once each, in or
   t.ok(told.some(record => record.what === 'load' && record.thread === a && record.heapBytes > 0))
 })
 
-test('what a thread remembered is told after its death', async (t, h, told, until) => {
+test("a thread's trace can still be read after the thread is killed", async (t, h, told, until) => {
   await play(h, b, { do: 'log', text: 'last words' })
   await h.kill({ thread: b })
-  await until('its death is told', () => lastOf(told, b)?.state === 'down')
+  await until('the exit is traced', () => lastOf(told, b)?.state === 'down')
   t.hasStrict(lastOf(told, b), { reason: 'killed' })
   t.ok(told.some(record => record.what === 'note' && record.address === b && JSON.stringify(record.fields).includes('last words')))
   t.equal(between(told, 'root/client', b).length, 1)
 })
 
-test('a message that a cut lost, a pause, and a clock that goes faster are told', async (t, h, told, until) => {
+test('the trace records a message lost to a cut, a pause, and a change of clock speed', async (t, h, told, until) => {
   const cut = [`m1>m2`]
   await play(h, a, { do: 'tell', to: b, text: 'arrives' })
-  await until('it is told', () => between(told, a, b).length === 1)
+  await until('the message is traced', () => between(told, a, b).length === 1)
   await h.runtime.setFaults({ ...noFaults, cut })
   await play(h, a, { do: 'tell', to: b, text: 'does not' })
-  await until('it is told as lost', () => between(told, a, b).length === 2)
+  await until('the message is traced as lost', () => between(told, a, b).length === 2)
   t.strictSame(
     between(told, a, b).map(({ isLost }) => isLost),
     [undefined, true]
@@ -97,10 +97,10 @@ test('a message that a cut lost, a pause, and a clock that goes faster are told'
     { cuts: cut }
   )
   await h.pause({ thread: b })
-  await until('it is paused', () => lastOf(told, b)?.state === 'paused')
+  await until('the pause is traced', () => lastOf(told, b)?.state === 'paused')
   await h.resume({ thread: b })
   await h.runtime.setClockScale(3)
-  await until('it goes on', () => lastOf(told, b)?.state === 'running')
+  await until('the resume is traced', () => lastOf(told, b)?.state === 'running')
   t.hasStrict(
     told.findLast(({ what }) => what === 'clock'),
     { scale: 3 }
@@ -108,7 +108,7 @@ test('a message that a cut lost, a pause, and a clock that goes faster are told'
 })
 
 test(
-  'a cluster that is not traced says so',
+  'reading the trace fails if tracing is off',
   async (t, h) => {
     t.hasStrict(await h.runtime.call(historian, timeoutMs, 'read'), { ok: false, error: { code: 'not traced', definite: true } })
   },

@@ -4,10 +4,13 @@ import { Scribe } from '../../../../lib/runtime/threads/trace/scribe.js'
 import { SlotReader } from '../../../../lib/runtime/threads/trace/slot-reader.js'
 import { message } from './stage.js'
 
-/** A thread that handled so many messages, the n-th with stamp n, and handles more in the midst of being read. Answers the stamps that are read. */
+/**
+ * Simulates a thread that has handled `before` messages, and handles `meanwhile` more while its trace is being copied.
+ * The nth message has the stamp n. Returns the range of stamps that were read.
+ */
 function readWhile(before: number, meanwhile: number) {
   const memory = memoryIn(new SharedArrayBuffer(memoryBytes))
-  // Somebody watches, and will read whatever comes.
+  // Pretend that a reader is watching and wants every message.
   memory.header[watchedAt] = memory.header[untilAt] = 2 ** 31 - 1
   const scribe = new Scribe(memory, performance.now(), () => [0, 0, 0, 0])
   let handled = 0
@@ -16,7 +19,7 @@ function readWhile(before: number, meanwhile: number) {
   }
   const { subarray } = memory.slots
   memory.slots.subarray = (begin, end) => {
-    handle(meanwhile / 2) // It is asked for two parts.
+    handle(meanwhile / 2) // The reader copies the ring buffer in two parts.
     return subarray.call(memory.slots, begin, end)
   }
   handle(before)
@@ -37,11 +40,11 @@ const cases: readonly { readonly before: number; readonly meanwhile: number; rea
   { before: whole, meanwhile: 5 * slotsMax, least: 0, most: 0 }
 ]
 
-t.test('of what is written over while it is copied nothing is shown', async t => {
+t.test('slots that are overwritten while they are being copied are not returned', async t => {
   for (const { before, meanwhile, least, most } of cases) {
     const { first, last, count, skipped } = readWhile(before, meanwhile)
     const name = `${before} messages, and ${meanwhile} more`
-    t.ok(count >= least && count <= most, `${name}: ${count}`)
+    t.ok(count >= least && count <= most, `${name}: the number of slots read is in the expected range (${count})`)
     t.strictSame([first, last], [before - count + 1, before], name)
     t.equal(skipped, before - count, name)
   }

@@ -1,4 +1,4 @@
-// Stage: threads that exist only as memories: what they note is played by a test, and read as the trace port reads it.
+// Provides trace buffers without real threads. A test writes to them as a thread would, and reads them as the trace port does.
 
 import type { Envelope } from '../../../../lib/runtime/actor/index.js'
 import { Archive } from '../../../../lib/runtime/threads/trace/archive.js'
@@ -19,9 +19,9 @@ export const message = (kind: Envelope['kind'], from: string, to: string, type =
   stamp: 0
 })
 
-const lookMs = 0.02 // About what a thread does between two looks at the clock.
+const lookMs = 0.02 // This is roughly the time that a real thread takes between two clock readings.
 
-/** Time that passes by itself only while it is looked at: what a test sees depends on no machine's speed. */
+/** A clock that advances a little at each reading, so that test results do not depend on the machine's speed. */
 class StageClock implements Clock {
   nowMs = 1_000
 
@@ -32,7 +32,7 @@ class StageClock implements Clock {
 }
 
 export class Stage {
-  /** How much later it is than it is. */
+  /** How far the reader's clock is ahead of the writers' clock. */
   laterUs = 2 * settleUs
   readonly #own = new StageClock()
   readonly #clock: Clock
@@ -40,7 +40,7 @@ export class Stage {
   readonly archive = new Archive(() => Math.floor((this.#clock.now() - this.originMs) * 1000) + this.laterUs)
   #ordinalLast = 0
 
-  /** `clock`: of threads that do exist; else `pass` moves time. */
+  /** Pass `clock` if real threads write the trace. Otherwise a fake clock is used, which `pass` advances. */
   constructor(clock?: Clock) {
     this.#clock = clock ?? this.#own
     this.originMs = this.#clock.now()
@@ -62,7 +62,7 @@ export class Stage {
     return this.archive.memoryFor(++this.#ordinalLast, name)
   }
 
-  /** Everything that is there for that reader. */
+  /** Returns all records that this reader has not yet read. */
   read(recall: Recall, isWatched = false, pageSize = 1000): TraceRecord[] {
     recall.look(this.archive.since(recall.progress), isWatched)
     const records: TraceRecord[] = []
@@ -77,7 +77,7 @@ export class Stage {
 
 export const messagesIn = (records: readonly TraceRecord[]): MessageRecord[] => records.filter(record => record.what === 'message')
 
-/** It is sent, and handled. */
+/** Traces a message as sent by one thread and handled by another. */
 export function deliver(from: Scribe, to: Scribe, envelope: Envelope): Envelope {
   const sent = { ...envelope, stamp: from.sent(envelope) }
   to.handled(sent)

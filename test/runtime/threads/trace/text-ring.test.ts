@@ -7,7 +7,7 @@ const ring = (): TextRing => {
   return new TextRing(new SharedArrayBuffer(offset + size), 0, offset, size)
 }
 
-t.test('the last texts are read whole, whatever their lengths, also by who has read some', async t => {
+t.test('the latest texts of any length are read intact, from the start or incrementally', async t => {
   const texts = ring()
   const written: string[] = []
   let position = 0
@@ -24,14 +24,14 @@ t.test('the last texts are read whole, whatever their lengths, also by who has r
   }
 })
 
-t.test('a text is found at its place until it is written over; one that is too long is left out', async t => {
+t.test('a text is found at its position until it is overwritten, and one that is too long is dropped', async t => {
   const texts = ring()
   const place = texts.write(0, 0, 'first')
   const copy = texts.copy()
   t.equal(texts.copy().at(place), 'first')
   for (let n = 0; n < 100; n++) texts.write(0, 0, 'more and more')
   t.equal(texts.copy().at(place), '')
-  t.equal(copy.at(place), 'first', 'a copy stays as it is')
+  t.equal(copy.at(place), 'first', 'later writes do not change a copy')
   const before = texts.head
   t.equal(texts.write(0, 0, 'x'.repeat(size / 4)), -1)
   t.equal(texts.head, before)

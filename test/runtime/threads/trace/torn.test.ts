@@ -6,12 +6,12 @@ import type { TraceRecord } from '../../../../lib/runtime/trace/index.js'
 import { Stage } from './stage.js'
 
 const readsMin = 5
-/** So much is read before the thread is killed: how many reads that takes depends on the machine. */
+/** The number of records to read before the thread is killed. How many reads that takes depends on the machine. */
 const enough = { message: 10_000, note: 100, texts: 100 }
 const limitMs = 60_000
 const pauseMs = 5
 
-/** Whether all of it was written by one `deliver` or `logged`. */
+/** Returns whether all fields of the record were written by the same `deliver` or `logged` call. */
 function isWhole(record: TraceRecord): boolean {
   if (record.what === 'note') return record.address === `m1/a${record.fields.n}`
   if (record.what !== 'message') return true
@@ -20,7 +20,7 @@ function isWhole(record: TraceRecord): boolean {
   return isSame && (record.text === '' || record.text === `n ${number}`) && record.atUs >= record.sentUs
 }
 
-t.test('what is read of a thread that writes all the time is whole, and so is what is left of it when it was killed', async t => {
+t.test('trace records are never torn while a thread is writing them, or after it is killed', async t => {
   const stage = new Stage(performance)
   const worker = new Worker(new URL('./writer.js', import.meta.url), { workerData: { memory: stage.memory('m1/a'), beganMs: machineMs() } })
   const recall = new Recall()
@@ -29,7 +29,8 @@ t.test('what is read of a thread that writes all the time is whole, and so is wh
     const records = stage.read(by, true)
     let lastUs = 0
     for (const record of records) {
-      if (record.what === 'message' && record.atUs < lastUs) t.fail(`${record.atUs} was told after ${lastUs}`)
+      if (record.what === 'message' && record.atUs < lastUs)
+        t.fail(`the record at ${record.atUs} should not come after the one at ${lastUs}`)
       if (record.what === 'message') lastUs = record.atUs
       if (!isWhole(record)) t.fail(JSON.stringify(record))
       if (record.what === 'message' || record.what === 'note') counts[record.what]++
@@ -40,12 +41,12 @@ t.test('what is read of a thread that writes all the time is whole, and so is wh
   const isEnough = () => counts.message > enough.message && counts.note > enough.note && counts.texts > enough.texts
   const untilMs = performance.now() + limitMs
   for (let reads = 0; (reads < readsMin || !isEnough()) && performance.now() < untilMs; ) {
-    if (read(recall) > 0 && read(new Recall()) > 0) reads++ // One who begins anew reads what is being written over.
+    if (read(recall) > 0 && read(new Recall()) > 0) reads++ // A new reader starts at the oldest slots, which are being overwritten.
     await new Promise(resolve => setTimeout(resolve, pauseMs))
   }
   await worker.terminate()
   stage.archive.threadEnded(1, 'killed', [])
-  t.ok(read(new Recall()) > 1000, 'it is remembered')
+  t.ok(read(new Recall()) > 1000, 'the trace survives the kill')
   read(recall)
   t.equal(read(recall), 0)
   t.ok(isEnough(), JSON.stringify(counts))

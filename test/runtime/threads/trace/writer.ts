@@ -1,4 +1,5 @@
-// Writer: a thread that does nothing but note messages, until it is killed. The number in each name is the same.
+// A worker thread that writes trace records until it is killed. All names in one record contain the same number, so a
+// torn record can be detected.
 
 import { workerData } from 'node:worker_threads'
 import { ClusterClock, clockBytes } from '../../../../lib/runtime/threads/clocks/clock.js'
@@ -9,7 +10,8 @@ import { deliver, message } from './stage.js'
 const clock = new ClusterClock(new SharedArrayBuffer(clockBytes))
 const scribe = scribeOf(workerData as TraceSetup, clock, () => [0, 0, 0, 0])
 const pause = new Int32Array(new SharedArrayBuffer(4))
-// 100 numbers take 4100 stamps, of a microsecond each: on a fast processor they would run ahead of the clock, and the latest are not told yet.
+// Every 100 iterations use 4,100 stamps of one microsecond each. Without a pause, the stamps would run ahead of the
+// clock on a fast CPU, and readers would not yet see the latest records.
 const pauseMs = 5
 for (let n = 0; ; n = (n + 1) % 5000) {
   if (n % 100 === 0) Atomics.wait(pause, 0, 0, pauseMs)

@@ -1,4 +1,4 @@
-// Arithmetic: the expressions of `$(( ))`: C's operators on signed integers of 64 bits.
+// Evaluates `$(( ))` expressions, which apply C's operators to signed 64-bit integers.
 
 import { ScriptError } from './jumps.js'
 
@@ -13,7 +13,7 @@ interface Place {
 }
 
 const depthMax = 200
-const stepsMax = 100_000 // Variables may hold expressions that name each other many times.
+const stepsMax = 100_000 // This limit is needed because variables can hold expressions that refer to each other many times.
 const tokenForm = /\s*([A-Za-z_]\w*(?:\[(?:[^[\]]|\[[^\]]*\])*\])?|\d[\w#@]*|<<=|>>=|\*\*|\+\+|--|&&|\|\||<<|>>|[-+*/%&|^<>=!]=|\S)/gy
 const levels = [
   ['||'],
@@ -69,7 +69,7 @@ class Evaluation {
   readonly #effort: { depth: number; steps: number }
   readonly #tokens: string[]
   #at = 0
-  /** Above zero, what is read is on the side of a `&&`, `||` or `?` that is not taken. */
+  /** Greater than zero while parsing a branch of `&&`, `||` or `?` that must not be evaluated. */
   #skipping = 0
 
   constructor(text: string, operands: Operands, effort: { depth: number; steps: number }) {

@@ -1,4 +1,4 @@
-// Assignments: `name=value`, to a variable, to an element, or of a whole array.
+// Expands and performs `name=value` assignments to a variable, an array element or a whole array.
 
 import { expandText, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
@@ -16,7 +16,7 @@ export interface Expanded {
   readonly value: string | readonly Element[]
 }
 
-/** An argument of `export`, `local` and their like. */
+/** An argument of a declaration builtin such as `export` or `local`. */
 export type Declared = string | Expanded
 
 export async function expandAssignment(shell: Interpreter, { name, index, appends, value }: Assignment): Promise<Expanded> {
@@ -32,7 +32,7 @@ export async function expandAssignment(shell: Interpreter, { name, index, append
   return { name, subscript, appends, value: elements }
 }
 
-/** In an assignment a tilde after a colon is the home too, as in `PATH=$PATH:~/bin`. */
+/** In an assignment, a tilde after a colon also expands to the home directory, as in `PATH=$PATH:~/bin`. */
 const withHomes = (word: Word): Word =>
   word.flatMap((part): Word => {
     if (part.kind !== 'text' || part.isQuoted || !part.text.includes(':~/')) return [part]
@@ -42,7 +42,7 @@ const withHomes = (word: Word): Word =>
     )
   })
 
-/** What looks like an assignment among these arguments is not split into fields. */
+/** Expands the arguments of a declaration builtin. Arguments that look like assignments are not split into fields. */
 export async function declarationsOf(shell: Interpreter, words: readonly Word[]): Promise<Declared[]> {
   const declared: Declared[] = []
   for (const word of words) {

@@ -1,11 +1,11 @@
-// Braces: bash's lists and ranges in a word, `a{b,c}` and `{1..3}`, which make several words of it before anything else is expanded.
+// Implements bash's brace expansion, such as `a{b,c}` and `{1..3}`. It turns one word into several, before any other expansion.
 
 import { ScriptError } from './jumps.js'
 import type { Part, Word } from './syntax.js'
 
 const wordsMax = 100_000
 
-/** A character that is not quoted, or any other part. */
+/** An unquoted character, or any other part of a word. */
 type Item = string | Part
 
 export function expandBraces(word: Word): readonly Word[] {

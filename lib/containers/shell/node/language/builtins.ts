@@ -1,4 +1,5 @@
-// Builtins: the commands that a shell runs itself, because they change it: the list of all, and those that steer a script.
+// The table of all builtins, which are the commands that the shell runs itself because they change its state. This file
+// also implements the control-flow builtins.
 
 import { kill } from '../programs/processes.js'
 import { test } from '../programs/test.js'
@@ -23,7 +24,7 @@ import { ScriptSyntaxError } from './syntax.js'
 
 type Builtin = (shell: Interpreter, args: readonly string[]) => Promise<number | void>
 
-/** POSIX, Shell Command Language, 2.14, and what BusyBox adds. */
+/** The special builtins of POSIX (Shell Command Language, 2.14), plus those that BusyBox adds. */
 export const specialBuiltins: ReadonlySet<string> = new Set(
   ': . source break continue eval exec exit export local readonly return set shift trap unset'.split(' ')
 )
@@ -38,7 +39,7 @@ export function builtinOf({ dialect }: Interpreter, name: string): Builtin | und
   return dialect === 'ash' && ofBashAlone.has(name) ? undefined : builtins.get(name)
 }
 
-/** A function, since the files of the builtins import each other. */
+/** The table is built lazily, because the modules that define builtins import each other. */
 const all = (): Readonly<Record<string, Builtin>> => ({
   ...Object.fromEntries(absent.map(name => [name, () => Promise.reject(unsupported('this builtin'))])),
   ...Object.fromEntries([...declarers.keys()].map(name => [name, ((shell, args) => declare(shell, name, args)) as Builtin])),
@@ -95,7 +96,7 @@ async function shift(shell: Interpreter, [count]: readonly string[]): Promise<nu
   return 0
 }
 
-/** Runs text of `eval` or `source`. A syntax error in it does not end bash. */
+/** Runs the text of `eval` or `source`. In bash, a syntax error in that text does not exit the shell. */
 async function runForeign(shell: Interpreter, text: string, line: number): Promise<number> {
   try {
     return await shell.runText(text, line)
@@ -194,7 +195,7 @@ async function printf(shell: Interpreter, args: readonly string[]): Promise<numb
   return code
 }
 
-/** Scripts use it to list variables. */
+/** Supports only the listing of variables, which is what scripts use compgen for. */
 async function compgen({ variables, process }: Interpreter, args: readonly string[]): Promise<number> {
   const options = parseOptions(args, 'v e A=')
   const action = options.value('A') ?? (options.has('e') ? 'export' : 'variable')

@@ -1,4 +1,4 @@
-// CompoundCommands: groups, conditions, loops and `case` (POSIX, Shell Command Language, 2.9.4).
+// Runs compound commands: groups, conditionals, loops and `case` (POSIX, Shell Command Language, 2.9.4).
 
 import { stringBytes } from '../system/process.js'
 import { evaluateCondition } from './conditions.js'
@@ -7,7 +7,7 @@ import type { Interpreter } from './interpreter.js'
 import { LoopJump, ScriptError } from './jumps.js'
 import type { Compound, FunctionDefinition, List } from './syntax.js'
 
-const functionBytes = 16 // For each byte of its text.
+const functionBytes = 16 // The memory that is charged for each byte of a function's source.
 
 export async function runCompound(shell: Interpreter, command: Compound, isLast: boolean): Promise<number> {
   switch (command.kind) {
@@ -48,7 +48,7 @@ export function define(shell: Interpreter, definition: FunctionDefinition): void
   shell.functions.set(name, { ...definition, isExported: before?.isExported === true })
 }
 
-/** The code of a test. An error in its expression fails the test, and not the script. */
+/** Runs a test and returns its exit code. An error in the expression fails the test but does not abort the script. */
 export async function failing(shell: Interpreter, test: () => Promise<boolean>): Promise<number> {
   try {
     return (await test()) ? 0 : 1

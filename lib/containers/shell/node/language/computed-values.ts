@@ -1,8 +1,8 @@
-// ComputedValues: the parameters that a shell knows without a variable: `$?`, `$$`, `$RANDOM` and their like.
+// The parameters that the shell computes rather than stores, such as `$?`, `$$` and `$RANDOM`.
 
 import type { Interpreter } from './interpreter.js'
 
-/** Options of `set` by their letters. */
+/** Maps the single-letter options of `set` to their long names. */
 export const optionLetters: Readonly<Record<string, string>> = {
   a: 'allexport',
   e: 'errexit',

@@ -1,4 +1,4 @@
-// Conditions: what stands in `[[ ]]`: the questions of test(1), and patterns and regular expressions.
+// Evaluates `[[ ]]` expressions, which support the operators of test(1), patterns and regular expressions.
 
 import { askBinary, askUnary } from '../programs/test.js'
 import { Regex } from '../system/regex.js'
@@ -22,7 +22,7 @@ export async function evaluateCondition(shell: Interpreter, condition: Condition
   }
 }
 
-/** The questions of one operand, with those that only a shell can answer. */
+/** Evaluates a unary test operator, including `-o` and `-v`, which need the shell's state. */
 export async function askShell(shell: Interpreter, operator: string, operand: string): Promise<boolean> {
   if (operator === '-o' && shell.dialect === 'bash') return shell.options.has(operand)
   if (operator !== '-v' || shell.dialect !== 'bash') return askUnary(shell.process, operator, operand)
@@ -36,7 +36,7 @@ async function compare(shell: Interpreter, { operator, left, right }: Extract<Co
   const text = await expandText(shell, left)
   if (/^[=!]?=$/.test(operator)) return (await expandToPattern(shell, right, ignoresCase)).matches(text) === (operator !== '!=')
   if (operator === '=~') {
-    // BusyBox's `[[` is an ordinary command, which sees no quotes.
+    // In BusyBox, `[[` is an ordinary command, so quoting does not make the expression literal.
     const source = await expandText(shell, right, quoted =>
       shell.dialect === 'ash' ? quoted : quoted.replace(/[\\.*+?^$|(){}[\]]/g, '\\$&')
     )

@@ -1,4 +1,4 @@
-// Declarations: the builtins that make, mark, list and remove variables: declare, local, export, readonly and unset.
+// The builtins that create, list and remove variables and set their attributes: declare, local, export, readonly and unset.
 
 import { asLines, quoted } from '../system/bytes.js'
 import { Failure, unsupported } from '../system/failures.js'
@@ -10,7 +10,7 @@ import { ScriptError } from './jumps.js'
 import { isName } from './syntax.js'
 
 const ofDeclare = 'aAfFgilnprux'
-/** The letters that each of them takes, and the one that it implies. */
+/** For each declaration builtin, the flags that it accepts and the flag that it implies. */
 export const declarers: ReadonlyMap<string, readonly [letters: string, implied: string]> = new Map([
   ['declare', [ofDeclare, '']],
   ['typeset', [ofDeclare, '']],
@@ -61,7 +61,7 @@ function declareOne(shell: Interpreter, operand: Declared, where: 'found' | 'glo
   mark(on)
 }
 
-/** An assignment that was made by an expansion, as in `export "$name=$value"`. */
+/** Parses an assignment that results from an expansion, as in `export "$name=$value"`. */
 function parsed(text: string): Expanded | undefined {
   const [, name, subscript, plus, value = ''] = /^([A-Za-z_]\w*)(?:\[([^\]]*)\])?(\+?)=(.*)$/s.exec(text) ?? []
   return name === undefined ? undefined : { name, subscript, appends: plus === '+', value }
@@ -102,7 +102,7 @@ async function list(shell: Interpreter, builtin: string, flags: string, names: r
   return 0
 }
 
-/** What `set` prints. */
+/** Returns the variable listing that `set` prints without arguments. */
 export function listVariables({ variables, dialect }: Interpreter): string {
   const names = variables.names().filter(name => isName(name) && variables.get(name) !== undefined)
   const shown = (value: string): string => (dialect === 'bash' && /^[\w@%+=:,./-]*$/.test(value) ? value : quoted(value))

@@ -1,4 +1,4 @@
-// Directories: cd, pwd, and bash's stack of directories. `..` goes back along the path that was taken, unless `-P` is given.
+// Implements cd, pwd and bash's directory stack. `..` is resolved without following symlinks, unless `-P` is given.
 
 import { posix } from 'node:path'
 import { encoded } from '../system/bytes.js'

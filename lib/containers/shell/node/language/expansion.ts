@@ -1,4 +1,5 @@
-// Expansion: what a word becomes: substitutions, then fields, then names of files (POSIX, Shell Command Language, 2.6).
+// Expands words by performing substitutions, field splitting and pathname expansion, in that order (POSIX, Shell
+// Command Language, 2.6).
 
 import { escapePattern, hasWildcards, Pattern, unescapePattern } from '../system/patterns.js'
 import { type Process, stringBytes } from '../system/process.js'
@@ -9,7 +10,10 @@ import { expandParameter } from './parameters.js'
 import { substituteCommand, substituteProcess } from './substitutions.js'
 import type { Part, Word } from './syntax.js'
 
-/** What is `expanded` is split into fields; what is `quoted` is no pattern. A `gap` parts the words of `$@`, and its text joins them. */
+/**
+ * A fragment of an expanded word. `expanded` text is subject to field splitting, and `quoted` text is never treated as
+ * a pattern. A `gap` separates the words of `$@`, and its text is the separator to use if they are joined.
+ */
 export interface Piece {
   readonly kind: 'literal' | 'quoted' | 'expanded' | 'gap'
   readonly text: string
@@ -20,7 +24,7 @@ interface Field {
   pattern: string
 }
 
-/** The arguments that these words become. */
+/** Expands words into the arguments of a command. */
 export async function expandWords(shell: Interpreter, words: readonly Word[]): Promise<string[]> {
   const { process } = shell
   const all: string[] = []
@@ -41,7 +45,7 @@ export async function expandWords(shell: Interpreter, words: readonly Word[]): P
   return all
 }
 
-/** The one string that a word becomes where nothing is split. `protect` is applied to what is quoted. */
+/** Expands a word to a single string, without field splitting. `protect` is applied to the quoted parts. */
 export async function expandText(shell: Interpreter, word: Word, protect = (text: string): string => text): Promise<string> {
   return (await piecesOf(shell, word)).map(({ kind, text }) => (kind === 'quoted' ? protect(text) : text)).join('')
 }
@@ -94,7 +98,10 @@ async function expandPart(shell: Interpreter, part: Part): Promise<readonly Piec
   }
 }
 
-/** White space of IFS only parts fields; each of its other characters ends one, even an empty one. */
+/**
+ * Splits text into fields. Whitespace in IFS only separates fields. Every other IFS character terminates a field, even
+ * an empty one.
+ */
 function fieldsOf(process: Process, pieces: readonly Piece[], separators: string): Field[] {
   const fields: Field[] = []
   const mayMatch = pieces.some(({ kind, text }) => kind !== 'quoted' && /[*?[]/.test(text))
@@ -130,7 +137,7 @@ function fieldsOf(process: Process, pieces: readonly Piece[], separators: string
   return fields
 }
 
-/** The names of the files that match, sorted. */
+/** Returns the sorted paths that match a pattern. */
 async function expandPattern({ process, options }: Interpreter, pattern: string): Promise<string[]> {
   const steps = pattern.split('/')
   let paths = ['']

@@ -1,4 +1,4 @@
-// Input: the builtins that put input into variables: read, mapfile and getopts.
+// The builtins that read input into variables: read, mapfile and getopts.
 
 import { Failure } from '../system/failures.js'
 import { type Options, parseOptions } from '../system/options.js'
@@ -8,7 +8,7 @@ import { placeOf } from './arithmetic.js'
 import type { Interpreter } from './interpreter.js'
 import { isName } from './syntax.js'
 
-/** Stands before a character that a backslash has protected. No byte is this one. */
+/** Marks the following character as backslash-escaped. It is outside the byte range, so it cannot occur in the input. */
 const shield = '\u0100'
 const timedOutCode = 142
 
@@ -21,7 +21,7 @@ export async function read(shell: Interpreter, args: readonly string[]): Promise
   if (stream.terminal !== undefined) await process.warn(options.value('p') ?? '')
   const delayMs = (options.number('t') ?? Number.POSITIVE_INFINITY) * 1000
   const { text, code } = await process.within(delayMs, async (signal, abort) => {
-    // A signal that has a trap ends the wait for input.
+    // A trapped signal interrupts the wait for input.
     const watch = async (): Promise<void> => {
       while (!signal.aborted && (shell.pending.size === 0 || shell.isInTrap)) await shell.jobs.changed.wait(signal)
       abort()
@@ -64,12 +64,12 @@ async function readRecord({ process }: Interpreter, stream: Stream, options: Opt
       stream.unread(piece.slice(at + 1))
       return { text, isWhole: true }
     }
-    process.afford(text.length * 32) // It is a chain of single characters until somebody looks at it.
+    process.afford(text.length * 32) // Until the string is flattened, V8 stores it as a rope with one node per character.
   }
   return { text, isWhole: true }
 }
 
-/** At most so many fields: the last has the rest. */
+/** Splits the text into a limited number of fields. The last field gets the remainder. */
 function split(text: string, separators: string, most: number): string[] {
   const isSeparator = (at: number): boolean => at < text.length && separators.includes(text[at] as string) && text[at - 1] !== shield
   const isBlank = (at: number): boolean => isSeparator(at) && ' \t\n'.includes(text[at] as string)

@@ -1,6 +1,7 @@
-// Interpreter: one shell or subshell: its variables, functions, options and traps, and how it runs lists and pipelines.
+// An interpreter is one shell or subshell. It holds the variables, functions, options and traps, and runs lists and
+// pipelines.
 //
-// The stages of a pipeline and the jobs in the background are processes that run at the same time. Traps run between commands.
+// Pipeline stages and background jobs are processes that run concurrently. Traps run between commands.
 
 import { Failure } from '../system/failures.js'
 import type { Process } from '../system/process.js'
@@ -25,7 +26,7 @@ import {
 import { Variables } from './variables.js'
 
 const depthMax = 1000 // Nesting limit for functions, `source` and `eval`.
-/** What the tree of a script takes for each byte of its text. */
+/** The memory that a script's syntax tree uses for each byte of source. */
 const treeBytes = 16
 
 export class Interpreter {
@@ -34,35 +35,35 @@ export class Interpreter {
   readonly variables: Variables
   readonly functions: Map<string, FunctionDefinition & { readonly isExported?: boolean }>
   readonly aliases: Map<string, string>
-  /** Those of `set -o` and of `shopt` that are on. */
+  /** The `set -o` and `shopt` options that are enabled. */
   readonly options: Set<string>
-  /** The code for a signal, `EXIT` or `ERR`. */
+  /** The trap commands, keyed by signal name, `EXIT` or `ERR`. */
   readonly traps = new Map<string, string>()
   readonly jobs: Jobs
   /** Signals whose traps have not run yet. */
   readonly pending = new Set<string>()
-  /** Descriptors of `<(...)` that are open. */
+  /** The open file descriptors of process substitutions such as `<(...)`. */
   readonly pipeFds: number[] = []
-  /** `$$`, which a subshell keeps. */
+  /** The value of `$$`, which a subshell inherits. */
   readonly pid: number
   name = 'sh'
   args: readonly string[] = []
   status = 0
-  /** The code of the last `$(...)` in the current command. */
+  /** The exit code of the last `$(...)` in the current command. */
   substitutionStatus = 0
   line = 0
   command = ''
   isInteractive = false
-  /** Above zero the code of a command is being tested, so `set -e` and the trap of ERR leave it alone. */
+  /** Greater than zero while a command runs as a condition, where `set -e` and the ERR trap do not apply. */
   testing = 0
   loops = 0
-  /** Functions and files of `source` that `return` can leave. */
+  /** The number of active function calls and sourced files, from which `return` can exit. */
   calls = 0
   traceDepth = 1
   startedMs: number
-  /** The directories of `pushd`. */
+  /** The directory stack of `pushd`. */
   directories: readonly string[] = []
-  /** Where `getopts` is within a word of several options. */
+  /** The position of `getopts` within an argument that combines several options. */
   optionPlace = { index: 1, at: 1 }
   #depth = 0
   #isInTrap = false
@@ -91,13 +92,13 @@ export class Interpreter {
     return this.variables.get('IFS') ?? ' \t\n'
   }
 
-  /** A variable, a positional parameter or a special one. */
+  /** Returns the value of a variable, a positional parameter or a special parameter. */
   parameter(name: string): string | undefined {
     if (/^\d/.test(name)) return name === '0' ? this.name : this.args[Number(name) - 1]
     return this.variables.get(name) ?? computedValue(this, name)
   }
 
-  /** The key of an array's element. */
+  /** Evaluates a subscript to the key of an array element. */
   keyOf(name: string, subscript: string | undefined): string {
     if (subscript === undefined) return '0'
     const variable = this.variables.find(name)
@@ -139,7 +140,7 @@ export class Interpreter {
 
   // Scripts --------------------------------------------------------------------------------------------
 
-  /** Runs all that the process is to do, and then the trap of EXIT. Answers the exit code. */
+  /** Runs the shell's main body and then its EXIT trap. Returns the exit code. */
   async main(body: () => Promise<number>): Promise<number> {
     const ended = async (work: () => Promise<number>): Promise<number> => {
       try {
@@ -155,7 +156,7 @@ export class Interpreter {
     return atExit === undefined ? this.status : ended(() => this.runTrap(atExit).then(() => this.status))
   }
 
-  /** Says what is wrong with the script, and answers the code for it. Other errors are thrown on. */
+  /** Prints an error in the script and returns the exit code for it. Other kinds of error are rethrown. */
   async reportError(error: unknown): Promise<number> {
     if (!(error instanceof ScriptSyntaxError || error instanceof ScriptError || error instanceof Failure)) throw error
     if (error instanceof ScriptSyntaxError) this.line = error.line
@@ -163,7 +164,7 @@ export class Interpreter {
     return error instanceof Failure ? error.exitCode : error instanceof ScriptError && this.dialect === 'bash' ? 1 : 2
   }
 
-  /** `isLast`: the process has nothing to do afterwards, so the last command may take its place. */
+  /** `isLast` means that the shell exits afterwards, so the last command may replace the shell's process. */
   runText(text: string, firstLine = 1, isLast = false): Promise<number> {
     return this.deeper(text.length * treeBytes, async () => {
       const parser = new Parser(text, this.dialect, firstLine)
@@ -186,7 +187,7 @@ export class Interpreter {
     }
   }
 
-  /** Bounds recursion, and counts the bytes that the work holds. */
+  /** Runs `work` one nesting level deeper. It enforces the recursion limit, and charges `bytes` of memory for the duration. */
   async deeper<T>(bytes: number, work: () => Promise<T>): Promise<T> {
     if (this.#depth >= depthMax) throw new ScriptError(`maximum nesting level exceeded (${depthMax})`)
     this.#depth++
@@ -216,7 +217,7 @@ export class Interpreter {
     return code
   }
 
-  /** Runs the last commands of the process. A single program takes its place, and so its id and its signals. */
+  /** Runs the shell's final commands. A single program replaces the shell's process, so it keeps the PID and receives its signals. */
   runLast(list: List): Promise<number> {
     const [statement] = list
     const [pipeline] = statement?.pipelines ?? []
@@ -226,7 +227,7 @@ export class Interpreter {
     return isPlain && command !== undefined ? this.runCommand(command, true) : this.run(list)
   }
 
-  /** Runs commands whose code is tested. */
+  /** Runs commands as a condition, so that their failure does not trigger `set -e` or the ERR trap. */
   async tested(work: () => Promise<number>): Promise<number> {
     this.testing++
     try {
@@ -261,7 +262,7 @@ export class Interpreter {
     return this.status
   }
 
-  /** What follows on a command that has failed: the trap of ERR, and `set -e`. */
+  /** If a command has failed, runs the ERR trap and applies `set -e`. */
   async checkStatus(code: number): Promise<number> {
     if (code === 0 || this.testing > 0) return code
     const onError = this.traps.get('ERR')
@@ -319,13 +320,13 @@ export class Interpreter {
 
   // Traps ----------------------------------------------------------------------------------------------
 
-  /** Undefined code: the signal does what it does without a trap. */
+  /** Sets a trap, or restores the signal's default action if `code` is undefined. */
   setTrap(signal: string, code: string | undefined): void {
     if (code === undefined) this.traps.delete(signal)
     else this.traps.set(signal, code)
     if (code === '') this.process.handlers.set(signal, 'ignore')
     else this.process.handlers.delete(signal)
-    // A prompt outlives Ctrl-C, and bash runs the trap of EXIT even when a signal ends it.
+    // An interactive shell survives Ctrl-C, and bash runs the EXIT trap even when a signal terminates it.
     const hasLastWords = this.dialect === 'bash' && this.traps.has('EXIT')
     for (const name of new Set([signal, 'HUP', 'INT', 'TERM'])) {
       if (this.process.handlers.get(name) === 'ignore') continue
@@ -345,7 +346,7 @@ export class Interpreter {
     }
   }
 
-  /** Ctrl-C does not reach a child that is started after it, so none is. */
+  /** Prevents a child from starting after Ctrl-C, because it would miss the signal. */
   throwIfInterrupted(): void {
     if (!this.traps.has('INT') && this.pending.delete('INT')) throw new Interrupt()
   }
@@ -372,7 +373,7 @@ export class Interpreter {
     this.jobs.changed.notify()
   }
 
-  /** The shell may be in the middle of a command, so a copy of it runs the trap of EXIT. */
+  /** The shell may be in the middle of a command, so a subshell runs the EXIT trap. */
   #dieOf(signal: string): void {
     const code = this.traps.get('EXIT') ?? ''
     this.setTrap('EXIT', undefined)
@@ -385,6 +386,9 @@ export class Interpreter {
   }
 }
 
-/** Whether the code is the pipeline's own. That of a group or a loop is the code of a command within, which was looked at already. */
+/**
+ * Returns whether a pipeline produces its own exit code. A group or a loop passes on the code of an inner command,
+ * which has already been checked.
+ */
 const decides = ({ commands }: Pick<Pipeline, 'commands'>): boolean =>
   commands.length > 1 || ['simple', 'subshell', 'test', 'arithmetic'].includes(commands[0]?.kind ?? '')

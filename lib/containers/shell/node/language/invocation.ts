@@ -1,4 +1,5 @@
-// Invocation: `sh` and `bash` as programs: they run the text of `-c`, a file, or the lines that they read, with a prompt at a terminal.
+// Implements the `sh` and `bash` programs. They run a `-c` string, a script file or commands from standard input, with
+// a prompt on a terminal.
 
 import { baseName, decoded, encoded } from '../system/bytes.js'
 import { defaultPath, findExecutable } from '../system/executables.js'
@@ -49,7 +50,10 @@ const shellOf =
     return main(() => shell.runText(text))
   }
 
-/** After `exec > >(tee log)` the last lines are still in the pipe when the script ends, and the end of a container would lose them. */
+/**
+ * Waits for process substitutions to finish. After `exec > >(tee log)`, the last lines are still in the pipe when the
+ * script ends, and would be lost when the container exits.
+ */
 async function drain({ process, jobs }: Interpreter): Promise<void> {
   const readers = jobs.substitutions()
   if (readers.length === 0) return
@@ -64,7 +68,10 @@ export const shells: Readonly<Record<string, Program>> = {
   bash: shellOf('bash')
 }
 
-/** Variables whose names no script can spell, such as `data-1`, are passed on to programs all the same. */
+/**
+ * Initializes the shell's variables from the environment. Variables with invalid shell names, such as `data-1`, are
+ * still passed on to programs.
+ */
 function inherit(shell: Interpreter): void {
   const { process, variables, dialect } = shell
   const exported = (name: string, value: string): void => {
@@ -101,7 +108,7 @@ function inherit(shell: Interpreter): void {
   if (dialect === 'bash') variables.setArray('BASH_VERSINFO', bashVersion)
 }
 
-/** Reads no further than the command that it runs next: the rest of the input is that command's. */
+/** Runs commands from standard input. It never reads past the next command, because that command may read the remaining input. */
 async function runInput(shell: Interpreter): Promise<number> {
   if (shell.isInteractive) {
     const { session } = shell.process
@@ -153,7 +160,7 @@ async function nextLine({ process, isInteractive, pending }: Interpreter, prompt
   return line === undefined ? undefined : encoded(line)
 }
 
-/** PS1, or the prompt that BusyBox and Debian's bash have. */
+/** Expands PS1, which defaults to the prompt of BusyBox or of Debian's bash. */
 function promptOf(shell: Interpreter): string {
   const { process } = shell
   const { uid = 0, hostname } = process.host.run

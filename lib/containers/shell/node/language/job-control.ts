@@ -1,4 +1,4 @@
-// JobControl: trap, wait, jobs and disown. There is no `fg` or `bg`: a process cannot be stopped.
+// Implements trap, wait, jobs and disown. There is no `fg` or `bg`, because a simulated process cannot be stopped.
 
 import { asLines, quoted } from '../system/bytes.js'
 import { Failure, unsupported } from '../system/failures.js'
@@ -29,7 +29,7 @@ function conditionOf(text: string): string {
   return name
 }
 
-/** A signal that has a trap ends the wait, with 128 and its number. */
+/** A trapped signal interrupts the wait, which then returns 128 plus the signal number. */
 export async function wait(shell: Interpreter, args: readonly string[]): Promise<number> {
   const options = parseOptions(args, '+ n')
   const { jobs, process } = shell

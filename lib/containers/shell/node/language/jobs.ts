@@ -1,4 +1,4 @@
-// Jobs: the children that a shell has started in the background, until it has waited for them.
+// Tracks a shell's background jobs until the shell has waited for them.
 
 import type { Process } from '../system/process.js'
 import { Condition } from '../system/streams.js'
@@ -6,19 +6,19 @@ import { Condition } from '../system/streams.js'
 export interface Job {
   readonly number: number
   readonly process: Process
-  /** The shell that started it. */
+  /** The shell that started the job. */
   readonly owner: Process | undefined
-  /** Undefined: it is the command of a `<(...)`, which `wait` waits for only by its id. */
+  /** The job's command text. It is undefined for a process substitution, which `wait` only waits for when given its PID. */
   readonly source: string | undefined
   isReported?: true
 }
 
-const endedJobsMax = 256 // The codes of older ones are forgotten, as POSIX allows.
+const endedJobsMax = 256 // The exit codes of older jobs are discarded, as POSIX allows.
 
 export class Jobs {
-  /** Notified when a job ends, or a signal comes that has a trap. */
+  /** Notified when a job ends or a trapped signal arrives. */
   readonly changed = new Condition()
-  /** `$!` */
+  /** The value of `$!`. */
   lastPid: number | undefined
   #jobs: Job[] = []
 
@@ -30,17 +30,17 @@ export class Jobs {
     void process.exited.then(() => this.changed.notify())
   }
 
-  /** Those that nobody has been told the end of. */
+  /** Returns the jobs that are running or whose exit has not been reported yet. */
   listed(): readonly Job[] {
     return this.#jobs.filter(({ source, isReported }) => source !== undefined && isReported === undefined)
   }
 
-  /** The commands of `<(...)` and `>(...)` that still run. */
+  /** Returns the processes of `<(...)` and `>(...)` that are still running. */
   substitutions(): readonly Process[] {
     return this.#jobs.flatMap(({ source, process }) => (source === undefined && process.exitCode === undefined ? [process] : []))
   }
 
-  /** By a process id, or by `%1`, `%%`, `%+` or `%-`. */
+  /** Finds a job by PID, or by a job spec such as `%1`, `%%`, `%+` or `%-`. */
   find(name: string): Job | undefined {
     if (!name.startsWith('%')) return this.#jobs.find(({ process }) => String(process.pid) === name)
     if (/^%[%+-]?$/.test(name)) return this.listed().at(name === '%-' ? -2 : -1)

@@ -1,4 +1,4 @@
-// Jumps: the ways in which a script leaves what it is doing. They are thrown, and caught by the loop, function or shell that they leave.
+// The exceptions that implement a script's control flow. Each is caught by the loop, function or shell that it exits.
 
 export class Exit {
   readonly code: number
@@ -26,10 +26,10 @@ export class LoopJump {
   }
 }
 
-/** Ctrl-C at a prompt's command. */
+/** Thrown when Ctrl-C interrupts a command in an interactive shell. */
 export class Interrupt {}
 
-/** An error that ends a script. With `endsLine`, bash gives up only the line of commands that it is in. */
+/** An error that aborts a script. If `endsLine` is set, bash aborts only the current command line. */
 export class ScriptError extends Error {
   readonly endsLine: boolean
 

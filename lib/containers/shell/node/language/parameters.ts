@@ -1,4 +1,4 @@
-// Parameters: `$name` and `${name...}`, with defaults, lengths, slices, patterns and arrays.
+// Expands `$name` and `${name...}`, including defaults, lengths, slices, patterns and arrays.
 
 import { lowerCase, quoted, unescaped, upperCase } from '../system/bytes.js'
 import type { Pattern } from '../system/patterns.js'
@@ -11,7 +11,7 @@ import { isName, literalOf, type Parameter } from './syntax.js'
 interface Found {
   readonly name: string
   readonly key?: string
-  /** None if it is not set. */
+  /** Empty if the parameter is unset. */
   readonly values: readonly string[]
   /** For a list: whether quoted values stay separate (`@`) or are joined (`*`). */
   readonly list?: string
@@ -109,7 +109,7 @@ async function transformed(shell: Interpreter, parameter: Parameter, found: Foun
     case '%':
       return values.map(value => value.slice(0, value.length - Math.max(0, pattern.suffix(value, isDouble))))
     case '/': {
-      // Since bash 5.2 an `&` that is not quoted stands for what matched.
+      // Since bash 5.2, an unquoted `&` in the replacement stands for the matched text.
       const pieces = await piecesOf(shell, second ?? [])
       const by = (match: string): string =>
         pieces

@@ -1,6 +1,6 @@
-// Parser: reads the commands of a script (POSIX, Shell Command Language, 2.9 and 2.10, and what bash adds).
+// Parses the commands of a script (POSIX, Shell Command Language, 2.9 and 2.10, plus bash's extensions).
 //
-// It reads one line of commands at a time, as a shell does: what stands before a syntax error has run by then.
+// Like a real shell, it parses one command line at a time, so the commands before a syntax error still run.
 
 import {
   type Assignment,
@@ -35,11 +35,11 @@ interface PendingDocument {
 }
 
 export class Parser extends WordParser {
-  /** A here-document went on to the end of the text. */
+  /** True if the text ended inside a here-document. */
   hasOpenDocument = false
   #documents: PendingDocument[] = []
 
-  /** The commands up to the next end of a line; undefined: the text is over. */
+  /** Parses the next command line. Returns undefined at the end of the text. */
   next(): List | undefined {
     this.#skipLines()
     if (this.at >= this.text.length) return undefined
@@ -318,7 +318,7 @@ export class Parser extends WordParser {
     }
   }
 
-  // [[ ]] ----------------------------------------------------------------------------------------------
+  // Conditional expressions in `[[ ]]`
 
   #either(): Condition {
     let left = this.#both()

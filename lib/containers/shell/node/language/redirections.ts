@@ -1,4 +1,4 @@
-// Redirections: the descriptors that a command runs with (POSIX, Shell Command Language, 2.7), and bash's /dev/tcp.
+// Applies a command's redirections (POSIX, Shell Command Language, 2.7), including bash's /dev/tcp.
 
 import { openConnection } from '../system/connections.js'
 import { codeOf, Failure, reasonOf } from '../system/failures.js'
@@ -12,7 +12,10 @@ const modes: Readonly<Record<string, OpenMode>> = { '<': 'read', '<>': 'update',
 const firstFreeFd = 10
 const fdMax = 1023
 
-/** Runs the work with these redirections, and undoes them unless they are to last. If one fails, the work is not run and the code is 1. */
+/**
+ * Runs `work` with the redirections applied, and undoes them unless they are permanent. If a redirection fails, `work`
+ * is not run and the exit code is 1.
+ */
 export async function redirected(
   shell: Interpreter,
   redirections: readonly Redirection[],

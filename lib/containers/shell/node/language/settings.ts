@@ -1,4 +1,4 @@
-// Settings: set, shopt, umask and ulimit. An option that would change what a script means, and is not built, is refused.
+// Implements set, shopt, umask and ulimit. An unimplemented option is rejected if it would change the meaning of a script.
 
 import { applyMode } from '../programs/files/modes.js'
 import { asLines } from '../system/bytes.js'
@@ -10,7 +10,7 @@ import type { Interpreter } from './interpreter.js'
 
 const setNames = [...Object.values(optionLetters), 'pipefail', 'posix', 'history', 'histexpand', 'emacs', 'vi'].sort()
 const ofBashAlone = ['functrace', 'hashall', 'posix', 'history', 'histexpand', 'emacs']
-// `extglob` may be set, as many scripts do at their head. A pattern that needs it is refused by the parser.
+// `extglob` is accepted because many scripts set it at the top. The parser rejects any pattern that actually needs it.
 const shoptNames = 'checkwinsize dotglob expand_aliases extglob failglob histappend inherit_errexit nocaseglob nocasematch nullglob'.split(
   ' '
 )
@@ -31,7 +31,7 @@ export async function set(shell: Interpreter, args: readonly string[]): Promise<
 const has = ({ dialect }: Interpreter, name: string): boolean =>
   setNames.includes(name) && (dialect === 'bash' || !ofBashAlone.includes(name))
 
-/** Sets the options at the head of these arguments. The letters of `own` are not set, but answered. */
+/** Applies the options at the start of `args`. Letters that are listed in `own` are returned to the caller instead of being applied. */
 export function applyOptions(
   shell: Interpreter,
   args: readonly string[],
@@ -90,7 +90,7 @@ const limitNames: Readonly<Record<string, string>> = {
 }
 const limitsAtFirst: Readonly<Record<string, string>> = { n: '1048576', s: '8192' }
 
-/** A limit that is set is told again, to children too. Nothing enforces it. */
+/** Limits are stored, reported and inherited by children, but they are not enforced. */
 export async function ulimit({ process }: Interpreter, args: readonly string[]): Promise<void> {
   const letters = Object.keys(limitNames)
   const options = parseOptions(args, `S H a ${letters.join(' ')}`)

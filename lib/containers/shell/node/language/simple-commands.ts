@@ -1,4 +1,5 @@
-// SimpleCommands: assignments, and a name with its arguments: a function, a builtin or a program (POSIX, Shell Command Language, 2.9.1).
+// Runs simple commands, which consist of assignments and a call to a function, builtin or program (POSIX, Shell Command
+// Language, 2.9.1).
 
 import { quoted, quotedIfNeeded } from '../system/bytes.js'
 import { ExecFailure, exec } from '../system/executables.js'
@@ -15,7 +16,7 @@ import { Parser } from './parser.js'
 import { redirected } from './redirections.js'
 import { type Command, type FunctionDefinition, literalOf, type SimpleCommand } from './syntax.js'
 
-/** `isLast`: the process has nothing to do afterwards. */
+/** `isLast` means that the shell exits after this command. */
 export async function runSimple(shell: Interpreter, command: SimpleCommand & Command, isLast: boolean): Promise<number> {
   const { assignments, words, redirections } = command
   if (!shell.isInTrap) shell.command = command.source
@@ -42,7 +43,8 @@ export async function runSimple(shell: Interpreter, command: SimpleCommand & Com
     await assignAll(false)
     return redirected(shell, redirections, async () => shell.substitutionStatus)
   }
-  // POSIX has a shell end when a special builtin cannot be redirected, and keep the assignments before one. bash does neither.
+  // For a special builtin, POSIX requires that a failed redirection exits the shell and that preceding assignments
+  // persist. bash does neither.
   const isSpecial = shell.dialect === 'ash' && specialBuiltins.has(name)
   const failed = async (): Promise<number> => (isSpecial && !shell.isInteractive ? Promise.reject(new Exit(1)) : 1)
   const run = async (): Promise<number> => {
@@ -73,20 +75,20 @@ async function trace(shell: Interpreter, line: () => string): Promise<void> {
   await shell.process.warn(`${lead.charAt(0).repeat(shell.dialect === 'bash' ? shell.traceDepth - 1 : 0)}${lead}${line()}\n`)
 }
 
-/** `written`: the name as the script has it, if that is a plain word. */
+/** `written` is the command name as it appears in the script, if it has no quotes or expansions. */
 async function invoke(shell: Interpreter, argv: readonly string[], written: string, isLast: boolean): Promise<number> {
   const [name = '', ...args] = argv
   const alias =
     shell.dialect === 'ash' || shell.isInteractive || shell.options.has('expand_aliases') ? shell.aliases.get(written) : undefined
   if (alias !== undefined) {
-    shell.aliases.delete(written) // It may name the command that it stands for.
+    shell.aliases.delete(written) // Prevent recursion, because an alias may refer to a command of the same name.
     return shell.runText([alias, ...args.map(quoted)].join(' '), shell.line).finally(() => shell.aliases.set(written, alias))
   }
   const definition = shell.functions.get(name)
   return definition === undefined ? runUnaliased(shell, argv, isLast) : callFunction(shell, definition, args)
 }
 
-/** Runs a builtin or a program. */
+/** Runs a command, ignoring aliases and functions. */
 export async function runUnaliased(shell: Interpreter, argv: readonly string[], isLast = false): Promise<number> {
   shell.throwIfInterrupted()
   const [name = '', ...args] = argv
@@ -109,7 +111,7 @@ async function runBuiltin(shell: Interpreter, name: string, run: () => Promise<n
   }
 }
 
-/** Runs a program in that process, with what the shell exports. */
+/** Runs a program in `process`, with the shell's exported variables as its environment. */
 export async function execProgram(
   shell: Interpreter,
   process: Process,
@@ -130,7 +132,7 @@ export async function execProgram(
 
 export function environmentOf({ variables, functions }: Interpreter): Map<string, string> {
   const env = variables.exported()
-  // Runtimes add HOME last, and upstream's tests count on no variable of the pod being the last line of `env`.
+  // Container runtimes add HOME last. Upstream's tests rely on the last line of `env` not being one of the pod's variables.
   const home = env.get('HOME')
   if (env.delete('HOME')) env.set('HOME', home ?? '')
   for (const { name, source, isExported } of functions.values()) if (isExported) env.set(`BASH_FUNC_${name}%%`, `() ${source}`)
@@ -154,14 +156,17 @@ function callFunction(shell: Interpreter, { name, body }: FunctionDefinition, ar
 
 const framesMax = 32
 
-/** Puts a name in front of one of bash's stacks, until the newest scope ends. */
+/** Pushes a name onto one of bash's call stack arrays, for the lifetime of the innermost scope. */
 export function pushFrame({ variables }: Interpreter, stack: 'FUNCNAME' | 'BASH_SOURCE', name: string): void {
   const outer = variables.entries(stack).map(([, value]) => value)
   variables.declare(stack, 'newest')
   variables.setArray(stack, [name, ...outer.slice(0, framesMax)])
 }
 
-/** Runs what `return` can leave, with arguments of its own if there are any. */
+/**
+ * Runs a function body or a sourced file, and catches its `return`. If `args` is given, it temporarily replaces the
+ * positional parameters.
+ */
 export async function returning(shell: Interpreter, args: readonly string[] | undefined, work: () => Promise<number>): Promise<number> {
   const before = { args: shell.args, loops: shell.loops }
   Object.assign(shell, { args: args ?? shell.args, loops: 0, calls: shell.calls + 1 })

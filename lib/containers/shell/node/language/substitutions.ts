@@ -1,4 +1,5 @@
-// Substitutions: commands within a word: `$(...)`, whose output becomes text, and `<(...)`, which becomes the name of a pipe.
+// Implements command substitution, `$(...)`, which expands to a command's output, and process substitution, `<(...)`,
+// which expands to the path of a pipe.
 
 import { reasonOf } from '../system/failures.js'
 import { copy, readAll } from '../system/readers.js'
@@ -7,7 +8,7 @@ import type { Interpreter } from './interpreter.js'
 import { redirected } from './redirections.js'
 import type { List } from './syntax.js'
 
-const firstPipeFd = 63 // As bash counts them, downwards.
+const firstPipeFd = 63 // bash allocates these descriptors downwards from 63.
 
 export async function substituteCommand(shell: Interpreter, body: List): Promise<string> {
   const { process } = shell
@@ -33,7 +34,7 @@ export async function substituteCommand(shell: Interpreter, body: List): Promise
   }
 }
 
-/** bash's `$(<file)`. */
+/** Handles bash's `$(<file)`. Returns undefined for any other command. */
 function readsFile(shell: Interpreter, body: List): Promise<number> | undefined {
   const command = body.length === 1 ? body[0]?.pipelines[0]?.commands[0] : undefined
   if (shell.dialect !== 'bash' || command?.kind !== 'simple' || command.words.length + command.assignments.length > 0) return undefined
@@ -47,7 +48,7 @@ function readsFile(shell: Interpreter, body: List): Promise<number> | undefined 
   )
 }
 
-/** The descriptor stays open until the command is over that the word belongs to. */
+/** The pipe's descriptor stays open until the enclosing command has finished. */
 export function substituteProcess(shell: Interpreter, body: List, isInput: boolean): string {
   const { process } = shell
   const pipe = new Pipe()

@@ -1,6 +1,6 @@
-// Syntax: the tree that a script is read into. The interpreter runs this tree; nothing writes it back as text.
+// The syntax tree of a script. The interpreter runs the tree directly, and it is never converted back to text.
 
-/** `ash` is BusyBox's shell, which has no arrays, no lists in braces and no `<<<`. */
+/** `ash` is BusyBox's shell, which has no arrays, brace expansion or `<<<`. */
 export type Dialect = 'bash' | 'ash'
 
 export type Word = readonly Part[]
@@ -37,7 +37,7 @@ export interface Assignment {
 
 export interface Redirection {
   readonly fd: number | undefined
-  /** The name of `{name}>file`, which gets a free descriptor. */
+  /** The variable in `{name}>file`, which is assigned an unused descriptor. */
   readonly variable: string | undefined
   readonly operator: string
   /** For a here-document, this is the body, which is read after the end of the line. */
@@ -78,7 +78,7 @@ export interface FunctionDefinition {
 
 export type Command = (SimpleCommand | Compound) & { readonly redirections: readonly Redirection[]; readonly line: number }
 
-/** What stands in `[[ ]]`. */
+/** An expression inside `[[ ]]`. */
 export type Condition =
   | { readonly kind: '&&' | '||'; readonly left: Condition; readonly right: Condition }
   | { readonly kind: '!'; readonly inner: Condition }
@@ -86,7 +86,7 @@ export type Condition =
   | { readonly kind: 'binary'; readonly operator: string; readonly left: Word; readonly right: Word }
 
 export interface Pipeline {
-  /** How it is joined to the one before. */
+  /** The operator that joins this pipeline to the previous one. */
   readonly after: '&&' | '||' | undefined
   readonly commands: readonly Command[]
   readonly isNegated: boolean
@@ -103,7 +103,7 @@ export type List = readonly Statement[]
 
 export class ScriptSyntaxError extends Error {
   readonly line: number
-  /** More lines could mend it. */
+  /** True if further input could complete the command. */
   readonly isUnfinished: boolean
 
   constructor(message: string, line: number, isUnfinished: boolean) {
@@ -121,7 +121,10 @@ export function literalOf(word: Word | undefined): string | undefined {
   return word?.length === 1 && only?.kind === 'text' && !only.isQuoted ? only.text : undefined
 }
 
-/** Reads a word as `name=value`, `name+=value` or `name[index]=value`; in an array's list, as `[index]=value`. */
+/**
+ * Parses a word as `name=value`, `name+=value` or `name[index]=value`. Inside an array literal, it is used to parse
+ * `[index]=value`.
+ */
 export function assignmentOf(word: Word, form = /^([A-Za-z_]\w*)(\[|\+?=)/): Assignment | undefined {
   const [first, ...others] = word
   const [head, name = '', mark] = (first?.kind === 'text' && !first.isQuoted && form.exec(first.text)) || []

@@ -1,21 +1,21 @@
-// Variables: those of one shell, in the scopes of the functions that it is in. All that they hold counts as the memory of its process.
+// Stores the variables of one shell in a stack of scopes. Their contents count towards the memory of the shell's process.
 
 import { detached, lowerCase, upperCase } from '../system/bytes.js'
 import { type Process, stringBytes } from '../system/process.js'
 import { ScriptError } from './jumps.js'
 
 export interface Variable {
-  /** A plain value stands under the key `0`, as bash has it. */
+  /** As in bash, a scalar value is stored under the key `0`. */
   readonly values: Map<string, string>
-  /** The letters of `declare`: a, A, i, l, n, r, u, x. */
+  /** The variable's attributes, as the option letters of `declare`: a, A, i, l, n, r, u and x. */
   flags: string
-  /** One more than the highest index that an array has had. */
+  /** One more than the array's highest index. */
   end: number
 }
 
 export interface Scope {
   readonly variables: Map<string, Variable>
-  /** A function's. The others hold the assignments before a command. */
+  /** True for a function's scope. Other nested scopes hold temporary variables, such as the assignments that prefix a command. */
   readonly isFunction: boolean
 }
 
@@ -27,7 +27,7 @@ export class Variables {
   readonly #process: Process
   readonly #scopes: Scope[]
 
-  /** `parent`: those of the shell whose subshell this is. */
+  /** For a subshell, `parent` holds the variables to copy. */
   constructor(process: Process, parent?: Variables) {
     this.#process = process
     this.#scopes = (parent === undefined ? [{ variables: new Map<string, Variable>(), isFunction: false }] : parent.#scopes).map(scope => ({
@@ -37,7 +37,7 @@ export class Variables {
     process.charge(this.#scopes.reduce((sum, scope) => sum + bytesOfScope(scope), 0))
   }
 
-  /** The name that a reference of `declare -n` leads to. */
+  /** Follows `declare -n` references and returns the final variable name. */
   target(name: string): string {
     let found = name
     for (let step = 0; step < referencesMax; step++) {
@@ -48,7 +48,7 @@ export class Variables {
     throw new ScriptError(`${name}: circular name reference`)
   }
 
-  /** The variable of that very name, even if it is a reference. */
+  /** Finds a variable without following `declare -n` references. */
   own(name: string): Variable | undefined {
     return this.#scopeOf(name)?.variables.get(name)
   }
@@ -72,7 +72,10 @@ export class Variables {
     return [...new Set(this.#scopes.flatMap(({ variables }) => [...variables.keys()]))]
   }
 
-  /** Finds it, or makes it without a value: in the function's scope, the newest scope, or the shell's. */
+  /**
+   * Returns a variable, and creates it without a value if necessary. `where` selects the scope that already has it, or
+   * the function's, the innermost or the global scope.
+   */
   declare(name: string, where: 'found' | 'function' | 'newest' | 'global' = 'found'): Variable {
     const scopes = this.#scopes
     const wanted = {
@@ -102,7 +105,7 @@ export class Variables {
     this.put(this.writable(name), key, value)
   }
 
-  /** Undefined removes the element. */
+  /** Sets an element, or removes it if `value` is undefined. */
   put(variable: Variable, key: string, value: string | undefined): void {
     const { values, flags } = variable
     this.#process.charge(bytesOfEntry(key, value) - bytesOfEntry(key, values.get(key)))
@@ -135,7 +138,7 @@ export class Variables {
     if (variable.flags.includes('r')) throw new ScriptError(`${name}: readonly variable`, true)
     this.clear(variable)
     variable.flags = ''
-    if (scope === this.#scopes.findLast(({ isFunction }) => isFunction)) return // It stays local.
+    if (scope === this.#scopes.findLast(({ isFunction }) => isFunction)) return // A local variable stays local after it is unset.
     scope.variables.delete(name)
     this.#process.charge(-name.length - variableBytes)
   }

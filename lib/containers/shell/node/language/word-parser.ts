@@ -1,4 +1,4 @@
-// WordParser: reads the words of a script: quotes, parameters and substitutions (POSIX, Shell Command Language, 2.2 and 2.6).
+// Parses the words of a script, including quotes, parameters and substitutions (POSIX, Shell Command Language, 2.2 and 2.6).
 
 import { unescaped } from '../system/bytes.js'
 import { unsupported } from '../system/failures.js'
@@ -26,12 +26,12 @@ export abstract class WordParser {
     this.#depth = depth
   }
 
-  /** The commands of a substitution, and its `)`. */
+  /** Parses the commands of a substitution and its closing `)`. */
   protected abstract substitution(): List
-  /** The commands of another text. */
+  /** Parses a separate text, such as the content of backquotes. */
   protected abstract script(text: string, depth: number): List
 
-  /** All the text, as a here-document has it. */
+  /** Parses the whole text as the body of a here-document. */
   document(): Word {
     return this.#quoted('', '$`\\')
   }
@@ -70,7 +70,7 @@ export abstract class WordParser {
     }
   }
 
-  /** An unquoted word, up to one of `ends`. Between the two characters of `pair` nothing ends it. */
+  /** Parses an unquoted word, up to a character in `ends`. Such characters are ignored inside the brackets given by `pair`. */
   protected word(ends = wordEnds, pair = ''): Part[] {
     const parts: Part[] = []
     for (let open = 0; this.at < this.text.length; ) {
@@ -94,7 +94,7 @@ export abstract class WordParser {
     return parts
   }
 
-  /** What stands between `((` and `))`, or up to a `;` there. Undefined: a single `)` closes it, so it was a subshell. */
+  /** Parses an arithmetic expression up to `end`. Returns undefined if a single `)` closes it, which means that it was a subshell. */
   protected arithmetic(end: '))' | ';' | ']'): Word | undefined {
     const word = this.#quoted(end.charAt(0), '$`\\"', end === ']' ? '[]' : '()')
     if (this.at >= this.text.length) this.fail(`missing '${end}'`)
@@ -111,7 +111,7 @@ export abstract class WordParser {
     return parts.length > 0 ? parts : [{ kind: 'text', text: '', isQuoted: true }]
   }
 
-  /** Text in which only `$`, backquotes and a backslash before one of `escapable` mean something. */
+  /** Parses text in which only `$`, backquotes and a backslash before a character in `escapable` are special. */
   #quoted(ends: string, escapable: string, pair = ''): Part[] {
     const parts: Part[] = []
     for (let open = 0; this.at < this.text.length; ) {

@@ -1,4 +1,4 @@
-// Date: date(1) on the cluster's clock: strftime(3), and the ways to name a time that scripts use.
+// Implements date(1) on the cluster's clock, with strftime(3) formats and the date inputs that scripts commonly use.
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import { Failure, trying, unsupported } from '../system/failures.js'
@@ -72,7 +72,7 @@ const isoForm =
 const writtenForm = /^(?:[a-z]{3},? )?(?:[a-z]{3} +\d\d?|\d\d? [a-z]{3} \d{4}) \d\d:\d\d:\d\d(?: \d{4})? (?:gmt|utc|[-+]\d{4})(?: \d{4})?/
 const stepForm = /^ *(?:(now|today|yesterday|tomorrow)|(next|last|[-+]? *\d+)? *(second|sec|minute|min|hour|day|week|month|year)s?( +ago)?)/
 
-/** `@seconds`, ISO 8601 or the forms of HTTP and openssl, and then steps such as `2 days ago`. */
+/** Parses `@seconds`, ISO 8601 and the date formats of HTTP and openssl, as well as relative offsets such as `2 days ago`. */
 export function parseTime(given: string, nowMs: number, zone?: string): number {
   let rest = given.trim().toLowerCase()
   if (/^@-?\d+(\.\d+)?$/.test(rest)) return Number(rest.slice(1)) * 1000

@@ -1,4 +1,4 @@
-// Identity: programs that say who and where the container is: id, hostname, uname, free, sysctl, tty and their like.
+// Programs that report on the container's user and system, such as id, hostname, uname, free, sysctl and tty.
 
 import { Failure, trying, unsupported } from '../system/failures.js'
 import { parseOptions } from '../system/options.js'
@@ -6,9 +6,9 @@ import type { Process, Program } from '../system/process.js'
 import { readFile } from '../system/readers.js'
 import { accountsOf, namesOf } from './files/modes.js'
 
-const memoryKibi = 16 * 2 ** 20 // As kubelets say of their nodes.
+const memoryKibi = 16 * 2 ** 20 // This matches the node capacity that kubelets report.
 
-/** A program without options that prints one line. */
+/** Creates a program that takes no operands and prints one line. */
 const saying =
   (line: (process: Process) => string | Promise<string>, declared = ''): Program =>
   async (process, args) => {
@@ -50,7 +50,7 @@ const hostname: Program = async (process, args) => {
   const options = parseOptions(args, 's|short f|fqdn|long d|domain i|I|ip-address|all-ip-addresses')
   if (options.operands.length > 0) throw new Failure('sethostname: Operation not permitted')
   const { hostname, podIp } = process.host.run
-  // The first name that the hosts file has for it is the whole one.
+  // The first name in the pod's /etc/hosts entry is the fully qualified one.
   const hosts = (await readFile(process, '/etc/hosts').catch(() => '')).split('\n').map(line => line.split(/\s+/))
   const full = hosts.find(([address, ...names]) => address === podIp && names.includes(hostname))?.[1] ?? hostname
   const answers = { s: hostname.split('.', 1)[0], f: full, d: full.split('.').slice(1).join('.'), i: podIp ?? '127.0.0.1' }
@@ -64,7 +64,7 @@ const uname: Program = (process, args) => {
   return process.print(`${shown.join(' ') || parts.s}\n`)
 }
 
-/** What the container's node has, as its kubelet says. */
+/** Prints the memory of the container's node, as its kubelet reports it. */
 const free: Program = (process, args) => {
   const unit = parseOptions(args, 'b k m g h').last('b', 'k', 'm', 'g', 'h') ?? 'k'
   const size = (kibi: number): string =>
@@ -75,7 +75,7 @@ const free: Program = (process, args) => {
   return process.print(head + row('Mem:', [total, used, total - used, 0, 0, total - used].map(size)) + row('Swap:', [0, 0, 0].map(size)))
 }
 
-/** Reads what is below /proc/sys, and writes there if it may. A name may have dots or slashes. */
+/** Reads and, if permitted, writes the files under /proc/sys. A key may use dots or slashes. */
 const sysctl: Program = async (process, args) => {
   const options = parseOptions(args, 'n|values w|write q|quiet e|ignore')
   for (const operand of options.expect(1)) {

@@ -1,6 +1,8 @@
-// Launchers: programs that run another: env, timeout, xargs, flock, nohup, chroot, nsenter and busybox; and sleep and which.
+// Programs that run other programs: env, timeout, xargs, flock, nohup, chroot, nsenter and busybox. This file also has
+// sleep and which.
 //
-// After chroot and nsenter the programs are still this shell's, whatever is in that directory, and so are /dev and the network.
+// After chroot or nsenter, the programs, /dev and the network are still those of the simulated shell, regardless of
+// what the new root contains.
 
 import { namespaceOf } from '../../../filesystem/index.js'
 import { asLines, unescaped } from '../system/bytes.js'
@@ -13,8 +15,8 @@ import { lines } from '../system/readers.js'
 import { signalToSend } from '../system/signals.js'
 import { Condition, nullStream, type Stream, unlessAborted } from '../system/streams.js'
 
-const sysAdmin = 21 // CAP_SYS_ADMIN.
-const commandBytesMax = 128 << 10 // What xargs gives one command.
+const sysAdmin = 21 // The bit number of CAP_SYS_ADMIN.
+const commandBytesMax = 128 << 10 // The maximum size of the arguments that xargs passes to one command.
 
 const env: Program = async (process, args) => {
   const options = parseOptions(args[0] === '-' ? ['-i', ...args.slice(1)] : args, '+ i|ignore-environment u|unset= 0|null')
@@ -39,7 +41,7 @@ const timeout: Program = async (process, args) => {
   const [duration, ...argv] = options.expect(2)
   const signal = signalToSend(options.value('s') ?? 'TERM')
   const child = spawn(process, argv)
-  // GNU's signals the command's children too; BusyBox's leaves them.
+  // GNU timeout also signals the command's children, but BusyBox timeout does not.
   const send = (name: string): void => {
     for (const one of process.isBusyBox || options.has('foreground') ? [child] : process.table.all().filter(other => other.isWithin(child)))
       one.kill(name)
@@ -108,7 +110,7 @@ function wordsOf(line: string, isWhole: boolean): string[] {
   )
 }
 
-/** Who holds the lock of a file, by its inode, and whether alone. All containers of a node share them. */
+/** The lock holders of each inode, and whether each holds it exclusively. All containers of a node share these locks. */
 const locks = new Map<number, Map<Stream, boolean>>()
 const unlocked = new Condition()
 
@@ -142,7 +144,10 @@ const flock: Program = async (process, args) => {
     : process.wait(spawn(process, /^(-c|--command)$/.test(rest[0] as string) ? ['/bin/sh', '-c', ...rest.slice(1)] : rest).exited)
 }
 
-/** Whether the container has that capability in effect, by its bit. Its first process tells, whatever root a later one has. */
+/**
+ * Returns whether a capability bit is in the container's effective set. It reads /proc through the first process,
+ * because other processes may have changed their root.
+ */
 export async function hasCapability({ table }: Process, bit: number): Promise<boolean> {
   const status = await table
     .get(table.firstPid)

@@ -1,6 +1,8 @@
-// Library: the programs that just-bash provides: tar, gzip, jq and some rarer ones. It is loaded when the first of them runs.
+// Wraps the programs that the just-bash library provides: tar, gzip, jq and some less common ones. The library is
+// loaded on first use.
 //
-// They read their input whole and print when they end. Only the options that are declared here reach them, since they ignore some others.
+// These programs read all of their input first and print their output on exit. Only the options declared here are
+// passed on, because the library silently ignores some others.
 
 import type { ExecResult, IFileSystem } from 'just-bash'
 import { FileView } from '../../../filesystem/index.js'
@@ -11,9 +13,9 @@ import { type Options, parseOptions } from '../system/options.js'
 import type { Process, Program } from '../system/process.js'
 import { readFile } from '../system/readers.js'
 
-/** Where its output is led. What it hands over itself it has read as UTF-8. */
+/** Output is redirected to this path, because just-bash decodes the output that it returns directly as UTF-8. */
 const outputPath = '/proc/self/fd/1'
-/** They compute without a pause, so what they may do at once is small. */
+/** These programs never yield the thread, so their limits are low. */
 const executionLimits = {
   maxStringLength: 32 << 20,
   maxOutputSize: 64 << 20,
@@ -36,7 +38,7 @@ async function runInLibrary(process: Process, name: string, args: readonly strin
     })
   ) as unknown as IFileSystem
   const env = Object.fromEntries([...process.env].map(([key, value]) => [decoded(key), decoded(value)]))
-  // Its defence would change the globals of the whole thread.
+  // `defenseInDepth` would modify the globals of the whole thread.
   const bash = new Bash({ fs, cwd: decoded(process.cwd), env: { ...env, PATH: '/bin' }, executionLimits, defenseInDepth: false })
   const result = await process.wait(
     bash.exec(`${name} > ${outputPath}`, { args: args.map(decoded), stdin, stdinKind: 'bytes', signal: process.signal })
@@ -51,14 +53,17 @@ async function tell(process: Process, { stdout, stderr, exitCode }: ExecResult):
   return exitCode
 }
 
-/** The options one by one, each by the first of its names. */
+/** Converts parsed options back to separate arguments, using the first declared name of each. */
 const spelled = ({ given }: Options, declared: string): string[] =>
   given.flatMap(([name, value]) => [
     `${name.length > 1 ? '--' : '-'}${name}`,
     ...(new RegExp(`(^| )${name}(\\|\\S+)?=`).test(declared) ? [value] : [])
   ])
 
-/** `leading`: how many operands come before the files. Without a file it reads standard input; undefined: it never does. */
+/**
+ * `leading` is the number of operands that precede the file names. The program reads standard input if no file is
+ * given, unless `leading` is undefined.
+ */
 const provided =
   (name: string, declared: string, leading: number | undefined): Program =>
   async (process, args) => {
@@ -73,7 +78,7 @@ const provided =
 
 const jqOptions = 'r|raw-output j|join-output c|compact-output e|exit-status s|slurp null-input|n S|sort-keys M|monochrome-output tab'
 
-/** just-bash's knows no `--arg`, so the program binds these variables itself. */
+/** The jq of just-bash does not support `--arg`, so the variables are bound in the filter instead. */
 const jq: Program = (process, args) => {
   const left = [...args]
   let bindings = ''
@@ -89,12 +94,12 @@ const jq: Program = (process, args) => {
 
 const tarOptions =
   'c|create x|extract|get t|list z|gzip|gunzip v|verbose m|touch p|preserve-permissions|same-permissions O|to-stdout k|keep-old-files f|file= C|directory= exclude= strip-components='
-/** Files get the owner of whoever unpacks them, and replace what is there. */
+/** These options are accepted and ignored. Extracted files always belong to the current user and overwrite existing files. */
 const heldTarOptions = 'no-same-permissions o|no-same-owner numeric-owner overwrite'
 
 const tar: Program = async (process, args) => {
   const [first = '', ...rest] = args
-  // In the old form the first word is letters, whose values follow in their order.
+  // In tar's traditional syntax, the first argument holds the option letters, and their values follow in the same order.
   const old = first.startsWith('-')
     ? [first]
     : [...first].flatMap(letter => [`-${letter}`, ...('fC'.includes(letter) ? rest.splice(0, 1) : [])])
@@ -114,7 +119,8 @@ const tar: Program = async (process, args) => {
   }
   const result = await runInLibrary(process, 'tar', [...given, ...names], stdin)
   if (!result.stderr.includes(': unsafe symlink target')) return tell(process, result)
-  // It leaves out links that lead up. `-P` takes them, and names too: so only where no name of the archive leads out of the directory.
+  // just-bash skips symlinks that point upwards. `-P` allows them, but also allows unsafe member names, so use it only
+  // if no member name escapes the directory.
   const listed = await runInLibrary(
     process,
     'tar',

@@ -1,10 +1,10 @@
-// Packages: what apt-get, apk, yum and their like say. Nothing is downloaded: a package is there if this shell has its commands. Who asks for another one
-// is told so, and what gives a container programs of its own.
+// Simulates package managers such as apt-get, apk and yum. Nothing is downloaded. A package counts as installed if the
+// shell has its commands. For any other package, the error explains how to give an image its own program.
 
 import type { Program } from '../system/process.js'
 import { type Report, reporting } from './reports.js'
 
-/** Packages, as distributions call them, by the commands of this shell that they are wanted for. */
+/** The distribution packages whose commands this shell provides. */
 const packages: ReadonlySet<string> = new Set(
   (
     'curl wget bind-tools bind-utils bind9-host bind9-dnsutils dnsutils bash coreutils findutils grep sed gawk mawk tar gzip diffutils file tree jq less ' +
@@ -15,9 +15,9 @@ const packages: ReadonlySet<string> = new Set(
 
 interface Manager {
   readonly name: string
-  /** Verbs that take packages. */
+  /** The subcommands that install packages. */
   readonly installs: readonly string[]
-  /** Those that find nothing to do. */
+  /** The subcommands that succeed without doing anything. */
   readonly idle: readonly string[]
   readonly known: (name: string) => string
   readonly unknown: (name: string) => string
@@ -57,7 +57,7 @@ const managers: readonly Manager[] = [
   }))
 ]
 
-/** They say how to download and what to ask, and nothing is downloaded or asked. */
+/** These options control downloads and prompts, so they have no effect here. */
 const declared =
   'y|yes|assume-yes|assumeyes q|quiet U|update|update-cache u|upgrade no-cache no-progress no-install-recommends nodocs t|virtual= o= setopt='
 

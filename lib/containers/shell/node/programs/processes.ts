@@ -1,4 +1,4 @@
-// Processes: programs that list processes and send them signals: ps, kill, pgrep, pkill, killall and pidof.
+// Programs that list processes and send them signals: ps, kill, pgrep, pkill, killall and pidof.
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import { asLines, baseName, encoded } from '../system/bytes.js'
@@ -17,7 +17,7 @@ export interface Listed {
   readonly command: string
 }
 
-/** All that the container sees: those of other containers first. */
+/** Lists all processes that the container can see, starting with those of other containers. */
 export async function listProcesses({ host, table }: Process): Promise<readonly Listed[]> {
   const others = (await host.owner.neighbours()).map(({ pid, uid, command }) => ({ pid, ppid: 0, uid, command: encoded(command) }))
   const own = table.all().map(({ pid, parent, argv }) => {
@@ -30,10 +30,10 @@ export async function listProcesses({ host, table }: Process): Promise<readonly 
 
 const nameOf = ({ command }: Listed): string => baseName(command.split(' ', 1)[0] ?? '').replace(/:$/, '')
 
-/** False: there is no such process. */
+/** Returns false if there is no such process. */
 async function send(process: Process, pid: number, signal: string): Promise<boolean> {
   const { table, host } = process
-  // The image's program is no process of the shell: one only keeps its place.
+  // The image's program runs outside the shell, and the first process is only a placeholder for it.
   if (pid === table.firstPid && host.run.standsFor !== undefined) return signal === 'EXIT' || process.wait(host.owner.signalProgram(signal))
   const own = table.get(pid)
   own?.kill(signal)
@@ -42,13 +42,13 @@ async function send(process: Process, pid: number, signal: string): Promise<bool
   return signal === 'EXIT' ? (await listProcesses(process)).some(one => one.pid === pid) : process.host.owner.signal(pid, signal)
 }
 
-/** `-9` and `-TERM` are `-s 9` and `-s TERM`. */
+/** Rewrites a leading `-9` or `-TERM` as `--signal 9` or `--signal TERM`. */
 const withSignal = ([first = '', ...rest]: readonly string[]): readonly string[] =>
   /^-(\d+|[A-Za-z]{3,}\d?)$/.test(first) && (signalName(first.slice(1)) !== undefined || /^-(\d|SIG)/.test(first))
     ? ['--signal', first.slice(1), ...rest]
     : [first, ...rest].slice(first === '' ? 1 : 0)
 
-/** `jobOf`: the process of a shell's `%1`. */
+/** `jobOf` resolves a job spec such as `%1` to a PID. */
 export async function kill(process: Process, args: readonly string[], jobOf?: (name: string) => number | undefined): Promise<number> {
   const options = parseOptions(withSignal(args), '+ s|n|signal= l')
   if (options.has('l')) {
@@ -62,7 +62,7 @@ export async function kill(process: Process, args: readonly string[], jobOf?: (n
   for (const target of options.expect(1)) {
     if (/^-\d+$/.test(target)) throw unsupported(`a group of processes (${target})`)
     if (target === '0') {
-      // Without job control all of a session are one group. The sender is the last, since the signal may end it.
+      // Without job control, a session is a single process group. The sender is signalled last, because the signal may kill it.
       const group = process.table.all().filter(one => one.session === process.session && one !== process)
       for (const one of [...group.reverse(), process]) one.kill(signal)
       process.check()
@@ -79,7 +79,7 @@ const columns: Readonly<Record<string, readonly [head: string, width: number]>> 
   ...{ comm: ['COMMAND', -16], args: ['COMMAND', 0], cmd: ['CMD', 0], command: ['COMMAND', 0] }
 }
 
-/** As BusyBox's, it shows all processes whatever it is asked. What they take of the processor is not known. */
+/** Like BusyBox's ps, this lists all processes regardless of options such as `a` and `x`. CPU time is not tracked. */
 const ps: Program = async (process, args) => {
   const given = args.map((arg, at) => (at === 0 && /^[auxwef]+o?$/.test(arg) ? `-${arg}` : arg))
   const options = parseOptions(given, 'a u x w e A f o|format= p|pid= no-headers')
@@ -148,7 +148,7 @@ const killall: Program = async (process, args) => {
   return code
 }
 
-/** It also looks at what /proc shows, which after nsenter is the node's. */
+/** pidof also scans /proc, which lists the node's processes after nsenter. */
 const pidof: Program = async (process, args) => {
   const options = parseOptions(args, 's')
   const all = new Map((await listProcesses(process)).map(one => [one.pid, one]))

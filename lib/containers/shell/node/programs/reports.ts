@@ -1,4 +1,4 @@
-// Reports: programs that read no input and say all at once, as text: mount, ip, dig and their like.
+// Support for programs that read no input and produce all of their text output at once, such as mount, ip and dig.
 
 import { decoded, encoded } from '../system/bytes.js'
 import { type Options, parseOptions } from '../system/options.js'
@@ -13,7 +13,7 @@ export interface Report {
 export const done = (stdout = '', exitCode = 0): Report => ({ stdout, stderr: '', exitCode })
 export const failed = (stderr: string, exitCode = 1): Report => ({ stdout: '', stderr: `${stderr}\n`, exitCode })
 
-/** `declared`: its options, as `parseOptions` takes them. */
+/** Creates a program from a function that returns its output. `declared` lists its options in the format of `parseOptions`. */
 export const reporting =
   (declared: string, report: (process: Process, options: Options) => Report | Promise<Report>): Program =>
   async (process, args) => {

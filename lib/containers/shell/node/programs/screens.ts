@@ -1,4 +1,5 @@
-// Screens: programs that fill a terminal and are led by keys: vi, less, more, top, watch. Without a terminal they write and end, where that makes sense.
+// The interactive full-screen programs: vi, less, more, top and watch. Without a terminal, they fall back to plain
+// output where that makes sense.
 
 import { asLines, decoded, encoded } from '../system/bytes.js'
 import { spawn } from '../system/executables.js'
@@ -11,13 +12,13 @@ import { Editor } from '../terminal/editor.js'
 import type { ShellTerminal } from '../terminal/terminal.js'
 import { listProcesses } from './processes.js'
 
-const [opening, closing] = ['\x1b[?1049h', '\x1b[?1049l'] // A screen of its own, as xterm has it.
+const [opening, closing] = ['\x1b[?1049h', '\x1b[?1049l'] // These sequences switch to and from xterm's alternate screen.
 const [interrupt, secondMs] = ['\x03', 1000]
 
 const terminalOf = ({ files }: Process): ShellTerminal | undefined => files.get(1)?.terminal
 const show = (process: Process, text: string): Promise<void> => process.print(encoded(text))
 
-/** All of the screen: lines from the top, and where the cursor is then. */
+/** Returns the escape sequences that redraw the whole screen and position the cursor. */
 const drawn = (lines: readonly string[], row: number, column: number): string =>
   `\x1b[H${lines.map(line => `${line}\x1b[K`).join('\r\n')}\x1b[J\x1b[${row + 1};${column + 1}H`
 
@@ -57,7 +58,7 @@ async function written(process: Process, editor: Editor, path: string, text: str
   }
 }
 
-/** It always behaves as with these options. */
+/** The accepted options are ignored, because this pager always behaves as if they were set. */
 const less: Program = async (process, args) => {
   const { operands } = parseOptions(args, 'S R r F X')
   const terminal = terminalOf(process)
@@ -96,7 +97,7 @@ const pages: Readonly<Record<string, (room: number) => number>> = {
   G: () => allDown
 }
 
-/** What these processes take is not known here: `kubectl top` tells what is said of their container. */
+/** Resource usage is not tracked per process. `kubectl top` reports it for the whole container. */
 async function table(process: Process): Promise<string[]> {
   const rows = (await listProcesses(process)).map(
     ({ pid, command }) => `${String(pid).padStart(5)} root     S     0:00 ${decoded(command)}`
@@ -131,7 +132,7 @@ const watch: Program = async (process, args) => {
   for (; ; await process.sleep(seconds * secondMs)) await show(process, asLines(await look()))
 }
 
-/** Until somebody presses q or Ctrl-C. */
+/** Redraws the screen periodically until the user presses q or Ctrl-C. */
 async function repeated(process: Process, terminal: ShellTerminal, delayMs: number, look: () => Promise<readonly string[]>): Promise<void> {
   for (;;) {
     const lines = (await look()).slice(0, terminal.rows).map(line => line.slice(0, terminal.columns))

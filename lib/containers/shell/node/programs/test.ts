@@ -1,4 +1,4 @@
-// Test: test(1) and expr(1): questions about files, strings and numbers.
+// Implements test(1) and expr(1), which evaluate expressions on files, strings and numbers.
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { FileStat } from '../../../filesystem/index.js'
@@ -56,7 +56,7 @@ function integerOf(text: string): bigint {
   return BigInt(text)
 }
 
-/** `ask` answers the questions of one operand. */
+/** `ask` evaluates the unary operators, so that the shell's builtin can add its own. */
 export async function test(
   process: Process,
   args: readonly string[],
@@ -67,7 +67,8 @@ export async function test(
     const word = args[at++]
     if (word === undefined) throw new Failure('argument expected', 2)
     if (isBinary(args[at]) && at + 1 < args.length) return askBinary(process, word, args[at++] as string, args[at++] as string)
-    // POSIX decides by the number of the arguments: the last is a string, and so is the first of three with -a or -o.
+    // POSIX resolves ambiguity by the number of arguments. The last argument is always a string, and so is the first of
+    // three if the second is -a or -o.
     if (at === args.length || (args.length === 3 && at === 1 && /^-[ao]$/.test(args[1] as string))) return word !== ''
     if (word === '!') return !(await primary())
     if (word !== '(') return isUnary(word) ? ask(word, args[at++] as string) : word !== ''

@@ -1,5 +1,5 @@
-// Bytes: inside the shell every string holds bytes, one in each character, as in the C locale. So binary data passes pipes and variables
-// unchanged. These functions convert at the border.
+// Inside the shell, every string holds one byte per character, as in the C locale. This lets binary data pass through
+// pipes and variables unchanged. These functions convert between such byte strings and ordinary strings or buffers.
 
 const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text)
 
@@ -9,7 +9,10 @@ export const decoded = (bytes: string): string => (isAscii(bytes) ? bytes : Buff
 export const toBuffer = (bytes: string): Buffer => Buffer.from(bytes, 'latin1')
 export const fromBuffer = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
 
-/** A copy that shares nothing. V8 keeps a whole string alive for any slice of it, which no account of memory would see. */
+/**
+ * Returns a copy that shares no memory with the original. In V8, a slice keeps its whole parent string alive, which the
+ * shell's memory accounting would miss.
+ */
 export const detached = (bytes: string): string => (bytes.length < 13 ? bytes : toBuffer(bytes).toString('latin1'))
 
 export const upperCase = (bytes: string): string => bytes.replace(/[a-z]+/g, letters => letters.toUpperCase())
@@ -26,7 +29,7 @@ const escapeForms = {
   format: /\\([0-7]{1,3}|x[\da-fA-F]{1,2}|u[\da-fA-F]{1,4}|U[\da-fA-F]{1,8}|[abeEfnrtv\\'"?])/g
 }
 
-/** Replaces backslash escapes: those of `echo -e`, of an argument of `%b`, or of printf's format and `$'...'`. */
+/** Expands backslash escapes by the rules of `echo -e`, of a `%b` argument, or of a printf format and `$'...'`. */
 export function unescaped(text: string, form: keyof typeof escapeForms): string {
   return text.replace(escapeForms[form], (_, name: string) => {
     if (/^[0-7]/.test(name)) return String.fromCharCode(Number.parseInt(name, 8) & 255)
@@ -36,7 +39,7 @@ export function unescaped(text: string, form: keyof typeof escapeForms): string 
   })
 }
 
-/** One word of a command line. */
+/** Quotes the text as a single shell word. */
 export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 export const quotedIfNeeded = (text: string): string => (/^[\w@%+=:,./[\]-]+$/.test(text) ? text : quoted(text))
 

@@ -1,4 +1,5 @@
-// Connections: how programs reach the network: through the sockets of the cluster, from the pod's own address. The owner of the port looks up names.
+// Network access for the shell's programs. They use the cluster's sockets, with the pod's address as the source. The
+// port's owner resolves DNS names.
 
 import * as net from 'node:net'
 import { type DnsAnswer, type DnsQuestion, namesToTry, readResolvConf } from '../../../../io/dns/index.js'
@@ -12,9 +13,9 @@ import { Condition, Device, pieceBytes, Stream, unlessAborted } from './streams.
 
 const backlogMax = 128
 
-/** The addresses of a name, of /etc/hosts before all others. */
+/** Resolves a host name to its addresses. /etc/hosts takes precedence over DNS. */
 export async function resolve(process: Process, name: string): Promise<{ name: string; addresses: readonly string[] }> {
-  const bare = name.replace(/^\[(.*)\]$/, '$1') // As URLs have IPv6 addresses.
+  const bare = name.replace(/^\[(.*)\]$/, '$1') // URLs put IPv6 addresses in brackets.
   if (net.isIP(bare) !== 0) return { name, addresses: [bare] }
   if (name === 'localhost') return { name, addresses: [loopback] }
   const hosts = await process.fs.readFile('/etc/hosts').catch(() => '')
@@ -28,14 +29,14 @@ export async function resolve(process: Process, name: string): Promise<{ name: s
   return { name: found.name, addresses: found.answer.records.flatMap(record => ('address' in record ? [record.address] : [])) }
 }
 
-/** Tries the names that resolv.conf makes of this one. */
+/** Looks up a name using the search list in resolv.conf. */
 export async function search(process: Process, { name, type }: DnsQuestion): Promise<{ name: string; answer: DnsAnswer }> {
   const conf = await process.fs.readFile('/etc/resolv.conf').catch(() => '')
   let answer: DnsAnswer = { status: 'NXDOMAIN', records: [], additional: [] }
   for (const candidate of namesToTry(name, readResolvConf(conf))) {
     const next = await process.wait(process.host.owner.lookup({ name: candidate, type }))
     if (next.records.length > 0) return { name: candidate, answer: next }
-    // The next name may have the record. Until then, a name that exists counts more than an error, and an error more than no name.
+    // A later candidate may still have the record. If none does, prefer NOERROR to an error, and an error to NXDOMAIN.
     if (next.status === 'NOERROR' || answer.status === 'NXDOMAIN') answer = next
   }
   return { name: name.replace(/\.$/, ''), answer }
@@ -49,7 +50,7 @@ export async function addressOf(process: Process, host: string, port: number): P
   return { address, port, ...(podIp !== undefined && { from: podIp }) }
 }
 
-/** Does work of the sockets, and gives it up when the process ends. */
+/** Runs a socket operation, and cancels it if the process ends. */
 export async function perform<T>(process: Process, work: Work<T>): Promise<T> {
   let cancel = (): void => undefined
   const done = new Promise<T>((resolve, reject) => {
@@ -74,7 +75,7 @@ export async function openConnection(
     }
     return perform(process, connect)
   }
-  // Each datagram leaves from a port of its own, and a read takes the answer to the last.
+  // Each datagram is sent from its own port, and a read returns the response to the most recent one.
   let answer: Promise<Uint8Array | undefined> = Promise.resolve(undefined)
   let cancel = (): void => undefined
   const write = async (text: string): Promise<void> => {
@@ -83,7 +84,7 @@ export async function openConnection(
       const request = { ...at, transport, bytes: toBuffer(text), timeoutMs, bodyBytesMax: pieceBytes }
       cancel = exchange(network, machine, request)((_, bytes) => resolve(bytes))
     })
-    await new Promise(resolve => setTimeout(resolve, 1)) // By then it has left.
+    await new Promise(resolve => setTimeout(resolve, 1)) // Give the datagram time to be sent.
     cancelBefore()
   }
   const read = async (signal: AbortSignal): Promise<string | undefined> => {
@@ -104,7 +105,7 @@ export class Connection extends Stream {
     for (const event of ['readable', 'end', 'close', 'drain', 'error']) socket.on(event, () => this.#changed.notify())
   }
 
-  /** Says that nothing more is sent. */
+  /** Closes the sending side of the connection. */
   shutdown(): void {
     this.#socket.end()
   }
@@ -127,7 +128,7 @@ export class Connection extends Stream {
     return undefined
   }
 
-  /** What was written still leaves. What comes is dropped, since unread bytes would make the close a reset. */
+  /** Pending output is still sent. Incoming data is discarded, because unread bytes would turn the close into a reset. */
   protected override close(): void {
     const socket = this.#socket
     socket.removeAllListeners('readable').resume().end()
@@ -136,7 +137,7 @@ export class Connection extends Stream {
   }
 }
 
-/** Listens on the pod's address until the process ends. Answers a function that waits for the next connection. */
+/** Listens on the pod's address until the process ends. Returns a function that waits for the next connection. */
 export async function listen(process: Process, port: number): Promise<() => Promise<Connection>> {
   const { addresses } = process.host.network
   const address = process.host.run.podIp || loopback

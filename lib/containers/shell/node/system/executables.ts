@@ -1,6 +1,6 @@
-// Executables: execvp(3): which program a command's name leads to: one of the shell's, one of the image's, or a script.
+// Resolves a command name, like execvp(3), to a program of the shell, a program of the image or a script.
 //
-// An empty file with the name of a known program stands for that program, wherever it is linked or copied to.
+// An empty file with the name of a known program represents that program, wherever it is linked or copied.
 
 import { baseName, decoded, encoded } from './bytes.js'
 import { Failure, reasonOf, unsupported } from './failures.js'
@@ -8,14 +8,14 @@ import type { Process, Program } from './process.js'
 
 export const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const systemFolder = /^\/(usr\/(local\/)?)?s?bin\/[^/]+$/
-const interpretersMax = 4 // As Linux allows scripts as interpreters of scripts.
+const interpretersMax = 4 // Linux has the same limit on scripts that are interpreters of other scripts.
 
-/** The command cannot be started: 127 if it is not there, else 126. */
+/** Thrown when a command cannot be started. The exit code is 127 if it was not found, and 126 otherwise. */
 export class ExecFailure extends Failure {}
 
 const isKnown = ({ host }: Process, name: string): boolean => host.programs.has(name) || host.run.programs?.includes(name) === true
 
-/** The file that a command's name leads to; undefined: none. */
+/** Returns the path of a command's executable, or undefined if there is none. */
 export async function findExecutable(
   process: Process,
   name: string,
@@ -30,10 +30,10 @@ export async function findExecutable(
   return candidates.find(candidate => isBuiltIn(process, candidate))
 }
 
-/** Images keep their programs in different folders, so ours are in each of the usual ones. */
+/** Images differ in where they install programs, so a known program is found in every standard bin directory. */
 const isBuiltIn = (process: Process, path: string): boolean => systemFolder.test(path) && isKnown(process, baseName(path))
 
-/** What runs the command in that process. Throws an ExecFailure if nothing can. */
+/** Returns a function that runs the command in `process`. Throws an `ExecFailure` if the command cannot be run. */
 export async function load(process: Process, argv: readonly string[], depth = 0): Promise<() => Promise<number>> {
   const [name = '', ...args] = argv
   const file = await findExecutable(process, name)
@@ -56,7 +56,7 @@ export async function load(process: Process, argv: readonly string[], depth = 0)
   return load(process, [interpreter, ...(argument === undefined ? [] : [argument]), file, ...args], depth + 1)
 }
 
-/** Runs the command in place of what the process ran, and answers its exit code. */
+/** Replaces the process's program with the command, and returns its exit code. */
 export const exec = async (process: Process, argv: readonly string[]): Promise<number> => (await load(process, argv))()
 
 /** Starts the command as a child. `prepare` may change what the child has inherited. */

@@ -1,8 +1,8 @@
-// Failures: why a program or a builtin cannot go on, and the words in which it says so.
+// The errors that terminate a program or a builtin, and their messages.
 
 import { faultTexts } from '../../../filesystem/index.js'
 
-/** Ends the program. Its message is printed after the program's name. */
+/** An error that terminates the program. Its message is printed after the program's name. */
 export class Failure extends Error {
   readonly exitCode: number
 
@@ -12,10 +12,16 @@ export class Failure extends Error {
   }
 }
 
-/** The real program could do this, and ours cannot. The code is 2, because programs such as grep and cmp say "no" by 1. */
+/**
+ * Returns the error for a feature that only the real program has. The exit code is 2, because programs such as grep and
+ * cmp use 1 for a negative result.
+ */
 export const unsupported = (what: string): Failure => new Failure(`${what} is not supported by kabuki's simulated shell`, 2)
 
-/** Unwinds the code of a process that a signal has ended. Nothing may catch it for good but the process itself. */
+/**
+ * Thrown to unwind the stack of a process that a signal has killed. Any code that catches it must rethrow it, except
+ * `Process` itself.
+ */
 export class Killed extends Error {}
 
 export const systemError = (code: string): Error => Object.assign(new Error(code), { code })
@@ -41,7 +47,7 @@ const reasons: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'Connection timed out'
 }
 
-/** The text of strerror(3). An error without a code is no failure of a system call, and is thrown on. */
+/** Returns the strerror(3) text for an error. An error without a code did not come from a system call, and is rethrown. */
 export function reasonOf(error: unknown): string {
   const code = codeOf(error)
   if (code === undefined) throw error
@@ -49,7 +55,7 @@ export function reasonOf(error: unknown): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
-/** Turns the failure of a system call into one of the program, which names what it tried. */
+/** Converts a system call's error into a `Failure` whose message starts with `what`. */
 export async function trying<T>(what: string, work: Promise<T>, exitCode = 1): Promise<T> {
   try {
     return await work

@@ -1,4 +1,4 @@
-// Formats: the conversions of printf(3), for the shell's printf, awk and seq.
+// Implements the conversions of printf(3) for the shell's printf, awk and seq.
 
 export interface Conversion {
   readonly flags: string
@@ -7,10 +7,10 @@ export interface Conversion {
   readonly letter: string
 }
 
-/** A conversion in a format: its flags, width, precision and letter. */
+/** Matches a conversion in a format string, and captures its flags, width, precision and letter. */
 export const conversionForm = /%([-+ #0']*)(\*|\d*)(?:\.(\*|\d*))?[hlLjzt]*(\([^)]*\)T|.?)/s
 
-/** `star` gives the number for a `*`. */
+/** `star` supplies the value for a width or precision of `*`. */
 export function conversionOf([, flags = '', width = '', precision, letter = '']: RegExpExecArray, star: () => number): Conversion {
   const wide = width === '*' ? star() : Number(width)
   const exact = precision === '*' ? star() : precision === undefined ? -1 : Number(precision)

@@ -1,6 +1,7 @@
-// OpenFiles: open(2): the stream that a path leads to: a file, a named pipe, a device, or a descriptor of a process.
+// Implements open(2). It returns a stream for a file, a named pipe, a device or a process's file descriptor.
 //
-// An open file stays the same file when it is renamed, and in memory also when it is removed. Every write reaches the filesystem before it returns, and so does its error.
+// An open file stays valid when it is renamed, and an in-memory file also when it is removed. Writes are unbuffered, so
+// each one reaches the filesystem or fails before it returns.
 
 import { randomBytes } from 'node:crypto'
 import { type FileNode, FileTree, HostTree, type Inode } from '../../../filesystem/index.js'
@@ -9,7 +10,7 @@ import { systemError } from './failures.js'
 import type { Process } from './process.js'
 import { Device, nullStream, Pipe, pieceBytes, Stream } from './streams.js'
 
-/** `write` empties the file; `update` keeps it, and reads and writes from its beginning. */
+/** `write` truncates the file. `update` keeps its content, and reads and writes from the start. */
 export type OpenMode = 'read' | 'write' | 'append' | 'update'
 
 const removedBytesMax = 32 << 20
@@ -25,7 +26,7 @@ const devices: Readonly<Record<string, () => Stream>> = {
 const standardPaths = ['/dev/stdin', '/dev/stdout', '/dev/stderr']
 const namedPipes = new WeakMap<Inode, Pipe>()
 
-/** The stream is held: whoever opens it releases it. */
+/** The caller must release the returned stream. */
 export async function openFile(process: Process, name: string, mode: OpenMode): Promise<Stream> {
   const path = process.path(name)
   const special = specialFile(process, path) ?? specialFile(process, await process.fs.realpath(path).catch(() => path))
@@ -42,7 +43,7 @@ export async function openFile(process: Process, name: string, mode: OpenMode): 
   return new FileStream(spot.node, spot.mount.tree, mode).hold()
 }
 
-/** Whether the path names a descriptor, which no filesystem has. */
+/** Returns whether the path refers to a file descriptor, such as /dev/fd/1. Such paths exist in no filesystem. */
 export const isDescriptorPath = (path: string): boolean => descriptorOf(path) !== undefined
 
 function descriptorOf(path: string): { readonly pid: number | undefined; readonly fd: number } | undefined {
@@ -104,7 +105,7 @@ export class FileStream extends Stream {
 
   override async write(text: string): Promise<void> {
     if (this.#mode === 'read') throw systemError('EBADF')
-    // A filesystem has counted a removed file as free, so what is still written to it is counted apart.
+    // The filesystem already counts an unlinked file's space as free, so further writes to it are accounted separately.
     if (this.node.links === 0 && !(this.#tree instanceof HostTree)) this.#apart ??= new FileTree(removedBytesMax, this.#tree.nowMs)
     const isAppended = this.#mode === 'append' || (this.#mode === 'write' && this.node.deviceBytes === undefined)
     const tree = this.#apart ?? this.#tree

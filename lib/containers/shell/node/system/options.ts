@@ -1,12 +1,12 @@
-// Options: a program's command line, read as getopt_long(3) does.
+// Parses a program's command line, like getopt_long(3).
 //
-// Guarantee: an option that the program does not declare ends it with a message that names the option.
+// An option that the program has not declared terminates it with an error that names the option.
 
 import { Failure, unsupported } from './failures.js'
 
 export class Options {
   readonly operands: string[] = []
-  /** In the order of the command line, each by the first of its names. */
+  /** The parsed options in command-line order. Each is recorded under its first declared name. */
   readonly given: (readonly [name: string, value: string])[] = []
 
   has(...names: readonly string[]): boolean {
@@ -32,7 +32,7 @@ export class Options {
     return value === undefined ? undefined : Number(value)
   }
 
-  /** The operands, which must be so many. */
+  /** Returns the operands. Throws if there are too few or too many. */
   expect(least: number, most = Number.POSITIVE_INFINITY): [string, ...string[]] {
     if (this.operands.length < least) throw new Failure('missing operand')
     if (this.operands.length > most) throw new Failure(`extra operand '${this.operands[most]}'`)
@@ -41,8 +41,9 @@ export class Options {
 }
 
 /**
- * `declared` has a word for each option: its names, joined by `|`, and then `=` if it takes a value, or `?` if one may be attached to it.
- * If it begins with `+`, options end at the first operand, as those of a program that runs another.
+ * `declared` lists the options, separated by spaces. Each entry has the option's names joined by `|`, followed by `=`
+ * if it requires a value, or `?` if a value may be attached. A leading `+` stops option parsing at the first operand,
+ * for programs that run another command.
  */
 export function parseOptions(args: readonly string[], declared: string): Options {
   const known = declarationsOf(declared)
@@ -87,7 +88,7 @@ function spellingsOf(word: string) {
 
 const sizeUnits: Readonly<Record<string, number>> = { '': 1, c: 1, w: 2, b: 512 }
 
-/** `10`, `4k`, `1MiB`, `2GB`, as coreutils reads sizes. */
+/** Parses a size as coreutils does, such as `10`, `4k`, `1MiB` or `2GB`. */
 export function parseSize(text: string): number {
   const [, digits, small, power, decimal] = /^(\d+)(?:([cwb]?)|([kmgt])(?:ib|(b))?)$/i.exec(text) ?? []
   if (digits === undefined) throw new Failure(`invalid number '${text}'`)

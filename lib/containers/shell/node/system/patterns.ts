@@ -1,6 +1,6 @@
-// Patterns: the shell's `*`, `?` and `[...]`. A backslash makes the next character an ordinary one.
+// Matches shell patterns with `*`, `?` and `[...]`. A backslash escapes the next character.
 //
-// Guarantee: a match takes time in proportion to the text times the pattern, however many stars there are.
+// Matching takes time proportional to the text length times the pattern length, regardless of the number of stars.
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import { lowerCase, upperCase } from './bytes.js'
@@ -43,7 +43,7 @@ export class Pattern {
     return this.prefix(text, true) === text.length
   }
 
-  /** The length of the shortest or the longest match that begins at `from`; -1: there is none. */
+  /** Returns the length of the shortest or longest match that starts at `from`, or -1 if there is no match. */
   prefix(text: string, isLongest: boolean, from = 0): number {
     return run(this.#tokens, searchable(text).length - from, at => text.charAt(from + at), isLongest)
   }
@@ -66,7 +66,7 @@ function membership(members: string): (char: string) => boolean {
   return char => tests.some(test => test(char))
 }
 
-/** Follows all places in the pattern at once. */
+/** Tracks all possible positions in the pattern at once, like an NFA, so it never backtracks. */
 function run(tokens: readonly Token[], length: number, charAt: (at: number) => string, isLongest: boolean): number {
   const enter = (places: number[], first: number): void => {
     for (let place = first; ; place++) {

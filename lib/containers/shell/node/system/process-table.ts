@@ -1,7 +1,7 @@
-// ProcessTable: the processes of one container, and what they share: their share of the thread, and their memory.
+// Tracks the processes of one container, and limits their combined CPU time and memory.
 //
-// Guarantee: whatever a script does, the other containers of the thread go on. It computes for a quarter of the time at most, has a bounded
-// number of processes, and is killed when what it holds passes its limit.
+// No script can block the other containers on the thread. A container runs for at most a quarter of the time and has a
+// bounded number of processes. A script is killed when it exceeds the memory limit.
 
 import type { Network } from '../../../../io/network/index.js'
 import type { CalledProgram, ShellRun } from '../../index.js'
@@ -16,7 +16,7 @@ export interface ProgramResult {
   readonly exitCode: number
 }
 
-/** What processes need of the world outside their container. */
+/** The services that processes need from outside their container. */
 export interface ProcessHost {
   readonly run: ShellRun
   readonly owner: OwnerAsks
@@ -25,7 +25,7 @@ export interface ProcessHost {
   /** The programs that the shell has, by name. */
   readonly programs: ReadonlyMap<string, Program>
   clusterMs(): number
-  /** What to wait for, if the container is paused. */
+  /** If the container is paused, returns a promise that resolves when it is resumed. */
   resumed(): Promise<void> | undefined
   /** Waits on the cluster's clock, or until the signal aborts. */
   sleep(delayMs: number, signal: AbortSignal): Promise<void>
@@ -33,25 +33,25 @@ export interface ProcessHost {
   call(program: CalledProgram, signal: AbortSignal): Promise<ProgramResult>
 }
 
-/** The container's own command with all that it starts, or the command of one exec. */
+/** A session consists of the container's main command, or one exec command, and all of its descendants. */
 export interface Session {
   readonly terminal: Stream | undefined
-  /** The shells that have shown a prompt at the terminal, the newest last. */
+  /** The shells that have displayed a prompt on the terminal, oldest first. */
   prompts: readonly Process[]
-  /** Somebody waits for its output, which therefore is not the container's log. */
+  /** True for an exec, whose output goes to a client rather than to the container's log. */
   readonly isExec: boolean
-  /** Why it was killed for its memory. */
+  /** The message to print if the session was killed for using too much memory. */
   outOfMemory?: string
 }
 
-/** Where a container's own processes are counted from, if it sees those of others. */
+/** A container's PIDs start above this number if it can see the processes of other containers. */
 const sharedPids = 5000
 const processesMax = 512
-const burstMs = 5 // A container computes this long,
-const restMs = 15 // and then waits this long.
-/** What the scripts of one container may hold, whatever its limit is. */
+const burstMs = 5 // How long a container may run without yielding.
+const restMs = 15 // How long a container must wait after a full burst.
+/** The maximum memory for the scripts of one container, even if the container's limit is higher. */
 const containerBytesMax = 128 << 20
-/** What those of all containers of a thread may hold together. */
+/** The maximum memory for the scripts of all containers on a thread. */
 const threadBytesMax = 256 << 20
 
 const tables = new Set<ProcessTable>()
@@ -84,7 +84,7 @@ export class ProcessTable {
     return [...this.#processes.values()]
   }
 
-  /** Gives it a process id. */
+  /** Registers a process and returns its new PID. */
   add(process: Process): number {
     if (this.#processes.size >= processesMax) throw new Failure(`can't fork: a container may have ${processesMax} processes`, 2)
     this.#processes.set(++this.#pidLast, process)
@@ -103,7 +103,7 @@ export class ProcessTable {
     for (const process of this.all()) if (process.session === session) process.kill('KILL')
   }
 
-  /** What to wait for, if the container has had its share of the thread. */
+  /** Returns a promise to wait for if the container has used up its time slice. */
   rest(): Promise<void> | undefined {
     if (this.#rest !== undefined) return this.#rest
     if (this.#burstSinceMs === undefined) {
@@ -122,7 +122,10 @@ export class ProcessTable {
     return this.#rest
   }
 
-  /** Counts bytes that a process takes, or gives back. Over a limit a session is killed, which may be another container's. */
+  /**
+   * Records memory that a process allocates, or frees if `bytes` is negative. Exceeding a limit kills a session, which
+   * may belong to another container.
+   */
   account(process: Process, bytes: number): void {
     this.#bytes += bytes
     threadBytes += bytes

@@ -1,7 +1,8 @@
-// Process: a process of a container: its descriptors, directory and environment, the signals that it takes, and its end.
+// A simulated process in a container, with its file descriptors, working directory, environment, signal handlers and
+// exit status.
 //
-// Guarantee: a process that a deadly signal reaches has ended at once, for everybody else. Its code is unwound by `Killed` at its next read,
-// write or wait, so it changes nothing more.
+// To other processes, a process that receives a fatal signal has exited immediately. Its next read, write or wait
+// throws `Killed`, so it has no further effects.
 
 import { setMaxListeners } from 'node:events'
 import type { FileStat, FileView } from '../../../filesystem/index.js'
@@ -12,7 +13,7 @@ import type { ProcessHost, ProcessTable, Session } from './process-table.js'
 import { harmlessSignals, signalNumber } from './signals.js'
 import { type Stream, unlessAborted } from './streams.js'
 
-/** Resolves to its exit code; to nothing for 0. */
+/** A program resolves with its exit code. No value means 0. */
 export type Program = (process: Process, args: readonly string[]) => Promise<number | void>
 
 interface Inherited {
@@ -24,9 +25,9 @@ interface Inherited {
   readonly argv: readonly string[]
 }
 
-const pathBytesMax = 4095 // As Linux, which also allows 255 bytes for each name in it.
+const pathBytesMax = 4095 // The limit on Linux, which also limits each path segment to 255 bytes.
 const longestSleepMs = 2 ** 31 - 1
-/** What a string costs beside its bytes. */
+/** The memory overhead of a string, in addition to its content. */
 export const stringBytes = 32
 
 export class Process {
@@ -36,7 +37,7 @@ export class Process {
   readonly files = new Map<number, Stream>()
   readonly handlers = new Map<string, (() => void) | 'ignore'>()
   readonly exited: Promise<number>
-  /** Aborts when it has ended. */
+  /** This signal is aborted when the process exits. */
   readonly signal: AbortSignal
   parent: Process | undefined
   view: FileView
@@ -44,10 +45,10 @@ export class Process {
   env: Map<string, string>
   argv: readonly string[]
   umask = 0o022
-  /** The limits that `ulimit` has set, by their letters. */
+  /** The limits that `ulimit` has set, keyed by option letter. */
   limits: Readonly<Record<string, string>> = {}
   exitCode: number | undefined
-  /** The signal that ended it. */
+  /** The signal that killed the process, if any. */
   killedBy: string | undefined
   heldBytes = 0
   readonly #abort = new AbortController()
@@ -61,7 +62,7 @@ export class Process {
     this.env = new Map(env)
     this.argv = argv
     this.signal = this.#abort.signal
-    setMaxListeners(0, this.signal) // Each belongs to a wait that is under way, and goes with it.
+    setMaxListeners(0, this.signal) // Listeners do not leak, because each one is removed when its wait ends.
     this.exited = new Promise(resolve => {
       this.#tellExit = resolve
     })
@@ -72,7 +73,7 @@ export class Process {
     return this.table.host
   }
 
-  /** Where the programs of BusyBox and of GNU answer differently, the image says which it has. */
+  /** Whether to behave like BusyBox rather than GNU where the two differ. This depends on the image. */
   get isBusyBox(): boolean {
     return this.table.isBusyBox
   }
@@ -89,9 +90,9 @@ export class Process {
     return this === other || this.parent?.isWithin(other) === true
   }
 
-  // Life -----------------------------------------------------------------------------------------------
+  // Lifecycle
 
-  /** A child that does not run yet. */
+  /** Creates a child process without starting it. */
   fork(): Process {
     this.check()
     const child = new Process(this)
@@ -103,7 +104,7 @@ export class Process {
 
   start(body: () => Promise<number | void>): this {
     const run = async (): Promise<number> => {
-      await undefined // Its parent goes on first, and knows of it when it begins.
+      await undefined // Let the parent continue first, so that it can record the child before the child runs.
       try {
         return (await body()) ?? 0
       } catch (error) {
@@ -114,7 +115,7 @@ export class Process {
     return this
   }
 
-  /** Says what ended a program, and answers its exit code. */
+  /** Prints the error that terminated a program, and returns the exit code. */
   async report(error: unknown, name = this.name): Promise<number> {
     if (error instanceof Killed) throw error
     const message = codeOf(error) === undefined ? (error as Error).message : reasonOf(error)
@@ -147,7 +148,7 @@ export class Process {
     if (this.exitCode !== undefined) throw new Killed()
   }
 
-  /** Lets other containers run. Every loop whose length a script decides must call it. */
+  /** Lets other containers run. Every loop whose length depends on a script must call this. */
   async breathe(): Promise<void> {
     await this.table.rest()
     if (this.#isPaused) await this.host.resumed()
@@ -168,7 +169,7 @@ export class Process {
     this.check()
   }
 
-  /** Runs the work with a signal that aborts when the process ends, or after that time of the cluster. */
+  /** Runs `work` with a signal that aborts when the process exits, or after `delayMs` on the cluster's clock. */
   async within<T>(delayMs: number, work: (signal: AbortSignal, abort: () => void) => Promise<T>): Promise<T> {
     const controller = new AbortController()
     const abort = (): void => controller.abort()
@@ -188,7 +189,7 @@ export class Process {
 
   // Memory ---------------------------------------------------------------------------------------------
 
-  /** Counts bytes that it holds from now on; below zero, that it holds no longer. */
+  /** Adds to the process's memory usage. A negative value releases memory. */
   charge(bytes: number): void {
     if (this.exitCode === undefined) {
       this.heldBytes += bytes
@@ -197,7 +198,7 @@ export class Process {
     if (bytes > 0) this.check()
   }
 
-  /** To be called before so many bytes are made that are not kept. */
+  /** Enforces the memory limit for a temporary allocation. Call it before allocating. */
   afford(bytes: number): void {
     this.charge(Math.min(bytes, 2 ** 40))
     this.charge(-Math.min(bytes, 2 ** 40))
@@ -205,21 +206,21 @@ export class Process {
 
   // Files ----------------------------------------------------------------------------------------------
 
-  /** The processes of a container share the view, so the mask is set for each use. */
+  /** The processes of a container share one file view, so the umask is set on every access. */
   get fs(): FileView {
     this.check()
     this.view.umask = this.umask
     return this.view
   }
 
-  /** The path that the filesystem takes for that name. */
+  /** Converts a file name to an absolute path for the filesystem. */
   path(name: string): string {
     if (name === '') throw systemError('ENOENT')
     if (name.length > pathBytesMax || /[^/]{256}/.test(name)) throw systemError('ENAMETOOLONG')
     return decoded(name.startsWith('/') ? name : `${this.cwd === '/' ? '' : this.cwd}/${name}`)
   }
 
-  /** Undefined: nothing is there, or it cannot be reached. */
+  /** Returns undefined if the path does not exist or is inaccessible. */
   async stat(name: string, follows = true): Promise<FileStat | undefined> {
     const { fs } = this
     const lookUp = async (): Promise<FileStat> => (follows ? fs.stat(this.path(name)) : fs.lstat(this.path(name)))
@@ -232,7 +233,7 @@ export class Process {
     return (await this.fs.readdir(this.path(name))).map(encoded).sort()
   }
 
-  /** The stream is held: whoever opens it releases it. */
+  /** The caller must release the returned stream. */
   open(name: string, mode: OpenMode): Promise<Stream> {
     return openFile(this, name, mode)
   }
@@ -246,7 +247,7 @@ export class Process {
     }
   }
 
-  /** Takes over a stream that was just opened, until the process ends. */
+  /** Takes ownership of a newly opened stream, and keeps it open until the process exits. */
   keep(stream: Stream): Stream {
     let fd = 3
     while (this.files.has(fd)) fd++
@@ -297,7 +298,7 @@ export class Process {
     if (bytes !== '') await this.write(this.file(1), bytes)
   }
 
-  /** Writes to standard error. If that fails there is nobody to tell. */
+  /** Writes to standard error. Write errors are ignored, because there is nowhere to report them. */
   async warn(bytes: string): Promise<void> {
     const stream = this.files.get(2)
     if (stream !== undefined) await this.write(stream, bytes).catch(() => undefined)

@@ -1,4 +1,4 @@
-// Readers: the ways in which programs take their input: piece by piece, line by line, or whole. What they keep counts as their memory.
+// Functions with which programs read their input in chunks, by line or all at once. Buffered input counts towards the process's memory.
 
 import { reasonOf, trying } from './failures.js'
 import { type Process, stringBytes } from './process.js'
@@ -8,7 +8,10 @@ export async function* pieces(process: Process, stream: Stream): AsyncGenerator<
   for (let piece = await process.read(stream); piece !== undefined; piece = await process.read(stream)) yield piece
 }
 
-/** The next line with its end, if it has one. Undefined: there is none. The rest stays in the stream for whoever reads next. */
+/**
+ * Returns the next line including any terminator, or undefined at the end of input. Data after the line stays in the
+ * stream for the next reader.
+ */
 export async function readLine(process: Process, stream: Stream, end = '\n', signal = process.signal): Promise<string | undefined> {
   let line = ''
   for (;;) {
@@ -24,7 +27,7 @@ export async function readLine(process: Process, stream: Stream, end = '\n', sig
   }
 }
 
-/** Lines without their ends. */
+/** Yields lines without their terminators. */
 export async function* lines(process: Process, stream: Stream, end = '\n'): AsyncGenerator<string> {
   for (let line = await readLine(process, stream, end); line !== undefined; line = await readLine(process, stream, end))
     yield line.endsWith(end) ? line.slice(0, -1) : line
@@ -43,7 +46,7 @@ export async function readAll(process: Process, stream: Stream): Promise<string>
   }
 }
 
-/** All of a file; `-` is standard input. */
+/** Reads a whole file. The name `-` means standard input. */
 export const readFile = (process: Process, name: string, exitCode = 1): Promise<string> =>
   trying(
     name,
@@ -51,7 +54,7 @@ export const readFile = (process: Process, name: string, exitCode = 1): Promise<
     exitCode
   )
 
-/** All lines of a file, which the program keeps to its end. */
+/** Reads all lines of a file. They count towards the process's memory until it exits. */
 export async function readLines(process: Process, name: string, end = '\n', exitCode = 1): Promise<string[]> {
   const all: string[] = []
   const read = async (stream: Stream): Promise<void> => {
@@ -68,7 +71,10 @@ export async function copy(process: Process, from: Stream, to: Stream): Promise<
   for await (const piece of pieces(process, from)) await process.write(to, piece)
 }
 
-/** Does the work for each file, or for standard input if none is named. A file that cannot be read is told of, and makes the code 1. */
+/**
+ * Calls `work` for each file, or for standard input if there are no files. An unreadable file is reported and makes the
+ * exit code 1.
+ */
 export function eachInput(
   process: Process,
   names: readonly string[],
@@ -77,7 +83,7 @@ export function eachInput(
   return eachOperand(process, names.length === 0 ? ['-'] : names, name => process.using(name, 'read', stream => work(stream, name)))
 }
 
-/** Does the work for each name, and goes on after a system call has failed. `lead` words the complaint. */
+/** Calls `work` for each name. If a system call fails, it prints the error with the prefix from `lead` and continues. */
 export async function eachOperand(
   process: Process,
   names: readonly string[],

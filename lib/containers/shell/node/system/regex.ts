@@ -1,7 +1,7 @@
-// Regex: POSIX's regular expressions, basic and extended, with GNU's usual additions.
+// Implements POSIX basic and extended regular expressions, with the common GNU extensions.
 //
-// They run on re2js, which finds the longest match as POSIX demands, and takes linear time: no expression can hold up the thread. For the same
-// reason there are no back-references within an expression.
+// They run on re2js, which finds the longest match as POSIX requires. It runs in linear time, so no expression can
+// block the thread. For the same reason, back-references within an expression are not supported.
 
 import { RE2JS } from 're2js'
 import { Failure, unsupported } from './failures.js'
@@ -20,7 +20,7 @@ const sourceBytesMax = 16_384
 export class Regex {
   readonly #compiled: RE2JS
 
-  /** `wrap` may put something around the expression, in RE2's syntax. */
+  /** `wrap` can surround the translated expression with additional RE2 syntax. */
   constructor(source: string, syntax: RegexSyntax, ignoresCase = false, wrap = (inner: string): string => inner) {
     if (source.length > sourceBytesMax) throw unsupported(`an expression of more than ${sourceBytesMax} bytes`)
     const inner =
@@ -50,7 +50,7 @@ export class Regex {
     return { start: matcher.start(), end: matcher.end(), groups }
   }
 
-  /** Matches that do not overlap. An empty one right behind another does not count. */
+  /** Yields non-overlapping matches. An empty match directly after another match is skipped. */
   *all(text: string): Generator<Match> {
     let endLast = -1
     for (let match = this.find(text); match !== undefined; match = this.find(text, match.end + (match.end === match.start ? 1 : 0))) {
@@ -62,7 +62,7 @@ export class Regex {
 
 const searchedBytesMax = 4 << 20
 
-/** A search has no pause in which others could run, so its text is bounded. */
+/** Throws if the text is too long to search. The limit exists because a search cannot yield to other containers. */
 export function searchable(text: string): string {
   if (text.length > searchedBytesMax) throw unsupported(`matching a text of more than ${searchedBytesMax >> 20} MiB`)
   return text
@@ -73,7 +73,7 @@ const escapes: Readonly<Record<string, string>> = { '<': '\\b', '>': '\\b', '`':
 
 function translated(source: string, isExtended: boolean): string {
   let result = ''
-  let isAtStart = true // Nothing stands before that could be repeated.
+  let isAtStart = true // True if there is no preceding atom for a quantifier to repeat.
   for (let at = 0; at < source.length; at++) {
     const isEscaped = source[at] === '\\'
     const char = source[isEscaped ? ++at : at]
@@ -107,7 +107,7 @@ function translated(source: string, isExtended: boolean): string {
   return result
 }
 
-/** Where the `]` is that closes the bracket expression at that place; -1: nowhere. */
+/** Returns the index of the `]` that closes the bracket expression at `start`, or -1 if there is none. */
 export function bracketEnd(source: string, start: number): number {
   const found = /^\[\^?\]?(?:\[:\w+:\]|[^\]])*\]/.exec(source.slice(start))
   return found === null || /^\[\^?\]$/.test(found[0]) ? -1 : start + found[0].length - 1
@@ -124,6 +124,6 @@ function bracket(inside: string): string {
   return `[${isNegated ? '^' : ''}${members}]`
 }
 
-/** sed and awk read `\n` and `\t` within brackets too, where POSIX takes a backslash for itself. */
+/** sed and awk also expand `\n` and `\t` inside brackets, where POSIX treats a backslash as a literal. */
 export const withControlEscapes = (source: string): string =>
   source.replace(/\\(.)/gs, (all, char: string) => ({ n: '\n', t: '\t', r: '\r' })[char] ?? all)

@@ -1,4 +1,4 @@
-// Signals: their names and numbers, as Linux has them on x86.
+// The names and numbers of signals on x86 Linux.
 
 import { Failure, unsupported } from './failures.js'
 
@@ -7,21 +7,21 @@ export const signalNames: readonly string[] = (
   'VTALRM PROF WINCH IO PWR SYS'
 ).split(' ')
 
-/** A process without a handler goes on after these. `EXIT` is signal 0, which only asks whether a process is there. */
+/** The signals that a process survives without a handler. `EXIT` is signal 0, which only checks that the process exists. */
 export const harmlessSignals: ReadonlySet<string> = new Set(['EXIT', 'CHLD', 'CONT', 'URG', 'WINCH'])
 
-/** Those that the port's protocol has names for. */
+/** The signals that the shell port's protocol supports. */
 export const toldSignals: readonly string[] = ['TERM', 'KILL', 'INT', 'HUP', 'QUIT', 'USR1', 'USR2']
 
 export const signalNumber = (name: string): number => signalNames.indexOf(name)
 
-/** `15`, `TERM` and `SIGTERM` are one. */
+/** Normalizes `15`, `TERM` and `SIGTERM` to `TERM`. Returns undefined for an unknown signal. */
 export function signalName(text: string): string | undefined {
   const name = /^\d+$/.test(text) ? signalNames[Number(text)] : text.toUpperCase().replace(/^SIG/, '')
   return name !== undefined && signalNames.includes(name) ? name : undefined
 }
 
-/** The name of a signal that is to be sent. */
+/** Returns the name of a signal to send. Throws for unknown signals and for stop signals, which are unsupported. */
 export function signalToSend(text: string): string {
   const name = signalName(text)
   if (name === undefined) throw new Failure(`${text}: invalid signal specification`)

@@ -1,6 +1,7 @@
-// Streams: what a file descriptor refers to. Processes share a stream, with its position; it closes when the last of them lets it go.
+// A stream is the object that a file descriptor refers to. Processes can share a stream and its position. It closes
+// when the last reference is released.
 //
-// Guarantee: a read that is given up takes nothing, and a pipe holds a bounded number of bytes: its writer waits.
+// An aborted read consumes no data. A pipe has a bounded buffer, and its writer waits while the buffer is full.
 
 import type { ShellTerminal } from '../terminal/terminal.js'
 import { systemError } from './failures.js'
@@ -13,14 +14,14 @@ export abstract class Stream {
   #holders = 0
   #returned = ''
 
-  /** At least one byte. Undefined: the end, or the signal was aborted. */
+  /** Returns at least one byte. Returns undefined at the end of the stream or if the signal is aborted. */
   async read(signal: AbortSignal): Promise<string | undefined> {
     const returned = this.#returned
     this.#returned = ''
     return returned === '' ? this.next(signal) : returned
   }
 
-  /** Leaves bytes for the next reader. */
+  /** Pushes bytes back, so that the next read returns them. */
   unread(bytes: string): void {
     this.#returned = bytes + this.#returned
   }
@@ -51,7 +52,7 @@ interface Ends {
   close?(): void
 }
 
-/** A stream that is made of functions. What is absent fails as on a descriptor that was not opened for it. */
+/** A stream that is implemented by callbacks. An operation without a callback fails with EBADF. */
 export class Device extends Stream {
   readonly #ends: Ends
 
@@ -81,7 +82,7 @@ export function textStream(bytes: string): Stream {
 
 export const nullStream = (): Stream => new Device({ read: () => undefined, write: () => undefined })
 
-/** Lets some wait until another says that something has changed. */
+/** Lets tasks wait until another task signals a change. */
 export class Condition {
   readonly #waiting = new Set<() => void>()
 
@@ -118,7 +119,7 @@ export class Pipe {
     return this.#end('writer', { write: (bytes, signal) => this.#write(bytes, signal) })
   }
 
-  /** Waits until that end has been opened, as whoever opens a named pipe does. */
+  /** Waits until the given end of the pipe has been opened, as open(2) does for a named pipe. */
   async meet(end: 'reader' | 'writer', signal: AbortSignal): Promise<void> {
     const before = this.#opened[end]
     while (this.#open[end] === 0 && this.#opened[end] === before && !signal.aborted) await this.#changed.wait(signal)
@@ -158,7 +159,7 @@ export class Pipe {
   }
 }
 
-/** The value of the work; undefined if the signal aborts first. */
+/** Resolves with the promise's value, or with undefined if the signal aborts first. */
 export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const giveUp = (): void => resolve(undefined)

@@ -1,10 +1,10 @@
-// Completion: what the word before the cursor could go on as, when somebody presses Tab at a prompt: commands, then files.
+// Implements Tab completion at a shell prompt, for command names and file names.
 
 import type { FileView } from '../../../filesystem/index.js'
 
 export interface Completions {
-  readonly word: string // What is there of it.
-  readonly found: readonly string[] // Each whole, with what follows it: a slash or a space.
+  readonly word: string // The partial word before the cursor.
+  readonly found: readonly string[] // The possible complete words, each followed by a slash or a space.
 }
 
 const wordPattern = /(?:[^\s;|&<>=()'"`]|\\.)*$/
@@ -24,7 +24,7 @@ export async function completionsOf({ fs, cwd }: { readonly fs: FileView; readon
   return { word, found: found.sort() }
 }
 
-/** As far as all of them agree. */
+/** Returns the longest prefix that all of the strings share. */
 export function commonStart(texts: readonly string[]): string {
   const [first = '', ...others] = texts
   let length = first.length

@@ -1,11 +1,11 @@
-// Editor: a text and a cursor, changed by keys as vi has them: the part of it that people know. Pure: it draws itself as lines, and says what it wants
-// written.
+// A text editor that supports the most common vi commands. It does no I/O. It renders itself as lines, and asks its
+// caller to write files.
 
 type Mode = 'normal' | 'insert' | 'command' | 'search'
 
-/** What a key led to, beyond the text. */
+/** The actions that the caller must take after a key press. */
 export interface Wish {
-  readonly write?: { readonly path: string | undefined; readonly text: string } // Undefined: the file that was opened.
+  readonly write?: { readonly path: string | undefined; readonly text: string } // An undefined path means the file that was opened.
   readonly isOver?: boolean
 }
 
@@ -59,7 +59,10 @@ export class Editor {
     return {}
   }
 
-  /** As a terminal of that size shows it: the lines, the last line, and where the cursor is. */
+  /**
+   * Renders the editor for a terminal of the given size. Returns the visible lines, including the status line, and the
+   * cursor position.
+   */
   view(rows: number, columns: number): { readonly lines: readonly string[]; readonly row: number; readonly column: number } {
     const room = Math.max(1, rows - 1)
     this.#top = Math.min(this.#row, Math.max(this.#top, this.#row - room + 1))
@@ -109,7 +112,7 @@ export class Editor {
     }
   }
 
-  // Typing -------------------------------------------------------------------------------------------------
+  // Insert mode
 
   #write(key: string): void {
     const [before, after] = [this.#line.slice(0, this.#column), this.#line.slice(this.#column)]
@@ -141,7 +144,7 @@ export class Editor {
 
   // Commands -----------------------------------------------------------------------------------------------
 
-  /** False: it is no step. */
+  /** Moves the cursor. Returns false if the key is not a motion. */
   #step(key: string): boolean {
     const steps: Readonly<Record<string, readonly [row: number, column: number]>> = {
       h: [this.#row, this.#column - 1],
@@ -268,7 +271,10 @@ export class Editor {
     return {}
   }
 
-  /** `:w [FILE]`, `:q`, `:wq`, `:x`, each with `!`; `:12`; `:s/A/B/[g]`, `:%s/A/B/[g]`. */
+  /**
+   * Runs an ex command. It supports `:w [FILE]`, `:q`, `:wq` and `:x` (each optionally with `!`), a line number, and
+   * `:[%]s/A/B/[g]`.
+   */
   #run(command: string): Wish {
     const [, name = '', force, path] = /^(wq|w|q|x)(!?)(?:\s+(\S+))?$/.exec(command) ?? []
     const [, all, from = '', to = '', flags = ''] = /^(%?)s\/((?:\\.|[^/])*)\/((?:\\.|[^/])*)\/?(g?)$/.exec(command) ?? []

@@ -1,19 +1,19 @@
-// ShellTerminal: a terminal as a process has it: what is typed is shown, may be changed before Enter, and is read line by line. Ctrl-C interrupts,
-// Ctrl-D on an empty line is the end. At a prompt, the arrows bring back earlier lines.
+// A terminal with echo and line editing, from which a process reads input line by line. Ctrl-C interrupts, and Ctrl-D
+// on an empty line signals the end of input. At a shell prompt, the arrow keys recall earlier lines.
 
 import { StringDecoder } from 'node:string_decoder'
 import type { ShellInput } from '../input.js'
 import { type Completions, commonStart } from './completion.js'
 
 const historyMax = 500
-const typedMax = 64 << 10 // Ahead of who reads.
+const typedMax = 64 << 10 // The maximum number of keys that are buffered before a process reads them.
 const bell = '\x07'
-/** A character, or what a key sends that has none. */
+/** Matches one key press, which is a character or an escape sequence. */
 const aKey = new RegExp(`${'\x1b'}(?:\\[[\\d;]*[A-Za-z~]|O[A-Z]|[a-z])?|\\r\\n|.`, 'gsu')
 
 interface Reader {
   readonly prompt: string | undefined
-  readonly isRaw?: true // It takes a key, whatever it is, and shows it itself.
+  readonly isRaw?: true // A raw read returns any single key, without echoing it.
   readonly resolve: (line: string | undefined) => void
 }
 
@@ -21,19 +21,19 @@ export class ShellTerminal implements ShellInput {
   readonly isTerminal = true
   columns = 80
   rows = 24
-  /** Ctrl-C while nobody reads, or at what is no prompt. */
+  /** Called for Ctrl-C, unless a shell prompt or a raw read handles it. */
   interrupt: () => void = () => undefined
-  /** What Tab looks up at a prompt, by what stands before the cursor. */
+  /** Provides Tab completions for the text before the cursor. */
   complete: (before: string) => Promise<Completions> = async () => ({ word: '', found: [] })
   readonly #show: (text: string) => void
   readonly #decoder = new StringDecoder('utf8')
   readonly #history: string[] = []
-  #typed: string[] = [] // Keys that nobody has taken yet.
+  #typed: string[] = [] // The keys that have not been read yet.
   #reader: Reader | undefined
   #text: string[] = []
   #at = 0
-  #recalled = 0 // Place in the history.
-  #isLooking = false // For completions: keys wait.
+  #recalled = 0 // The index of the history entry being displayed.
+  #isLooking = false // Keys are buffered while completions are being looked up.
   #ended = false
 
   constructor(show: (text: string) => void) {
@@ -55,25 +55,25 @@ export class ShellTerminal implements ShellInput {
     this.#give(undefined)
   }
 
-  /** Shows again what somebody who comes later has not seen. */
+  /** Redraws the prompt and the current line for a newly attached client. */
   refresh(): void {
     const { prompt } = this.#reader ?? {}
     if (prompt !== undefined) this.#show(`\r${prompt}${this.#text.join('')}\x1b[K${back(this.#text.length - this.#at)}`)
   }
 
-  /** The next line with its newline. Undefined: the end, or the signal was aborted. */
+  /** Reads the next line, including its newline. Returns undefined at the end of input or if the signal is aborted. */
   line(prompt: string | undefined, signal: AbortSignal): Promise<string | undefined> {
     return this.#read({ prompt }, signal)
   }
 
-  /** The next key, as programs take it that fill the screen. Undefined: the end, or the signal was aborted. */
+  /** Reads a single key, for full-screen programs. Returns undefined at the end of input or if the signal is aborted. */
   key(signal: AbortSignal): Promise<string | undefined> {
     return this.#read({ prompt: undefined, isRaw: true }, signal)
   }
 
   #read(how: Omit<Reader, 'resolve'>, signal: AbortSignal): Promise<string | undefined> {
     if (this.#ended || signal.aborted) return Promise.resolve(undefined)
-    this.#give(undefined) // The terminal has one reader.
+    this.#give(undefined) // Cancel any pending read, because the terminal supports only one reader.
     return new Promise(resolve => {
       const giveUp = (): void => this.#give(undefined)
       signal.addEventListener('abort', giveUp)
@@ -168,7 +168,7 @@ export class ShellTerminal implements ShellInput {
     }
   }
 
-  /** What the word can only become is written; what it could become is shown. */
+  /** Extends the word by the common prefix of its completions. If that adds nothing, it lists the completions. */
   async #complete(): Promise<void> {
     const reader = this.#reader
     if (reader?.prompt === undefined) return this.#show(bell)

@@ -13,7 +13,7 @@ import { usePolling } from '../polling.js'
 import type { View } from '../view.js'
 import { commandReal, followReal, real, refusal, simulate, simulated, sourceOf, stopSimulating } from './runs.js'
 
-/** By their names in `examples/chaos`, with the manifests that they name. The build puts them here. */
+/** The example experiments and the manifests that they refer to, by their path in `examples/chaos`. The build injects them. */
 const files = (import.meta as unknown as { readonly experiments: Readonly<Record<string, string>> }).experiments
 const ours = Object.keys(files).filter(name => !name.includes('/'))
 const own = 'your-own.yaml'
@@ -27,7 +27,7 @@ steps:
 `
 
 const chosen = signal(own)
-/** What was typed, by the name of the file. */
+/** The user's edits, by file name. */
 const drafts = signal<Readonly<Record<string, string>>>({ [own]: beginning })
 
 const questionOf = (text = ''): string => /^question: (.*)/m.exec(text)?.[1] ?? ''
@@ -111,14 +111,14 @@ interface RunProps {
   readonly title: string
   readonly progress: Progress
   readonly stop: () => void
-  /** Stands beside the verdict. */
+  /** The children are rendered next to the verdict. */
   readonly children?: ComponentChildren
 }
 
 function Run({ title, progress: { file, doing, checks, report }, stop, children }: RunProps) {
   const box = useRef<HTMLElement>(null)
   const isOver = report !== undefined
-  // On a phone it stands below the text.
+  // Scroll to a new run, because on a phone it appears below the editor.
   useEffect(() => void (isOver || box.current?.scrollIntoView({ block: 'nearest' })), [isOver])
   return (
     <section class="run" aria-label={title} ref={box}>

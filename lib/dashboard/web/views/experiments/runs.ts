@@ -10,9 +10,9 @@ import type { Source } from '../../source.js'
 
 /** The last run in the simulator. */
 export const simulated = signal<{ readonly given: GivenExperiment; readonly progress: Progress } | undefined>(undefined)
-/** The last run in the cluster, whichever page started it. */
+/** The last run in the live cluster, even if another browser tab started it. */
 export const real = signal<Progress | undefined>(undefined)
-/** Why the last wish came to nothing. */
+/** The reason why the last request to start or stop an experiment failed. */
 export const refusal = signal('')
 
 let worker: Worker | undefined
@@ -32,7 +32,7 @@ export function stopSimulating(): void {
   refusal.value = ''
 }
 
-/** Plays it again, which gives the same run, and keeps what happens. */
+/** Returns a source that reruns the experiment and records it. The simulator is deterministic, so this is the same run. */
 export function sourceOf(given: GivenExperiment): Source {
   let own: Worker | undefined
   return {
@@ -69,12 +69,12 @@ async function ask(route: string, body?: object): Promise<void> {
   real.value = JSON.parse(await askCluster(route, body)).progress
 }
 
-/** The page says elsewhere that the cluster does not answer. */
+/** Errors are ignored, because the dashboard already reports an unresponsive cluster elsewhere. */
 export const followReal = (): Promise<void> => ask('experiment').catch(() => {})
 
 export async function commandReal(command: 'start' | 'stop', body: object): Promise<void> {
   refusal.value = ''
-  // An old verdict would stand above the new run.
+  // Clear a finished simulation, whose verdict would otherwise appear above the new run.
   if (command === 'start' && simulated.value?.progress.report !== undefined) simulated.value = undefined
   await ask(`experiment/${command}`, body).catch((error: Error) => {
     refusal.value = error.message

@@ -68,7 +68,7 @@ function Line({ play, record, nowMs }: { readonly play: Play; readonly record: F
         : `ends in ${duration(Math.max(1, Math.ceil((untilMs - nowMs) / 1000)) * 1_000_000)}`),
     ...warnings.map(warningLine)
   ]
-  // The list is of now, so its buttons do not act at an earlier moment that is looked at.
+  // The list shows the present, so its buttons return to the present before they act.
   const mend = (action: 'heal' | 'release'): void => {
     play.follow()
     void play.perform({ action, targets: [id] })
@@ -123,7 +123,7 @@ function NewFault({ play }: { readonly play: Play }) {
   )
 }
 
-/** Some of what it can hit now. Any other target of the command may be typed. */
+/** Suggests current targets for the fault. The user can also type any other target that the command accepts. */
 function targetsFor({ chronicle }: Play, kind: FaultKind): string[] {
   const { takes } = kind
   const us = chronicle.untilUs

@@ -61,7 +61,7 @@ interface GraphProps {
   readonly fromUs: number
   readonly toUs: number
   readonly marks: readonly Mark[]
-  /** Where the pointer is, as a share of the time: the same in all charts. */
+  /** The pointer's position as a fraction of the time range. All charts share it. */
   readonly pointed: Signal<number | undefined>
 }
 
@@ -118,7 +118,7 @@ function Graph({ play, chart, fromUs, toUs, marks, pointed }: GraphProps) {
   )
 }
 
-/** What all lines say there, and what was done about then. */
+/** Formats the value of each line at the given position, together with any action near that time. */
 function saidAt(at: number, { lines, unit }: Chart, fromUs: number, toUs: number, marks: readonly Mark[]): string {
   const atUs = fromUs + at * (toUs - fromUs)
   const values = lines.flatMap(({ name, values }) => {
@@ -135,7 +135,7 @@ interface Scale {
   readonly yOf: (value: number) => number
 }
 
-/** Times differ by powers of ten: they stand on a scale of these. */
+/** Returns the chart's vertical scale. Durations use a logarithmic scale, because they differ by orders of magnitude. */
 function scaleOf({ lines, unit }: Chart): Scale {
   const values = lines.flatMap(line => line.values.filter(value => value !== undefined))
   const most = Math.max(unit === 'share' ? 1 : 0, ...values) || 1
@@ -144,10 +144,10 @@ function scaleOf({ lines, unit }: Chart): Scale {
   const last = Math.log10(Math.max(10, most))
   const first = Math.min(last - 1, Math.log10(Math.max(1, Math.min(...values))))
   const yOf = (value: number): number => low - ((Math.log10(Math.max(1, value)) - first) / (last - first)) * (height - 4)
-  return { least: 10 ** first, most: 10 ** last, yOf } // At least one power of ten.
+  return { least: 10 ** first, most: 10 ** last, yOf } // The scale covers at least one order of magnitude.
 }
 
-/** From the half to the 99th of 100, upright. */
+/** Returns an SVG path of vertical bars from the median to the 99th percentile. */
 function spansOf([most, half]: Chart['lines'], yOf: Scale['yOf']): string {
   const step = width / (half?.values.length ?? 1)
   return (half?.values ?? [])
@@ -160,7 +160,7 @@ function spansOf([most, half]: Chart['lines'], yOf: Scale['yOf']): string {
     .join('')
 }
 
-/** Where nothing happened the line is interrupted. */
+/** Returns the SVG path of a line, with gaps where there is no data. */
 function pathOf(values: readonly (number | undefined)[], yOf: Scale['yOf']): string {
   const step = width / values.length
   let path = ''

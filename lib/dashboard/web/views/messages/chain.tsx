@@ -10,7 +10,7 @@ interface ChainProps {
   readonly play: Play
   readonly chain: Chain
   readonly pointed: Pointed
-  /** Shows the time from one moment to another. */
+  /** Zooms the diagram to the given time range. */
   readonly onFit: (fromUs: number, toUs: number) => void
 }
 

@@ -20,8 +20,8 @@ import { paintNames } from './names.js'
 import { dotPx, endsOf, type Mark, type Pen, paintArrows, paintFocus, paintGaps, paintLane, paintTime } from './painter.js'
 import { type Seen, Tiles } from './tiles.js'
 
-const arrowsMax = 2_000 // Drawn one by one.
-const rawMax = 2_500 // Looked at anew in each frame.
+const arrowsMax = 2_000 // The most arrows that are drawn individually.
+const rawMax = 2_500 // Up to this many messages are filtered again for each frame. Larger ranges use cached tiles.
 const marksMax = 300
 const reachPx = 9
 
@@ -30,16 +30,16 @@ export interface Sought {
   readonly span: Span
   readonly wish: Wish
   readonly chain: Chain | undefined
-  /** Actors that have a line of their own whatever they say. */
+  /** The actors that always get their own lane, even if they are idle. */
   readonly kept: readonly string[]
   readonly speed: number
 }
 
 export interface View {
   readonly ground: Ground
-  /** Wanted messages in that time. */
+  /** The number of messages in the time range that match the filter. */
   readonly count: number
-  /** Undefined: too many to be told apart. */
+  /** This is undefined if there are too many arrows to draw individually. */
   readonly arrows: readonly Arrow[] | undefined
 }
 
@@ -68,7 +68,7 @@ export class Drawing {
     this.#lineup = new Lineup(chronicle)
   }
 
-  /** As the style sheet has them: asked for once, and when the theme changes. */
+  /** Returns the colours from the style sheet. They are cached until the theme changes. */
   colours(probe: HTMLElement, colouring: string): Colours {
     if (this.#colours === undefined || colouring !== this.#colouring) this.#colours = coloursNow(probe)
     this.#colouring = colouring
@@ -92,7 +92,7 @@ export class Drawing {
     return { ground, count: this.#seen.count, arrows: this.#seen.arrows }
   }
 
-  /** What is wanted in a time in which little was said. */
+  /** Computes the matching arrows without using tiles. Returns undefined if the range has too many messages. */
   #few({ fromUs, toUs }: Span): Few | undefined {
     const chronicle = this.#chronicle
     if (chronicle.placeOf(toUs) - chronicle.placeOf(fromUs) > rawMax) return undefined
@@ -125,7 +125,8 @@ export class Drawing {
     }
     pen.save()
     pen.beginPath()
-    pen.rect(0, headPx, ground.width - endPx + dotPx, ground.height - headPx) // What is still on its way is seen as far as it is.
+    // Clip at the displayed time, so that a message in flight is drawn only as far as it has travelled.
+    pen.rect(0, headPx, ground.width - endPx + dotPx, ground.height - headPx)
     pen.clip()
     const faded = chain !== undefined
     if (arrows !== undefined) paintArrows(pen, ground, colours, arrows, faded)
@@ -162,7 +163,7 @@ export class Drawing {
   }
 }
 
-/** The arrow at that place, if one is near. */
+/** Returns the arrow nearest to the point, or undefined if none is within `reachPx`. */
 export function arrowAt(ground: Ground, arrows: readonly Arrow[], x: number, y: number): Arrow | undefined {
   let nearest: Arrow | undefined
   let best = reachPx

@@ -15,7 +15,7 @@ import { spanOf } from './time.js'
 
 export interface Count {
   readonly count: number
-  /** Too many to be told apart. */
+  /** Whether there are too many messages to draw individually. */
   readonly isMany: boolean
 }
 
@@ -38,7 +38,7 @@ export function Field({ play, drawing, wish, chain, seen, pointed }: Props) {
   const span = spanOf(play)
   const [ground, setGround] = useState<Ground | undefined>(undefined)
   const { focus } = sight
-  colouring.value // Other colours: another picture.
+  colouring.value // Subscribe to the theme, so that the canvas is repainted when it changes.
 
   useLayoutEffect(() => {
     const now = sight.paint(canvas.current as HTMLCanvasElement, probe.current as HTMLSpanElement, { size, span, wish })
@@ -86,7 +86,7 @@ function useSize(canvas: { readonly current: HTMLCanvasElement | null }): Size {
   return size
 }
 
-/** What the message says: below the picture, so that it hides no arrow. */
+/** Displays the content of a message. It is placed below the diagram so that it does not cover any arrows. */
 function Tip({ message }: Arrow) {
   return (
     <output class="tip">

@@ -2,12 +2,12 @@
 
 import type { Lane, Span, Topic } from '../../../views/index.js'
 
-export const headPx = 22 // The time, above the lines.
-export const footPx = 16 // For what was done.
-const groupPx = 16 // Above each machine, for its name.
+export const headPx = 22 // The height of the time axis above the lanes.
+export const footPx = 16 // The space below the lanes for the labels of actions.
+const groupPx = 16 // The space for a machine's name above its lanes.
 const lanePxMin = 20
 const lanePxMax = 170
-export const endPx = 10 // Behind the moment looked at.
+export const endPx = 10 // The margin to the right of the displayed time.
 
 export interface Size {
   readonly width: number
@@ -21,7 +21,7 @@ export interface Ground extends Size {
   readonly ys: readonly number[]
 }
 
-/** How many lines that height has room for, at most. */
+/** Returns the largest number of lanes that fit into the given height. */
 export const lanesWithin = (height: number): number => Math.max(4, Math.floor((height - headPx - footPx - groupPx) / lanePxMin))
 
 export const heightOf = (lanes: readonly Lane[]): number => headPx + footPx + machinesOf(lanes) * groupPx + lanes.length * lanePxMin
@@ -31,7 +31,8 @@ const machinesOf = (lanes: readonly Lane[]): number => lanes.filter((_, at) => i
 export const isFirstOfMachine = (lanes: readonly Lane[], at: number): boolean => lanes[at]?.machine !== lanes[at - 1]?.machine
 
 export function groundOf(size: Size, span: Span, lanes: readonly Lane[]): Ground {
-  // Half a line's least room above the first and below the last; all the rest is between them, where the arrows are.
+  // Leave half the minimum lane height above the first lane and below the last. The remaining space goes between the
+  // lanes, where the arrows are.
   const room = (size.height - headPx - footPx - lanePxMin - machinesOf(lanes) * groupPx) / Math.max(1, lanes.length - 1)
   const lanePx = Math.min(lanePxMax, Math.max(lanePxMin, room))
   let y = headPx + lanePxMin / 2 - lanePx
@@ -60,7 +61,10 @@ export const topicColour: Readonly<Record<Topic, keyof Colours>> = {
   loss: 'bad'
 }
 
-/** As the style sheet has them now. A canvas knows neither variables nor `light-dark`: an element is asked. */
+/**
+ * Reads the current colours from the style sheet. A canvas supports neither CSS variables nor `light-dark()`, so they
+ * are resolved on a probe element.
+ */
 export function coloursNow(probe: HTMLElement): Colours {
   const style = getComputedStyle(probe)
   const colours: Record<string, string> = {}

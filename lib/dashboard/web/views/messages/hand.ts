@@ -1,9 +1,9 @@
 // Translates mouse, wheel and touch input on the diagram into panning, zooming, pointing and selecting.
 
 export interface Gestures {
-  /** Below 1: less time. `x`: the place that stays. */
+  /** Zooms around the position `x`. A factor below 1 zooms in. */
   zoom(factor: number, x: number): void
-  /** So many pixels later. */
+  /** Pans by the given number of pixels. A positive value moves forward in time. */
   move(pixels: number): void
   point(x: number, y: number): void
   leave(): void

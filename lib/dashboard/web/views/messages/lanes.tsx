@@ -5,7 +5,7 @@ import { actorIn, isClients, type Lane, othersInWords, othersKey, sharersInWords
 import type { Play } from '../../play.js'
 import { type Ground, isFirstOfMachine } from './ground.js'
 
-const apartPx = 40 // Lines so far apart each name their machine.
+const apartPx = 40 // If lanes are at least this far apart, each one repeats its machine's name.
 
 export function LaneNames({ play, ground: { lanes, ys } }: { readonly play: Play; readonly ground: Ground }) {
   return (
@@ -42,7 +42,7 @@ function LaneName({ play, lane }: NameProps) {
       class={`quiet ${look}`}
       title={label}
       aria-label={label}
-      tabIndex={-1} // Who goes by keys has them on the stage, and is soon past the picture.
+      tabIndex={-1} // Keyboard users can select actors in the machine list, so Tab skips these buttons.
       aria-pressed={play.selection.value?.name === key}
       onClick={() => play.select(isMachine ? 'machine' : 'actor', key)}
     >

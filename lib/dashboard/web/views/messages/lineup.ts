@@ -16,9 +16,10 @@ import {
 } from '../../../views/index.js'
 import { heightOf, lanesWithin } from './ground.js'
 
-const staysUs = 12_000_000 // In real time. It keeps the lane of a kubelet, which reports every 10 s, from flickering.
+/** How long an idle lane stays, in real time. This keeps the lane of a kubelet, which reports every 10 s, from flickering. */
+const staysUs = 12_000_000
 const everyMs = 250
-const betweenMax = 5_000 // Above this count, messages still in flight are ignored.
+const betweenMax = 5_000 // If the range has more messages than this, those still in flight are ignored.
 const triesMax = 4
 const lanesMin = 4
 
@@ -26,12 +27,12 @@ export interface Company {
   readonly height: number
   readonly span: Span
   readonly chain: Chain | undefined
-  /** Actors that have a line of their own whatever they say. */
+  /** The actors that always get their own lane, even if they are idle. */
   readonly kept: readonly string[]
   readonly wants: (message: MessageRecord) => boolean
-  /** Only what some say or hear is wanted: nobody else needs a line. */
+  /** Whether a text or actor filter is active. Actors without matching messages then get no lane. */
   readonly isNarrow: boolean
-  /** How fast time moves; 0: it will not be asked again soon. */
+  /** The playback speed. At 0, updates are not throttled, because no further frame may follow. */
   readonly speed: number
 }
 
@@ -47,7 +48,7 @@ export class Lineup {
     this.#chronicle = chronicle
   }
 
-  /** It changes when something else is asked for, or now and then when others speak. */
+  /** Recomputes the lanes. This happens immediately if the options change, and at most once per `everyMs` during playback. */
   arrange(company: Company, nowMs: number): void {
     const { height, chain, kept, wants, speed, span } = company
     const asked = [height, chain?.chosen.id, chain?.messages.length, wants, ...kept]
@@ -65,13 +66,13 @@ export class Lineup {
 
   #lanesNow(company: Company): Lane[] {
     const { height, span, chain, kept, isNarrow } = company
-    // Who speaks in what is followed matters more than who speaks much.
+    // When a causal chain is selected, its actors get the lanes instead of the busiest ones.
     const talk = chain === undefined ? this.#talk(company) : talkIn(chain.messages, 0, chain.messages.length, () => true)
     const own = new Set(kept)
     if (chain !== undefined) own.add(speakerOf(chain.chosen.from)).add(speakerOf(chain.chosen.to))
     else if (!isNarrow) for (const address of struckIn(this.#chronicle, span)) own.add(address)
     const before = this.lanes.map(({ key }) => key)
-    // Each machine takes room for its name: how many lines there is room for shows only when it is known whose they are.
+    // Each machine's name needs space, so the number of lanes that fit depends on which are chosen. Retry with fewer until they fit.
     let lanesMax = lanesWithin(height)
     for (let tries = 0; ; tries++) {
       const lanes = lanesOf(talk, own, lanesMax, before)

@@ -5,12 +5,15 @@ import { type Arrow, labelsOf, namesOf, type Topic } from '../../../views/index.
 import { type Colours, endPx, footPx, type Ground, headPx, topicColour } from './ground.js'
 import { endsOf, font, type Pen } from './painter.js'
 
-/** Between more arrows there is hardly room. While time moves, it is looked for in every frame. */
+/**
+ * With more arrows than this, there is hardly any space for labels. The limit is lower during playback, when labels are
+ * laid out on every frame.
+ */
 const namedMax = { still: 600, moving: 150 }
-/** What is rarer has its place first, then what is nearer to the moment looked at. */
+/** Labels of rarer topics are placed first. Within a topic, those closer to the displayed time come first. */
 const precedence: Readonly<Record<Topic, number>> = { vote: 0, request: 1, watch: 2, loss: 3, log: 4 }
 const answers = ['answer', 'failure', 'opened']
-/** An answer that holds nothing says least. */
+/** An empty reply is the least informative message, so it ranks last within its topic. */
 const rankOf = ({ topic, message }: Arrow): number => precedence[topic] + (message.kind === 'answer' && message.text === '' ? 0.5 : 0)
 
 export function paintNames(
@@ -41,7 +44,7 @@ export function paintNames(
     pen.save()
     pen.translate(x1, y1)
     pen.rotate(Math.atan2(y2 - y1, x2 - x1))
-    pen.strokeText(text, 0, 0) // Lines that it crosses are broken.
+    pen.strokeText(text, 0, 0) // An outline in the background colour hides the lines behind the label.
     pen.fillStyle = topic === 'log' ? colours.soft : colours[topicColour[topic]]
     pen.fillText(text, 0, 0)
     pen.restore()

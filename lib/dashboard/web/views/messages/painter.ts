@@ -9,12 +9,12 @@ export const font = '11.5px ui-sans-serif, system-ui, sans-serif'
 export const dotPx = 2.2
 const headsMax = 400 // Above this count, arrowheads would overlap, so cheaper squares are drawn.
 const arrowHeadPx = 8
-const lostPx = 18 // So far before its line a lost message ends.
+const lostPx = 18 // The arrow of a lost message ends this far before the receiver's lane.
 const crossPx = 4
 const topicAlpha: Readonly<Record<Topic, number>> = { log: 0.8, loss: 0.55, watch: 0.9, request: 0.9, vote: 1 }
 const marksWhole = 8 // Above this count, marks are drawn as short ticks so that they do not hide messages.
-const tickPx = 64 // So much room for each time,
-const dayTickPx = 92 // and for each time of day.
+const tickPx = 64 // The width reserved for each label on the time axis.
+const dayTickPx = 92 // The width reserved for each label if the axis shows times of day.
 const fadedAlpha = 0.13
 
 export type Pen = CanvasRenderingContext2D | OffscreenCanvasRenderingContext2D
@@ -25,7 +25,7 @@ export interface Mark {
   readonly colour: keyof Colours
 }
 
-/** The times, and what was done to the cluster. */
+/** Paints the time axis and the marks for actions and events. */
 export function paintTime(pen: Pen, ground: Ground, colours: Colours, marks: readonly Mark[]): void {
   pen.font = font
   pen.textBaseline = 'middle'
@@ -51,7 +51,10 @@ export function paintTime(pen: Pen, ground: Ground, colours: Colours, marks: rea
 
 const rowPx = 13
 
-/** Beside their lines, and over those of others, in two rows. Who leads matters most: that has its place before the others. */
+/**
+ * Paints each mark's label next to its line, using two rows and skipping labels that do not fit. Leader changes matter
+ * most, so they are placed first.
+ */
 function paintWords(
   pen: Pen,
   { width: room, height }: Ground,
@@ -78,7 +81,7 @@ function paintWords(
 const gapAlpha = 0.35
 const gapTextPx = 120
 
-/** Times of which not every message was kept. */
+/** Shades the periods in which some messages were not recorded. */
 export function paintGaps(pen: Pen, ground: Ground, colours: Colours, gaps: readonly GapRecord[]): void {
   for (const { sinceUs, atUs, messages } of gaps) {
     const x = Math.max(0, xOf(ground, sinceUs))
@@ -92,7 +95,7 @@ export function paintGaps(pen: Pen, ground: Ground, colours: Colours, gaps: read
   }
 }
 
-/** An actor's line: in the colour of what leads while it leads, dashed while it is down. */
+/** Paints an actor's lane. The line is highlighted while the actor is a leader, and dashed while it is down. */
 export function paintLane(pen: Pen, ground: Ground, colours: Colours, y: number, phases: readonly Phase[]): void {
   for (const { fromUs, toUs, look } of phases) {
     const leads = look === 'leads'
@@ -111,7 +114,7 @@ function line(pen: Pen, colour: string, x1: number, y1: number, x2: number, y2: 
   pen.stroke()
 }
 
-/** A message that was lost ends shortly before the line of the actor that it was for. */
+/** Returns the end points of an arrow. A lost message ends shortly before the receiver's lane. */
 export function endsOf(ground: Ground, { message, from, to }: Arrow): Segment {
   const [x1, y1] = [xOf(ground, message.sentUs), ground.ys[from] as number]
   const [dx, dy] = [xOf(ground, message.atUs) - x1, (ground.ys[to] as number) - y1]
@@ -119,7 +122,7 @@ export function endsOf(ground: Ground, { message, from, to }: Arrow): Segment {
   return { x1, y1, x2: x1 + dx * share, y2: y1 + dy * share }
 }
 
-/** Each in the colour of its topic; the log lies below what is rarer. */
+/** The order in which topics are painted. Log traffic comes first, so that rarer messages appear on top of it. */
 const order: readonly Topic[] = ['log', 'watch', 'request', 'loss', 'vote']
 
 export function paintArrows(pen: Pen, ground: Ground, colours: Colours, arrows: readonly Arrow[], faded: boolean): void {
@@ -174,7 +177,7 @@ export function paintFocus(pen: Pen, ground: Ground, colours: Colours, arrow: Ar
   pen.fill()
 }
 
-/** Many messages as one stroke for each column of time and pair of lines: the more, the darker. */
+/** Paints many messages as one stroke for each time column and pair of lanes. More messages give a darker stroke. */
 export function paintStrokes(pen: Pen, ys: readonly number[], colours: Colours, strokes: readonly Stroke[], columnPx: number): void {
   const paths = new Map<string, Path2D>()
   for (const { topic, count, column, from, to } of strokes) {

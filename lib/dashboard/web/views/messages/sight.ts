@@ -9,7 +9,7 @@ import { usAt } from './ground.js'
 import type { Gestures } from './hand.js'
 import { move, spanOf, zoom } from './time.js'
 
-/** The message that one points at, or has come to by keys. */
+/** The ID of the message that is under the pointer or was reached with the keyboard. */
 export type Pointed = Signal<number | undefined>
 
 const closer = 0.25
@@ -29,7 +29,7 @@ export class Sight implements Gestures {
     this.#pointed = pointed
   }
 
-  /** Those that can be told apart: if one is followed, only what belongs to it. */
+  /** The arrows that the user can select. While a causal chain is followed, only its arrows are included. */
   get arrows(): readonly Arrow[] {
     if (this.view === undefined) return []
     return this.chain === undefined ? (this.view.arrows ?? []) : this.#drawing.chainArrows(this.chain, this.view.ground.span)
@@ -77,13 +77,13 @@ export class Sight implements Gestures {
     this.#pointed.value = undefined
   }
 
-  /** Where messages cannot be told apart, it looks closer. */
+  /** Selects the focused message. If the messages are too dense to draw individually, it zooms in instead. */
   choose(x?: number): void {
     if (this.#pointed.value !== undefined) this.#play.select('message', String(this.#pointed.value))
     else if (x !== undefined && this.chain === undefined && this.view?.arrows === undefined) this.zoom(closer, x)
   }
 
-  /** To the message that was handled next, or before. */
+  /** Moves the focus to the next or previous message, in the order in which they were handled. */
   step(by: 1 | -1): void {
     const { arrows } = this
     const at = arrows.findIndex(({ message }) => message.id === this.#pointed.value)

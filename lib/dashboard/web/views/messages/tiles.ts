@@ -12,23 +12,23 @@ import { type Pen, paintStrokes } from './painter.js'
 const columnPx = 2
 const columnsInTile = 32
 const tilesMax = 256
-const staleMs = 250 // How old the picture of a piece may be in which something still happens.
-const keptMax = 600 // Arrows of one piece.
+const staleMs = 250 // A tile that may still receive messages is reused for this long before it is rebuilt.
+const keptMax = 600 // A tile with more arrows than this keeps only its image.
 
 interface Tile {
   readonly madeMs: number
   readonly changes: number
   readonly isWhole: boolean
-  /** All messages of its time, wanted or not: if there are as many and the last is the same, none has come. */
+  /** The number of messages in the tile's range before filtering. If this and `last` are unchanged, no new message has arrived. */
   readonly total: number
   readonly last: MessageRecord | undefined
   readonly count: number
-  /** Undefined: too many. */
+  /** This is undefined if the tile has more than `keptMax` arrows. */
   readonly arrows: readonly Arrow[] | undefined
   readonly picture: OffscreenCanvas | undefined
 }
 
-/** What all pieces depend on: if any of it is another, they are made anew. */
+/** The inputs that all tiles depend on. If any of them changes, the cache is cleared. */
 export interface Manner {
   readonly places: Places
   readonly wants: (message: MessageRecord) => boolean
@@ -39,7 +39,7 @@ export interface Manner {
 
 export interface Seen {
   readonly count: number
-  /** Undefined: there are too many; `paint` shows how many. */
+  /** This is undefined if there are too many arrows. `paint` then draws their density instead. */
   readonly arrows: readonly Arrow[] | undefined
   readonly paint: (pen: Pen, ground: Ground) => void
 }
@@ -89,7 +89,7 @@ export class Tiles {
     return tile
   }
 
-  /** `before`: as it was, in the same manner. */
+  /** Builds a tile. `before` is its previous version with the same settings, which is reused where possible. */
   #made(fromUs: number, columnUs: number, manner: Manner, nowMs: number, before: Tile | undefined): Tile {
     const { messages, untilUs, changes } = this.#chronicle
     const toUs = fromUs + columnUs * columnsInTile
@@ -106,7 +106,7 @@ export class Tiles {
   }
 }
 
-const lateUs = 2_000_000 // Records of a running cluster may come so late.
+const lateUs = 2_000_000 // Records from a running cluster can arrive up to this late.
 
 const isSame = (a: Manner | undefined, b: Manner): boolean =>
   a !== undefined && a.places === b.places && a.wants === b.wants && a.height === b.height && a.colours === b.colours && a.ys === b.ys

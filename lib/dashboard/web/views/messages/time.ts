@@ -9,13 +9,13 @@ const margin = 0.05
 
 const within = (us: number): number => Math.max(spanUsMin, Math.min(spanUsMax, us))
 
-/** What is seen: up to the moment looked at, and no further back than something is known. */
+/** Returns the visible range. It ends at the displayed time and does not start before the recording. */
 export function spanOf(play: Play): Span {
   const toUs = play.momentUs.value
   return { fromUs: Math.max(Math.min(play.chronicle.sinceUs, toUs - spanUsMin), toUs - play.spanUs.value), toUs }
 }
 
-/** `aboutUs` stays where it is, if time stands; else the moment looked at does. */
+/** Zooms around `aboutUs`. While the dashboard follows the present, it zooms around the displayed time instead. */
 export function zoom(play: Play, factor: number, aboutUs = play.momentUs.value): void {
   const before = play.spanUs.value
   const span = within(before * factor)
@@ -25,12 +25,12 @@ export function zoom(play: Play, factor: number, aboutUs = play.momentUs.value):
   if (toUs !== play.momentUs.value) play.lookAt(toUs)
 }
 
-/** Later, or (below 0) earlier. */
+/** Moves the displayed time forward, or backward if `us` is negative. */
 export function move(play: Play, us: number): void {
   play.lookAt(Math.max(play.chronicle.sinceUs, play.momentUs.value + us))
 }
 
-/** Shows what happened from one moment to another, or as much as there is room for. */
+/** Zooms to the given range, or to as much of it as the maximum span allows. */
 export function fit(play: Play, fromUs: number, toUs: number): void {
   const span = within((toUs - fromUs) * (1 + 2 * margin))
   play.spanUs.value = span

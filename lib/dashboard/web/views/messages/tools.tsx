@@ -8,7 +8,7 @@ import { fit, zoom } from './time.js'
 export interface Wishes {
   readonly topics: Signal<ReadonlySet<Topic>>
   readonly text: Signal<string>
-  /** Only what the chosen actor or machine says and hears. */
+  /** Whether to display only the messages that the selected actor or machine sends or receives. */
   readonly isAlone: Signal<boolean>
 }
 
@@ -23,7 +23,7 @@ const topicNames: Readonly<Record<Topic, string>> = {
 interface Props {
   readonly play: Play
   readonly wishes: Wishes
-  /** What is looked for, if there is nothing of it in the time shown. */
+  /** The current filter if no message in the visible range matches it, and otherwise undefined. */
   readonly lacking: Wish | undefined
 }
 
@@ -88,14 +88,14 @@ export const SpacingChoice = ({ play: { spacing } }: { readonly play: Play }) =>
   </fieldset>
 )
 
-/** To the nearest message of that kind, the last before now first. */
+/** Moves to the nearest matching message, preferring the last one before the displayed time. */
 function seek(play: Play, wish: Wish): void {
   const found = nearest(play.chronicle, wish, play.momentUs.value)
   if (found === undefined) play.notice.value = { text: 'No recorded message matches.', isBad: false }
   else play.lookAt(found.atUs + play.spanUs.value * foundPlace)
 }
 
-const foundPlace = 0.1 // So much of the picture is to the right of it.
+const foundPlace = 0.1 // The fraction of the diagram that lies to the right of the matching message.
 
 export function followObject(play: Play, name: string): void {
   const maker = makerOf(play.chronicle, name)

@@ -26,7 +26,7 @@ import { WorkloadActions } from './workload.js'
 interface DetailsProps {
   readonly play: Play
   readonly objects: Objects
-  /** Where the store keeps it. */
+  /** The object's key in the store. */
   readonly name: string
   readonly us: number
 }
@@ -73,7 +73,7 @@ export function ObjectDetails({ play, objects, name, us }: DetailsProps) {
   )
 }
 
-/** What is wrong may be wrong further down. */
+/** Links to the dependent object that makes this one unhealthy, if there is one. */
 function Reason({ play, objects, name }: Pick<DetailsProps, 'play' | 'objects' | 'name'>) {
   const item = objects.get(name)
   const trouble = item && troubleOf(item)
@@ -87,7 +87,7 @@ function Reason({ play, objects, name }: Pick<DetailsProps, 'play' | 'objects' |
   )
 }
 
-/** As it was then, or as it was when it was deleted. */
+/** Returns the object as it was at the given time, or its last version if it had been deleted by then. */
 function lastOf(versions: readonly ObjectRecord[], us: number): { readonly object?: TracedObject; readonly goneUs?: number } {
   const index = versions.findLastIndex(({ atUs }) => atUs <= us)
   const version = versions[index]
@@ -97,7 +97,7 @@ function lastOf(versions: readonly ObjectRecord[], us: number): { readonly objec
   return before ? { object: before, goneUs: version.atUs } : {}
 }
 
-// What one may do ------------------------------------------------------------------------------------------
+// Actions ---------------------------------------------------------------------------------------------
 
 interface ActionsProps {
   readonly play: Play
@@ -157,7 +157,7 @@ function Actions({ play, name, object, isGone }: ActionsProps) {
   )
 }
 
-/** It asks once more: in a cluster that runs there is no way back. */
+/** The button asks for confirmation, because a deletion in a live cluster cannot be undone. */
 function Removal({ remove }: { readonly remove: () => void }) {
   const isSure = useSignal(false)
   return (
@@ -216,7 +216,7 @@ function Draft({ object, apply, close }: DraftProps) {
   )
 }
 
-// What it is -----------------------------------------------------------------------------------------------
+// Fields, conditions, events and history --------------------------------------------------------------
 
 function Traits({ play, objects, object }: { readonly play: Play; readonly objects: Objects; readonly object: TracedObject }) {
   const item = objects.items.find(found => found.object === object)

@@ -20,14 +20,17 @@ const groupings: readonly { readonly name: Grouping; readonly title: string }[] 
   { name: 'kinds', title: 'All' }
 ]
 const lineHeight = 30
-const tallLineHeight = 48 // Where a line of text has no room beside the name.
+const tallLineHeight = 48 // The row height for narrow layouts, where the status does not fit next to the name.
 const tallBelowWidth = 480
-const newUs = 1_000_000 // What changed no longer ago than that is marked.
+const newUs = 1_000_000 // Objects that changed within this time are highlighted.
 
-/** It stays chosen while another view is open. */
+/** The selected namespace is module state, so that it survives switching to another view. */
 const namespace = signal<string>(scopes.own)
 
-/** The objects as they are at the moment looked at, kept up to date at leisure. Ten thousand are put in order only when one has changed. */
+/**
+ * Returns a throttled signal of the objects at the displayed time. There may be ten thousand, so the tree is rebuilt
+ * only if one has changed.
+ */
 export const useObjects = (play: Play) => {
   const last = useRef({ records: [] as readonly object[], objects: new Objects([]) })
   return useCalm(
@@ -55,7 +58,7 @@ function ObjectsView({ play }: { readonly play: Play }) {
   const chosen = play.selection.value?.what === 'object' ? play.selection.value.name : undefined
   const order = (by: Grouping): void => {
     grouping.value = by
-    if (chosen !== undefined) play.selection.value = undefined // On a phone it stands before the tree.
+    if (chosen !== undefined) play.selection.value = undefined // Close the details, which cover the tree on a phone.
   }
   return (
     <div class="objects">
@@ -97,7 +100,8 @@ function ObjectsView({ play }: { readonly play: Play }) {
 function Namespaces({ objects }: { readonly objects: Objects }) {
   const { value: chosen } = namespace
   const names = objects.ofKind('Namespace').map(({ object }) => object.metadata.name)
-  const isNamed = chosen !== scopes.own && chosen !== scopes.all // It may not be there at this moment.
+  // The selected namespace stays in the list even if it does not exist at the displayed time.
+  const isNamed = chosen !== scopes.own && chosen !== scopes.all
   return (
     <select aria-label="Namespace" value={chosen} onChange={event => (namespace.value = event.currentTarget.value)}>
       <option value={scopes.own}>Your namespaces</option>
@@ -215,7 +219,7 @@ function Tree({ play, rows, us, chosen, empty, fold }: TreeProps) {
   )
 }
 
-/** Where a key leads to; undefined: it is none of ours. */
+/** Handles a navigation key and returns the index of the row to focus, or undefined if the tree does not use that key. */
 function stepOf(key: string, rows: readonly Row[], current: number, fold: TreeProps['fold']): number | undefined {
   const row = rows[current]
   switch (key) {
@@ -256,7 +260,7 @@ interface LineProps {
   readonly fold: () => void
 }
 
-/** Said by its form too, not by colour alone. */
+/** Each health level has its own symbol, so that it is not conveyed by colour alone. */
 export const marks = { bad: '✕', waiting: '○', good: '●', over: '–' } as const
 export const meanings = { bad: 'unhealthy', waiting: 'in progress', good: 'healthy', over: 'finished' } as const
 

@@ -7,7 +7,7 @@ import type { Play } from '../../play.js'
 
 interface WorkloadProps {
   readonly play: Play
-  /** Where the store keeps it. */
+  /** The object's key in the store. */
   readonly name: string
   readonly object: TracedObject
 }

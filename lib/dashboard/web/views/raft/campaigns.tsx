@@ -35,7 +35,10 @@ export function Campaigns({ play }: { readonly play: Play }) {
   )
 }
 
-/** The ring shows it. One that has asked in vain before is told, since it may never end. */
+/**
+ * A first attempt that is in progress is not listed, because the ring displays it. A repeated attempt is listed,
+ * because it may never finish.
+ */
 const isUnderWay = ({ outcome, triesBefore }: Campaign): boolean => outcome === 'open' && triesBefore === 0
 
 function Story({ play, campaign }: { readonly play: Play; readonly campaign: Campaign }) {
@@ -72,7 +75,7 @@ function Story({ play, campaign }: { readonly play: Play; readonly campaign: Cam
 const sentence = (outcome: Campaign['outcome']): string =>
   outcome === 'elected' ? 'is elected' : outcome === 'failed' ? 'is not elected' : 'is a candidate'
 
-/** First it asks whether there is any use in standing. */
+/** The label of each round. In the pre-vote, a member checks whether it could win before it becomes a candidate. */
 const questions: Readonly<Record<Round['kind'], string>> = { preVote: 'Would you vote for me?', vote: 'Vote for me.' }
 
 function RoundLine({ round: { kind, ballots }, isOpen }: { readonly round: Round; readonly isOpen: boolean }) {

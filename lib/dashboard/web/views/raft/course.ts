@@ -5,12 +5,12 @@ import type { Chronicle } from '../../../cluster-history/index.js'
 import { type RingMessage, ringAt, stepBeside, type TourProgress, tourAt } from '../../../views/index.js'
 import type { Course } from '../../play.js'
 
-/** Where a course ends; undefined: that is not known yet, or it never does. */
+/** Returns the time at which playback stops, or undefined if that is not known yet or playback never stops. */
 type Goal = (us: number) => number | undefined
 
 /** Cluster microseconds per real millisecond while no message is in flight. */
 const quietUsPerMs = 110
-/** So long a message is in sight: what says more takes longer to read. */
+/** How long each kind of message stays on screen. Messages with longer labels stay longer, so that they can be read. */
 const flightMs: Readonly<Record<RingMessage['kind'], number>> = {
   ask: 1900,
   yes: 1500,
@@ -20,17 +20,17 @@ const flightMs: Readonly<Record<RingMessage['kind'], number>> = {
   ack: 450,
   other: 900
 }
-const restMs = 1100 // At what happens within a member: a timeout ends, it is elected.
+const restMs = 1100 // Playback pauses for this long at an event inside a member, such as a timeout or an election win.
 const stepHaste = 4
 const slideMs = 2500
 
 const wantsNoMotion = (): boolean => matchMedia('(prefers-reduced-motion: reduce)').matches
 
-/** To be watched. Who wants no motion gets one still picture after the other. */
+/** Returns the driver for normal playback. Users who prefer reduced motion get a series of still frames. */
 export const watching = (chronicle: Chronicle, goal: Goal = () => undefined): Course =>
   wantsNoMotion() ? slides(chronicle, goal) : gliding(chronicle, goal, 1)
 
-/** Up to where the tour waits for the visitor. */
+/** Returns a driver that plays until the tour's next stop. */
 export function touring(chronicle: Chronicle, progress: TourProgress): Course {
   const course = watching(chronicle, us => tourAt(chronicle, us, progress).holdUs)
   return (us, passedMs) => {
@@ -39,7 +39,7 @@ export function touring(chronicle: Chronicle, progress: TourProgress): Course {
   }
 }
 
-/** To the next step after that moment, which the cluster may not have reached yet. */
+/** Returns a driver that plays until the first step after `fromUs`, which the cluster may not have reached yet. */
 export function stepping(chronicle: Chronicle, fromUs: number): Course {
   const goal = (): number | undefined => stepBeside(chronicle, fromUs, 1, 'message')?.atUs
   return wantsNoMotion() ? us => ending(goal() ?? Math.max(us, chronicle.untilUs), goal()) : gliding(chronicle, goal, stepHaste)
@@ -62,7 +62,7 @@ function gliding(chronicle: Chronicle, goal: Goal, haste: number): Course {
   }
 }
 
-/** When the next message leaves, or `untilUs` if none does before. */
+/** Returns the time at which the next Raft message is sent, or `untilUs` if none is sent before then. */
 function departure(chronicle: Chronicle, us: number, untilUs: number): number {
   let firstUs = untilUs
   for (const { type, sentUs } of chronicle.messagesBetween(us, untilUs))

@@ -3,7 +3,7 @@
 import type { Ring, RingMember } from '../../../views/index.js'
 
 const columns = 12
-const shift = 4 // Entries leave on the left so many at once: between that they stand still, and it is the mark that moves.
+const shift = 4 // The logs scroll by this many entries at a time. In between, the entries stay in place and only the commit mark moves.
 
 export function Logs({ ring: { members, lastIndex } }: { readonly ring: Ring }) {
   const firstIndex = Math.max(0, Math.ceil((lastIndex - columns) / shift)) * shift + 1

@@ -11,14 +11,14 @@ export interface Size {
 }
 
 export interface Seats {
-  /** The first is at the top, the others follow clockwise. */
+  /** The centres of the members. The first is at the top, and the others follow clockwise. */
   readonly points: readonly Point[]
   readonly radius: number
 }
 
-const captionHeight = 26 // Above the upper members, and below the lower ones.
+const captionHeight = 26 // The space for captions above the upper members and below the lower ones.
 const captionWidth = 128
-const stretchMax = 1.45 // Words are wider than high, so the ring may be too.
+const stretchMax = 1.45 // The ring may be stretched by up to this factor, because labels are wider than they are tall.
 const laneOffset = 7
 const spreadRounds = 6
 const gap = 4
@@ -38,7 +38,10 @@ export function seatsIn({ width, height }: Size, count: number): Seats {
   return { radius, points: units.map(({ x, y }) => ({ x: width / 2 + x * Math.min(across, down * stretchMax), y: middle + y * down })) }
 }
 
-/** From rim to rim, on the right of the line between two members: an answer does not lie on its question. */
+/**
+ * Returns a message's path from the edge of one member to the edge of another. It is offset to the right, so that a
+ * response does not overlap its request.
+ */
 export function wayBetween(from: Point, to: Point, radius: number): readonly [start: Point, end: Point] {
   const length = Math.hypot(to.x - from.x, to.y - from.y) || 1
   const [x, y] = [(to.x - from.x) / length, (to.y - from.y) / length]
@@ -56,7 +59,10 @@ export const between = (from: Point, to: Point, share: number): Point => ({
 
 export type Box = Point & Size
 
-/** Moves the boxes apart, off the members and into the room. A small move of one gives only small moves of the others. */
+/**
+ * Moves the boxes away from each other and from the members, and keeps them within the available width. The result is
+ * stable, so moving one box slightly moves the others only slightly.
+ */
 export function spread(boxes: readonly Box[], { points, radius }: Seats, room: Size): Point[] {
   const moved = boxes.map(box => ({ ...box }))
   const members = points.map(point => ({ ...point, width: 2 * radius, height: 2 * radius }))

@@ -19,7 +19,7 @@ function Raft({ play }: { readonly play: Play }) {
   const ring = useRing(play)
   const { value: progress } = tourProgress
   const stop = progress === undefined ? undefined : tourAt(chronicle, us, progress)
-  // While time runs, the sentences of heartbeats would follow each other faster than anybody reads.
+  // During playback only election steps get a caption, because heartbeat captions would change too quickly to read.
   const step = stop === undefined ? stepAt(chronicle, us, stepper.isPlaying ? 'election' : 'message') : undefined
   const act = source.kind === 'playground' ? (action: Action) => void stepper.act(action) : undefined
   if (ring.members.length === 0 && stop === undefined) return <p class="soft">No store member has started yet.</p>
@@ -47,7 +47,7 @@ function Raft({ play }: { readonly play: Play }) {
   )
 }
 
-/** The ring has time and its keys for as long as it is open. */
+/** Gives the Raft view control of playback and of the playback keys while it is open. */
 function useStepper(play: Play): Stepper {
   const stepper = useMemo(() => new Stepper(play), [play])
   useEffect(() => {
@@ -65,7 +65,10 @@ function useStepper(play: Play): Stepper {
   return stepper
 }
 
-/** After an action, what was under way is unknown until the cluster has played it again: the picture stays meanwhile. */
+/**
+ * Returns the ring at the displayed time. After an action, the messages in flight are unknown until the simulation has
+ * replayed, so the previous ring is kept until then.
+ */
 function useRing(play: Play): RingModel {
   const last = useRef<RingModel | undefined>(undefined)
   const us = play.momentUs.value

@@ -9,16 +9,16 @@ import { between, type Point, type Seats, type Size, seatsIn, spread, wayBetween
 interface RingProps {
   readonly ring: RingModel
   readonly us: number
-  /** The members and the message of which the sentence beside it speaks. */
+  /** The members to highlight because the current caption mentions them. `message` does the same for a message. */
   readonly about: readonly string[]
   readonly message: number | undefined
-  /** Undefined: nothing can be done to this cluster's elections. */
+  /** This is undefined if the source does not allow the user to interfere with elections. */
   readonly act: ((action: Action) => void) | undefined
   readonly inspect: (address: string) => void
 }
 
 const flightsMax = 24
-const lineLength = 14 // In letters: longer words take two lines.
+const lineLength = 14 // A label with more characters than this is wrapped onto two lines.
 const letterWidth = 7.2
 const lineHeight = 15
 const widthPerSpeaker = 190
@@ -73,7 +73,10 @@ export function Ring({ ring, us, about, message, act, inspect }: RingProps) {
 
 // Members -----------------------------------------------------------------------------------------------------
 
-/** How much time a whole circle is. It is the same for all and seldom changes, so the shortest arc is the timer that ends first. */
+/**
+ * Returns the duration that a full timer circle represents. All members share this scale and it rarely changes, so the
+ * shortest arc belongs to the timer that expires first.
+ */
 function useTurnUs({ members }: RingModel): number {
   const turnUs = useRef(1)
   const longestUs = Math.max(0, ...members.map(({ timer }) => (timer === undefined ? 0 : timer.untilUs - timer.sinceUs)))
@@ -81,7 +84,7 @@ function useTurnUs({ members }: RingModel): number {
   return turnUs.current
 }
 
-/** Its caption stands on the outside. */
+/** Returns the CSS classes that place a member's caption on the outside of the ring. */
 const sideOf = ({ x, y }: Point, { width, height }: Size): string =>
   `${y < height / 2 ? 'upper' : ''} ${x < width / 2 - 1 ? 'left' : x > width / 2 + 1 ? 'right' : ''}`
 
@@ -124,7 +127,7 @@ const roleWords: Readonly<Record<RingMember['role'] | 'down' | 'paused', string>
   paused: 'paused'
 }
 
-/** What matters most of it just then, in one line. */
+/** Returns a one-line caption with the most relevant part of the member's current state. */
 function captionOf({ address, state, role, leader, vote, votes, timer }: RingMember, { members }: RingModel, us: number): string {
   if (state !== 'running') return roleWords[state]
   const needed = Math.floor(members.filter(member => member.role !== 'learner').length / 2) + 1
@@ -142,11 +145,14 @@ interface Flight {
   readonly start: Point
   readonly end: Point
   readonly place: Point
-  /** Empty: it is a dot. */
+  /** The lines of the label. If there are none, the message is drawn as a dot. */
   readonly lines: readonly string[]
 }
 
-/** Those that have their words on them. In a crowd they are few, each with other words, and the one that is meant is among them. */
+/**
+ * Selects the messages that get a label. If the ring is crowded, only a few messages with distinct labels do, starting
+ * with the highlighted one.
+ */
 function speakersOf(messages: readonly RingMessage[], memberCount: number, room: Size, meant: number | undefined): readonly RingMessage[] {
   if (memberCount <= 3 && messages.length <= 4) return messages
   const ordered = messages.toSorted((a, b) => Number(b.id === meant) - Number(a.id === meant))
@@ -165,7 +171,7 @@ function flightsOf({ members, messages }: RingModel, seats: Seats, room: Size, m
     const lines = speakers.includes(message) ? linesOf(message.word) : []
     const width = dotSize + Math.max(0, ...lines.map(({ length }) => length)) * letterWidth
     const height = Math.max(dotSize, lines.length * lineHeight + 8)
-    // It travels only as far as it covers neither of the two.
+    // Shorten the label's path so that it covers neither the sender nor the receiver.
     const inset = Math.min(0.45, width / 2 / Math.abs(end.x - start.x), height / 2 / Math.abs(end.y - start.y))
     const progress = message.state === 'lost' ? Math.min(0.5, message.progress) : message.progress
     return [{ message, start, end, lines, box: { ...between(start, end, inset + (1 - 2 * inset) * progress), width, height } }]
@@ -178,7 +184,7 @@ function flightsOf({ members, messages }: RingModel, seats: Seats, room: Size, m
   return flights.map((flight, at) => ({ ...flight, place: places[at] as Point }))
 }
 
-/** Broken at the space that is nearest to its middle. */
+/** Splits a long label into two lines at the space nearest to its middle. */
 function linesOf(word: string): string[] {
   const spaces = [...word.matchAll(/ /g)].map(({ index }) => index)
   const [at] = spaces.sort((a, b) => Math.abs(a - word.length / 2) - Math.abs(b - word.length / 2))

@@ -6,7 +6,7 @@ import type { Course, Play } from '../../play.js'
 import { tourProgress } from '../../tour-state.js'
 import { stepping, touring, watching } from './course.js'
 
-const watchedSpeedMax = 0.25 // Who goes faster does not want to look closely.
+const watchedSpeedMax = 0.25 // Above this speed, we assume that the user does not want to follow individual messages.
 
 export class Stepper {
   readonly #play: Play
@@ -16,13 +16,13 @@ export class Stepper {
     this.#play = play
   }
 
-  /** Time goes on by itself, and not only to the next step. */
+  /** Whether playback is running continuously, as opposed to being paused or advancing by one step. */
   get isPlaying(): boolean {
     const { speed, course } = this.#play
     return speed.value > 0 || (course.value !== undefined && course.value !== this.#step?.course)
   }
 
-  /** A playground in slow motion is watched message by message from the start. */
+  /** Starts message-by-message playback when the view opens, if the playground is in slow motion. */
   open(): void {
     const { source, speed } = this.#play
     if (source.pace !== undefined && speed.value > 0 && speed.value <= watchedSpeedMax) this.watch()
@@ -49,13 +49,13 @@ export class Stepper {
     play.steer(this.#step.course)
   }
 
-  /** A member takes up its timeout some microseconds later: while time stands, a step shows it. */
+  /** Performs an action. A forced timeout takes effect a few microseconds later, so a paused view advances one step to show it. */
   async act(action: Action): Promise<void> {
     await this.#play.performHere([action])
     if (action.action === 'timeout' && this.#play.course.value === undefined && !this.isPlaying) this.step(1)
   }
 
-  /** Keys that mean more here than in other views. What is nearer to the focus has them first. */
+  /** Overrides the global shortcuts for the space bar and the arrow keys. The focused element still takes precedence. */
   readonly press = (event: KeyboardEvent): void => {
     const { key, target, defaultPrevented, ctrlKey, metaKey, altKey } = event
     if (defaultPrevented || ctrlKey || metaKey || altKey || !(target instanceof Element)) return
@@ -66,7 +66,10 @@ export class Stepper {
     event.preventDefault()
   }
 
-  /** Who presses again before a step is over means the one after it. */
+  /**
+   * Returns the time from which the next step starts. If a step is still animating, another key press continues from
+   * the end of that step.
+   */
   #standingUs(): number {
     const { chronicle, course, momentUs } = this.#play
     const step = this.#step

@@ -17,7 +17,7 @@ export function Tour({ play, stepper, progress, stop: { text, chapter, of, offer
   const button = useRef<HTMLButtonElement>(null)
   useEffect(() => stepper.watch(), [progress])
   const isReady = offer !== undefined && !play.isReplaying.value
-  // Enter leads through the whole tour, unless the visitor is busy elsewhere.
+  // Focus the button so that Enter advances the tour, unless the user has focused something else.
   useEffect(() => {
     if (isReady && chapter > 1 && document.activeElement === document.body) button.current?.focus({ preventScroll: true })
   }, [isReady])

@@ -30,9 +30,9 @@ function toggle(set: Signal<ReadonlySet<string>>, member: string): void {
 
 interface Props {
   readonly play: Play
-  /** Importing it would split the main bundle into more files. */
+  /** This component is passed as a prop, because importing it would split the main bundle into more files. */
   readonly Violation: typeof Violation
-  /** They stand at the start of the toolbar. */
+  /** The children are rendered at the start of the toolbar. */
   readonly children: ComponentChildren
 }
 

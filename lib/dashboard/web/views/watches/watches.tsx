@@ -8,8 +8,8 @@ import { moment } from '../../clock.js'
 import type { Play } from '../../play.js'
 import type { View } from '../view.js'
 
-const watchersMax = 12 // Shown of each kind, until all are asked for.
-const freshUs = 1_000_000 // What changed no longer ago than that is marked.
+const watchersMax = 12 // The number of watchers listed for each kind until the user expands the list.
+const freshUs = 1_000_000 // Resources that changed within this time are highlighted.
 
 function WatchesView({ play }: { readonly play: Play }) {
   const known = useCalm(

@@ -1,5 +1,5 @@
-// Certificates: makes key pairs (P-256) and X.509 certificates (RFC 5280), and signs what clients request (PKCS #10, RFC 2986). Who signs may have any
-// key that Kubernetes takes.
+// Generates P-256 key pairs and X.509 certificates (RFC 5280), and signs certificate requests (PKCS #10, RFC 2986). The
+// signing key may be of any type that Kubernetes accepts.
 
 import {
   createHash,
@@ -42,7 +42,7 @@ export interface Issued {
 export interface Subject {
   readonly commonName: string
   readonly organizations: readonly string[]
-  /** Names and addresses it serves under; none: it is a client's. */
+  /** The server's host names and addresses. This is empty for a client certificate. */
   readonly hosts: readonly string[]
 }
 
@@ -52,7 +52,7 @@ export interface Period {
 }
 
 export interface Content extends Period {
-  /** As the issuer writes its own name. */
+  /** The issuer's name, encoded exactly as in the issuer's own certificate. */
   readonly issuer: Uint8Array
   readonly subject: Uint8Array
   readonly publicKey: Uint8Array
@@ -70,7 +70,7 @@ export const ids = {
   extendedKeyUsage: '2.5.29.37',
   extensionRequest: '1.2.840.113549.1.9.14'
 } as const
-/** Names as Kubernetes has them (k8s.io/api/certificates/v1 KeyUsage). */
+/** Maps Kubernetes' key usage names (k8s.io/api/certificates/v1 KeyUsage) to their bit numbers. */
 const keyUsages: Readonly<Record<string, number>> = {
   signing: 0,
   'digital signature': 0,
@@ -99,7 +99,7 @@ const purposes: Readonly<Record<string, string>> = {
   'microsoft sgc': '1.3.6.1.4.1.311.10.3.3',
   'netscape sgc': '2.16.840.1.113730.4.1'
 }
-/** How a request may be signed: the digest, or none where the algorithm has its own. */
+/** The supported signature algorithms, as pairs of OID and digest. The digest is null if it is built into the algorithm. */
 const signatures: readonly (readonly [string, string | null])[] = [
   ['1.2.840.10045.4.3.2', 'sha256'],
   ['1.2.840.10045.4.3.3', 'sha384'],
@@ -143,7 +143,7 @@ export function selfSigned(hosts: readonly string[]): Issued {
   return makeLeaf(makeAuthority(period), { commonName: hosts[0] ?? '', organizations: [], hosts: [...hosts] }, period)
 }
 
-/** What a request asks for: its subject, its key, and the names it is to be good for. Throws an Error that says what is wrong with it. */
+/** Issues a certificate with the subject, key and alternative names of a CSR. Throws a descriptive error if the CSR is invalid. */
 export function certify({ authority, requestPem, usages, fromMs, untilMs }: CertificateOrder): string {
   const { subject, publicKey, names } = requestOf(requestPem)
   const issuer = issuerOf(authority.certPem)
@@ -175,13 +175,16 @@ export function isForged(requestPem: string, needsProof = false): boolean {
   }
 }
 
-/** The cluster's clock may be ahead of that by which programs look at certificates. */
+/**
+ * The period starts no later than the real time, because the cluster's clock may be ahead of the clock that programs
+ * use to validate certificates.
+ */
 export const periodOf = (fromMs: number, untilMs: number): Period => ({
   notBefore: new Date(Math.min(fromMs, Date.now())),
   notAfter: new Date(untilMs)
 })
 
-/** One that names none would allow nothing. */
+/** Builds the key usage extensions. An empty extension is omitted, because it would allow no usage at all. */
 export function usageExtensions(usages: readonly string[]): readonly Buffer[] {
   const uses = usages.flatMap(usage => getOwn(keyUsages, usage) ?? [])
   const extended = usages.filter(usage => getOwn(purposes, usage) !== undefined)
@@ -202,17 +205,17 @@ export function signed({ issuer, subject, publicKey, extensions, notBefore, notA
   return wrapped('CERTIFICATE', sequence(content, algorithm, bits(sign(digest, content, key))))
 }
 
-/** As Go chooses: a longer key has a longer digest. */
+/** Chooses the signature algorithm as Go does, with a longer digest for a longer key. */
 function signatureBy(key: KeyObject): { readonly algorithm: Buffer; readonly digest: string | null } {
   const { namedCurve, modulusLength = 0 } = key.asymmetricKeyDetails ?? {}
   const rank = namedCurve === 'secp521r1' || modulusLength >= 4096 ? 2 : namedCurve === 'secp384r1' || modulusLength >= 3072 ? 1 : 0
   const at = key.asymmetricKeyType === 'ec' ? rank : key.asymmetricKeyType === 'rsa' ? 3 + rank : signatures.length - 1
   const [id, digest] = signatures[at] as (typeof signatures)[number]
-  // RFC 4055: of RSA the parameters are there, and null.
+  // For RSA, the parameters must be present and NULL (RFC 4055).
   return { algorithm: sequence(oid(id), ...(key.asymmetricKeyType === 'rsa' ? [der(tags.none)] : [])), digest }
 }
 
-/** Positive and never zero, as RFC 5280 asks. */
+/** Generates a random serial number that is greater than zero, as RFC 5280 requires. */
 function serialNumber(): Buffer {
   const bytes = randomBytes(16)
   bytes[0] = ((bytes[0] as number) & 0x7f) | 0x40
@@ -220,8 +223,8 @@ function serialNumber(): Buffer {
 }
 
 /**
- * The keys are asked for as bytes. A generated KeyObject shares a lock with the job that made it, and Node 20 deadlocks if it collects
- * that job while it reads the key's details.
+ * Generates the keys as DER bytes instead of key objects. A generated `KeyObject` shares a lock with the job that
+ * created it, and Node 20 deadlocks if it garbage-collects that job while it reads the key's details.
  */
 function makeKeys(): { readonly privateKey: KeyObject; readonly publicKey: Buffer } {
   const { privateKey, publicKey } = generateKeyPairSync('ec', {
@@ -255,7 +258,7 @@ export function addressBytes(address: string): Buffer {
   return Buffer.from(all.map(word => word.padStart(4, '0')).join(''), 'hex')
 }
 
-/** RFC 5280 §4.2.1.2: the digest of the key itself, without its algorithm. */
+/** Computes the key identifier, which is the digest of the public key without its algorithm (RFC 5280 §4.2.1.2). */
 export const keyId = (publicKey: Buffer): Buffer =>
   createHash('sha1')
     .update(within(publicKey)[1]?.content.subarray(1) ?? publicKey)
@@ -265,10 +268,9 @@ export const isOid = (value: Der | undefined, id: string): boolean => value?.byt
 export const extensionOf = (extensions: readonly Der[], id: string): Der | undefined =>
   extensions.find(one => isOid(read(one.content)[0], id))
 
-/** Its subject, and what it says beyond it. */
 export function partsOf(certificate: X509Certificate): { readonly subject: Buffer; readonly extensions: readonly Der[] } {
   const [content] = within(certificate.raw)
-  // After the version: serial number, algorithm, issuer, period, subject, key.
+  // The fields after the version are the serial number, algorithm, issuer, validity period, subject and key.
   const parts = read(content?.content ?? Buffer.of()).filter(({ tag }) => tag !== 0xa0)
   const extensions = parts.find(({ tag }) => tag === 0xa3)
   return { subject: parts[4]?.bytes ?? Buffer.of(), extensions: extensions === undefined ? [] : within(extensions.content) }

@@ -1,11 +1,11 @@
-// DER: the bytes that certificates are written in (ITU-T X.690): a tag, a length, a content. As much of it as certificates take.
+// Encodes and parses the subset of DER (ITU-T X.690) that certificates need. Each value consists of a tag, a length and its content.
 
 import { type Der as DerOf, derTags, formatPem, readDer } from '../../../../runtime/std/index.js'
 
 export type Der = DerOf<Buffer>
 
-const shortMax = 127 // Longer contents say first how many bytes their length takes.
-const yearOfLongTimes = 2050 // RFC 5280 §4.1.2.5: from then on a year has four digits.
+const shortMax = 127 // A greater length is prefixed with the number of bytes that encode it.
+const yearOfLongTimes = 2050 // From this year on, years are written with four digits (RFC 5280 §4.1.2.5).
 
 export const tags = derTags
 
@@ -22,7 +22,7 @@ export const set = (...parts: readonly Uint8Array[]): Buffer => der(tags.set, ..
 export const octets = (...parts: readonly Uint8Array[]): Buffer => der(tags.octets, ...parts)
 export const truth = der(tags.boolean, Buffer.of(0xff))
 export const bits = (...parts: readonly Uint8Array[]): Buffer => der(tags.bits, Buffer.of(0), ...parts)
-/** `[number]`, with values in it, or (`plain`) bytes. */
+/** Encodes a value with the context-specific tag `[number]`. The content is DER values, or raw bytes if `plain` is set. */
 export const numbered = (number: number, content: Uint8Array, plain = false): Buffer => der((plain ? 0x80 : 0xa0) | number, content)
 
 /** Encodes a named bit list with these bits set. Trailing zero bits are omitted. */
@@ -33,7 +33,7 @@ export function flags(numbers: readonly number[]): Buffer {
   return der(tags.bits, Buffer.of(7 - (last & 7)), bytes)
 }
 
-/** `1.2.840.10045.4.3.2` */
+/** Encodes an object identifier such as `1.2.840.10045.4.3.2`. */
 export function oid(name: string): Buffer {
   const [first = 0, second = 0, ...rest] = name.split('.').map(Number)
   const bytes = [40 * first + second, ...rest].flatMap(number => {
@@ -49,7 +49,7 @@ export function time(date: Date): Buffer {
   return date.getUTCFullYear() < yearOfLongTimes ? der(23, Buffer.from(text.slice(2))) : der(24, Buffer.from(text))
 }
 
-/** The values that stand one after the other. Throws if the last is cut off. */
+/** Parses consecutive DER values. Throws if the last one is truncated. */
 export function read(bytes: Buffer): readonly Der[] {
   const values = readDer(bytes)
   if (values === undefined) throw new Error('it is not valid DER')
@@ -59,7 +59,6 @@ export function read(bytes: Buffer): readonly Der[] {
 /** Parses one constructed value and returns its children. */
 export const within = (bytes: Buffer): readonly Der[] => read(read(bytes)[0]?.content ?? Buffer.of())
 
-/** The bytes of a PEM file. */
 export const unwrapped = (pem: string): Buffer => Buffer.from(pem.replace(/-----[^-]+-----|\s/g, ''), 'base64')
 
 export const wrapped = (type: string, bytes: Buffer): string => formatPem({ type, base64: bytes.toString('base64') })

@@ -1,5 +1,5 @@
-// Issuing: X.509 certificates with all that an issuer such as cert-manager puts into them, of keys of any usual kind. And whether one is as it
-// was ordered.
+// Issues X.509 certificates with all the fields that an issuer such as cert-manager sets, for all common key types. It
+// also checks whether an existing certificate matches a spec.
 
 import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -28,7 +28,7 @@ import {
 } from './certificates.js'
 import { der, numbered, octets, oid, sequence, set, tags, truth } from './der.js'
 
-/** In the order in which Go writes them (crypto/x509/pkix ToRDNSequence). */
+/** The attributes are listed in the order in which Go encodes them (crypto/x509/pkix ToRDNSequence). */
 const attributes: Readonly<Record<SubjectPart, string>> = {
   countries: '2.5.4.6',
   organizations: '2.5.4.10',
@@ -43,14 +43,14 @@ const attributes: Readonly<Record<SubjectPart, string>> = {
 const curves: Readonly<Record<number, string>> = { 256: 'prime256v1', 384: 'secp384r1', 521: 'secp521r1' }
 const rsaBits = { min: 2048, max: 8192 }
 
-/** Calls back once. What is wrong with the order is an Error. */
+/** Calls `done` once, with the certificate, or with an error if the spec is invalid. */
 export function issue(order: IssueOrder, done: (error: Error | null, issued?: IssuedCertificate) => void): void {
   const unknown = order.usages.find(usage => !isUsage(usage))
   if (unknown !== undefined) return done(new Error(`unknown key usage ${JSON.stringify(unknown)}`))
   withKey(order.key, key => certificateOf(order, key), done)
 }
 
-/** Makes a key in libuv's threads, and calls back once with what `use` makes of it. */
+/** Generates a key in libuv's thread pool, passes it to `use`, and calls `done` once with the result. */
 export function withKey<T>(
   { algorithm, sizeBits, keyPem }: KeyOrder,
   use: (key: KeyObject) => T,
@@ -78,7 +78,7 @@ export function withKey<T>(
   }
 }
 
-/** Throws an Error that says what is wrong. */
+/** Throws a descriptive error if the certificate or the key is invalid, or if they do not match. */
 export function examine({ certPem, keyPem, order }: ExaminedCertificate): CertificateFacts {
   const certificate = new X509Certificate(certPem)
   const key = createPrivateKey(keyPem)
@@ -122,7 +122,7 @@ function certificateOf(order: IssueOrder, key: KeyObject): IssuedCertificate {
   const signer = authority === undefined ? key : createPrivateKey(authority.keyPem)
   const own = signed({ issuer: issuer?.name ?? subject, subject, publicKey, extensions, ...periodOf(order.fromMs, order.untilMs) }, signer)
   const above = authority === undefined ? [] : certificatesIn(`${authority.certPem}\n${authority.caPem ?? ''}`)
-  // As everywhere: who trusts a root has it already.
+  // By convention the chain omits the root, because a client that trusts the root already has it.
   const root = above.find(isRoot) ?? above.at(-1)
   const between = above.filter(one => !isRoot(one)).map(one => one.toString())
   return {
@@ -138,7 +138,7 @@ const isRoot = (certificate: X509Certificate): boolean =>
 const certificatesIn = (text: string): X509Certificate[] =>
   (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(pem => new X509Certificate(pem))
 
-/** Go's libraries have keys of RSA and of curves in forms of their own. */
+/** Exports a private key. Unless PKCS #8 is requested, RSA keys use PKCS #1 and ECDSA keys use SEC 1, as in Go's libraries. */
 function pemOf(key: KeyObject, encoding: IssueOrder['key']['encoding']): string {
   const form = key.asymmetricKeyType === 'rsa' ? 'pkcs1' : 'sec1'
   return key.export({ type: encoding === 'PKCS8' || key.asymmetricKeyType === 'ed25519' ? 'pkcs8' : form, format: 'pem' }) as string
@@ -153,7 +153,10 @@ function isKeyOf({ algorithm, sizeBits }: IssueOrder['key'], key: KeyObject): bo
 const usagesOf = ({ usages, isAuthority }: Pick<IssueOrder, 'usages' | 'isAuthority'>): readonly string[] =>
   isAuthority ? [...usages, 'cert sign'] : usages
 
-/** As Go's encoding/asn1 writes texts, so that names of its programs are the same bytes. */
+/**
+ * Go's encoding/asn1 encodes such strings as PrintableString. We do the same, so that names match those of Go programs
+ * byte for byte.
+ */
 const isPrintable = /^[A-Za-z0-9 '()+,\-./:=?]*$/
 
 function nameOf(subject: CertificateSubject): Buffer {
@@ -172,7 +175,7 @@ function nameOf(subject: CertificateSubject): Buffer {
   return sequence(...parts)
 }
 
-/** RFC 5280 §4.2.1.6: they must be understood if there is no other name. */
+/** Builds the subjectAltName extension, which must be critical if the subject is empty (RFC 5280 §4.2.1.6). */
 function namesExtension({ names, subject }: Pick<IssueOrder, 'names' | 'subject'>): Buffer | undefined {
   const isNameless = Object.values(subject).every(values => values.length === 0)
   return names.length === 0 ? undefined : extension(ids.alternativeNames, sequence(...names.map(nameBytes)), isNameless)

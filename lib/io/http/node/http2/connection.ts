@@ -1,8 +1,9 @@
-// Http2Connection: HTTP/2 on one connection, the server's side (RFC 9113). Node's own makes a stream object with all its events for each request, which
-// costs more than most answers; here a stream is an Exchange and nothing else.
+// Implements the server side of one HTTP/2 connection (RFC 9113). Node's implementation creates a stream object with
+// many events for each request, which costs more than most responses. Here a stream is only an `Exchange`.
 //
-// Guarantee: answers written in one turn leave together. Nobody takes more than his window: what he does not take waits in his stream.
-// Bounds: streams, header fields, windows, and work that serves no request. Who breaks the protocol loses his stream or the connection.
+// Responses written in one turn are flushed together. Data that exceeds the client's flow-control window is buffered in
+// its stream. Streams, headers, windows, and work that serves no request are all limited. A protocol violation resets
+// the stream or closes the connection.
 
 import type { Socket } from 'node:net'
 import type { SentHeaders } from '../../../sockets/index.js'
@@ -32,7 +33,7 @@ import { RequestHead } from './request-head.js'
 import { ResetStreams } from './reset-streams.js'
 import { WorkBudget } from './work-budget.js'
 
-/** What a connection needs of its listener. */
+/** The settings and callbacks that a connection needs from its listener. */
 export interface Http2Host {
   readonly headBytesMax: number
   readonly bodyBytesMax: number
@@ -43,15 +44,18 @@ export interface Http2Host {
 
 // client-go opens all its watches on one connection.
 const streamsMax = 4096
-const streamWindowBytes = 2 * largeBodyBytes // As kube-apiserver: nearly all bodies fit.
+const streamWindowBytes = 2 * largeBodyBytes // As in kube-apiserver, the window is large enough for nearly all bodies.
 const connectionWindowBytes = 1 << 24
 const windowDefault = 65_535
 /** Size limit for outgoing frames, even if the client accepts more, because other streams wait behind a large frame. */
 const sentFrameBytesMax = 1 << 20
-/** Header fields of more bytes count as work, and against `largeHeadsBytesMax`: a few bytes can name a megabyte of them. */
+/**
+ * Headers above this size count against the work budget and `largeHeadsBytesMax`, because a few compressed bytes can
+ * expand to a megabyte.
+ */
 const largeHeadBytes = 16 << 10
 const largeHeadsBytesMax = 16 << 20
-/** To change the windows of so many streams is a unit of work. */
+/** Updating the windows of this many streams costs one unit of the work budget. */
 const windowsPerUnit = 64
 /** How much of a request body is still accepted after the response has been sent. */
 const unreadBytesMax = 1 << 26
@@ -73,7 +77,7 @@ export class Http2Connection implements Carrier {
   #isOver = false
   #lastId = 0
   #largeHeadsBytes = 0
-  #hasMoreRoom = false // Windows grew by the frames that are being read.
+  #hasMoreRoom = false // True if a frame in the current chunk increased a send window.
   #theirTable: 'default' | 'lowered' | 'empty' = 'default'
   #theirWindow = windowDefault // The connection-level window.
   #theirStreamWindow = windowDefault
@@ -115,7 +119,7 @@ export class Http2Connection implements Carrier {
     return true
   }
 
-  /** Tells the client that no further request is answered, and closes. */
+  /** Sends GOAWAY and closes the connection. */
   close(code: number = codes.none): void {
     if (this.#isOver) return
     this.#outbox.add(goawayFrame(this.#lastId, code))
@@ -130,12 +134,13 @@ export class Http2Connection implements Carrier {
     for (const exchange of [...this.#streams.values()]) this.#forget(exchange)
   }
 
-  // Carrier -----------------------------------------------------------------------------------------
+  // The methods below implement `Carrier`.
 
   sendHead({ streamId }: Http2Exchange, status: number, headers: SentHeaders, isAll: boolean): void {
     let block = headBlock(status, headers, performance.now())
     if (this.#theirTable === 'lowered') {
-      block = withEmptyTable(block) // 4.3.1: the next block must say so, though it names nothing of the table.
+      // The next header block must signal the new table size, even though it does not use the table (RFC 9113, 4.3.1).
+      block = withEmptyTable(block)
       this.#theirTable = 'empty'
     }
     const last = isAll ? flags.endStream : 0
@@ -186,7 +191,8 @@ export class Http2Connection implements Carrier {
   over(exchange: Http2Exchange, code: number | undefined): void {
     if (code !== undefined) this.#sendReset(exchange.streamId, code)
     if (code !== undefined || exchange.isAsked) return this.#forget(exchange)
-    // Who is answered before he has said all may go on: told to stop, curl loses the answer.
+    // The response is complete before the request is. Let the client finish sending, because curl loses the response if
+    // the stream is reset.
     this.#waiting.delete(exchange)
     exchange.leave()
     this.takeMore(exchange)
@@ -198,7 +204,7 @@ export class Http2Connection implements Carrier {
     exchange.leave()
   }
 
-  /** There is room again: everybody who waits has a turn, and who still waits is the last of the next round. */
+  /** Resumes the blocked streams in round-robin order. A stream that blocks again moves to the back of the queue. */
   #resume(): void {
     for (const exchange of [...this.#waiting]) {
       if (this.#theirWindow <= 0 || this.#outbox.isFull) return
@@ -214,7 +220,7 @@ export class Http2Connection implements Carrier {
     if (this.#isOver) return
     try {
       this.#reader.read(chunk)
-      // Once for all frames: each of thousands could else make thousands of streams look for room.
+      // Resume once per chunk, not per frame. Otherwise each of thousands of frames could make thousands of streams retry.
       if (this.#hasMoreRoom) this.#resume()
       this.#hasMoreRoom = false
     } catch (error) {
@@ -222,7 +228,10 @@ export class Http2Connection implements Carrier {
     }
   }
 
-  /** Undefined: it is closed. Of a stream that was never opened only HEADERS and PRIORITY may come (5.1). */
+  /**
+   * Returns undefined if the stream is closed. Throws if it was never opened, because only HEADERS and PRIORITY are
+   * allowed then (RFC 9113, 5.1).
+   */
   #stream(id: number): Http2Exchange | undefined {
     if (this.#isUnopened(id)) throw misplaced('a frame of a stream that was not opened')
     return this.#streams.get(id)
@@ -257,7 +266,7 @@ export class Http2Connection implements Carrier {
   #headers(id: number, block: Buffer, isLast: boolean, isFaulty: boolean): void {
     const head = new RequestHead()
     const { headBytesMax } = this.#host
-    // 4.3: also of a stream that is over, or the table would no longer be the client's.
+    // Decode the block even if the stream is closed, to keep the HPACK table in sync with the client's (RFC 9113, 4.3).
     this.#fields.decode(block, (name, value, bytes) => head.add(name, value, bytes, headBytesMax))
     const largeBytes = head.bytes > largeHeadBytes ? Math.min(head.bytes, headBytesMax) : 0
     if (largeBytes > 0) this.#work.take(largeBytes / largeHeadBytes, performance.now())
@@ -270,7 +279,7 @@ export class Http2Connection implements Carrier {
       exchange.isAsked = isLast
       exchange.respond(tooLong, { 'content-type': 'text/plain; charset=utf-8' }, Buffer.from(tooLongText(headBytesMax)))
     } else if (isLast) this.#take(exchange, none, true)
-    // RFC 9110, 10.1.1. A body that was announced as too large is answered without it.
+    // Send 100 Continue (RFC 9110, 10.1.1), unless the declared body size is already too large.
     else if (!exchange.complete && head.headers.expect?.toLowerCase() === '100-continue') this.sendHead(exchange, 100, {}, false)
   }
 
@@ -285,17 +294,17 @@ export class Http2Connection implements Carrier {
     return exchange
   }
 
-  /** The fields after a body, which nobody reads. */
+  /** Handles trailers, which end the request body. Their content is ignored. */
   #trailer(id: number, isWellFormed: boolean): void {
     const exchange = this.#streams.get(id)
-    if (exchange === undefined && this.#resets.by(id) === undefined) throw misplaced('a stream that is not new') // 5.1.1
+    if (exchange === undefined && this.#resets.by(id) === undefined) throw misplaced('a stream that is not new') // See RFC 9113, 5.1.1.
     if (exchange === undefined || exchange.isAsked) this.#refuse(id, codes.streamClosed)
     else if (isWellFormed) this.#take(exchange, none, true)
     else this.#refuse(id, codes.protocol)
   }
 
   #faultyPriority(id: number, code: number): void {
-    if (this.#isUnopened(id)) throw new ConnectionFault(code, 'a faulty priority') // 6.4: no such stream may be reset.
+    if (this.#isUnopened(id)) throw new ConnectionFault(code, 'a faulty priority') // An idle stream must not be reset (RFC 9113, 6.4).
     this.#refuse(id, code)
   }
 
@@ -315,7 +324,7 @@ export class Http2Connection implements Carrier {
       this.#work.take(this.#streams.size / windowsPerUnit, performance.now())
       for (const exchange of this.#streams.values()) {
         exchange.windowBytes += grown
-        if (exchange.windowBytes > windowMax) throw windowTooLarge() // 6.9.2
+        if (exchange.windowBytes > windowMax) throw windowTooLarge() // See RFC 9113, 6.9.2.
       }
       this.#hasMoreRoom ||= grown > 0
     }
@@ -350,7 +359,7 @@ export class Http2Connection implements Carrier {
     if (this.#waiting.delete(exchange)) exchange.resume()
   }
 
-  /** Ends one stream for its client's fault. What comes after that is passed over (5.1). */
+  /** Resets a stream because of a client error. Later frames on that stream are ignored (RFC 9113, 5.1). */
   #refuse(id: number, code: number): void {
     const exchange = this.#streams.get(id)
     if (exchange === undefined && this.#resets.by(id) === 'server') return

@@ -1,43 +1,46 @@
-// Http2Exchange: one stream of an HTTP/2 connection: a request and its answer. What its client does not take yet waits here.
+// Represents one HTTP/2 stream, which carries a request and its response. It buffers response data that the client cannot accept yet.
 
 import type { SentHeaders as Head } from '../../../sockets/index.js'
 import { type Asked, type BodyBudget, Exchange, type ExchangeEvents } from '../exchange.js'
 import type { Bytes } from '../parts.js'
 import { codes } from './frames.js'
 
-/** What a stream asks of its connection. */
+/** The operations that a stream needs from its connection. */
 export interface Carrier {
   sendHead(exchange: Http2Exchange, status: number, headers: Head, isAll: boolean): void
-  /** Sends what the client and the connection take now, and says how much that was. `isLast`: nothing comes after these bytes. */
+  /** Sends as many bytes as flow control allows, and returns their number. `isLast` means that these bytes end the response. */
   send(exchange: Http2Exchange, bytes: Bytes, isLast: boolean): number
-  /** There is more than was taken. */
+  /** Registers a stream that still has data to send. */
   waits(exchange: Http2Exchange): void
-  /** Lets the client send as much as it has sent. */
+  /** Increases the stream's receive window by the bytes received since the last update. */
   takeMore(exchange: Http2Exchange): void
-  /** `code`: it ends before its time. */
+  /** Ends the stream. If `code` is set, the stream is reset with that error code. */
   over(exchange: Http2Exchange, code: number | undefined): void
 }
 
 const bodiless: ReadonlySet<number> = new Set([204, 205, 304])
-/** A smaller piece of a body is copied: it would keep all that was read with it. */
+/** A body chunk below this size is copied, because it would otherwise keep the whole read buffer alive. */
 const copiedBytesMax = 4096
 const none = new Uint8Array(0)
 
 export class Http2Exchange extends Exchange {
   readonly streamId: number
-  /** What the client still takes. */
+  /** The number of bytes that the client can still accept. */
   windowBytes: number
-  /** What we still take, and what of it the client was not yet told of. */
+  /**
+   * The number of bytes that we can still accept. `untoldBytes` counts the received bytes that no WINDOW_UPDATE has
+   * credited back yet.
+   */
   bodyWindowBytes: number
   untoldBytes = 0
-  /** Received so far, whether or not anybody wants it. */
+  /** The body bytes received so far, including discarded ones. */
   bodyBytes = 0
-  /** The client has said all. */
+  /** True once the client has sent END_STREAM. */
   isAsked = false
   /** The size of the header fields, if they are large. */
   largeHeadBytes = 0
   readonly #carrier: Carrier
-  readonly #announcedBytes: number // By the client, of the body.
+  readonly #announcedBytes: number // The request's Content-Length, or NaN if it has none.
   #waiting: Bytes[] = []
   #waitingBytes = 0
   #hasHead = false
@@ -69,9 +72,9 @@ export class Http2Exchange extends Exchange {
     return this.#waitingBytes
   }
 
-  // What comes. -------------------------------------------------------------------------------------
+  // The methods below receive the request.
 
-  /** False: it is not as long as it was said to be. */
+  /** Returns false if the length of the body does not match Content-Length. */
   take(bytes: Uint8Array, isLast: boolean): boolean {
     this.bodyBytes += bytes.length
     if (this.bodyBytes > this.#announcedBytes || (isLast && this.bodyBytes < this.#announcedBytes)) return false
@@ -83,7 +86,7 @@ export class Http2Exchange extends Exchange {
     return true
   }
 
-  /** The stream is over, whoever ended it. */
+  /** Releases the buffers after either side has ended the stream. */
   leave(): void {
     this.#waiting = []
     this.#waitingBytes = 0
@@ -95,10 +98,10 @@ export class Http2Exchange extends Exchange {
     this.#carrier.takeMore(this)
   }
 
-  /** Its window does not grow. */
+  /** There is nothing to do, because the connection sends no window updates for a paused body. */
   protected hold(): void {}
 
-  // What goes. --------------------------------------------------------------------------------------
+  // The methods below send the response.
 
   respond(status: number, headers: Head, body: Bytes): void {
     if (this.closed || this.#hasHead) return
@@ -133,7 +136,7 @@ export class Http2Exchange extends Exchange {
     this.#drained.push(drained)
   }
 
-  /** Sends of what waits as much as is taken now. */
+  /** Sends as much buffered data as flow control allows. */
   resume(): void {
     while (this.#waiting.length > 0) {
       const next = this.#waiting[0] as Bytes
@@ -157,7 +160,7 @@ export class Http2Exchange extends Exchange {
     if (isAll) this.#carrier.over(this, undefined)
   }
 
-  /** False: some of it waits. */
+  /** Returns false if some of the bytes had to be buffered. */
   #send(bytes: Bytes): boolean {
     const taken = this.#waiting.length > 0 ? 0 : this.#carrier.send(this, bytes, this.#isEnding)
     if (taken === bytes.length) {

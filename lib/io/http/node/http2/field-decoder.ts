@@ -1,7 +1,8 @@
-// FieldDecoder: reads the header fields of one connection (HPACK, RFC 7541): what was sent before may be named by its place in a table.
+// Decodes the header fields of one connection with HPACK (RFC 7541), in which a field that was sent earlier can be
+// referenced by its table index.
 //
-// Bounds: the table is as large as every client may take it to be, 4 KiB. The work is in proportion to the bytes of the block, however large the
-// fields are that it names. The caller bounds what it keeps, by the sizes that it is told.
+// The table is limited to the protocol's default of 4 KiB. The work is proportional to the size of the encoded block,
+// however large the referenced fields are. The caller uses the reported sizes to limit what it stores.
 
 import { ConnectionFault, codes } from './frames.js'
 import { unpacked } from './huffman.js'
@@ -13,12 +14,12 @@ const numberMax = 1 << 24
 interface Entry {
   readonly name: string
   readonly value: string
-  /** As they were sent: bytes that are no UTF-8 cannot be counted in the text. */
+  /** The sizes of the raw bytes. They cannot be derived from the strings if the bytes were not valid UTF-8. */
   readonly nameBytes: number
   readonly bytes: number
 }
 
-// Appendix A.
+// The static table from RFC 7541, Appendix A.
 const fixed: readonly Entry[] = [
   ':authority|:method GET|:method POST|:path /|:path /index.html|:scheme http|:scheme https|:status 200|:status 204|:status 206|:status 304|:status 400',
   ':status 404|:status 500|accept-charset|accept-encoding gzip, deflate|accept-language|accept-ranges|accept|access-control-allow-origin|age|allow',
@@ -40,14 +41,17 @@ const fault = (why: string): ConnectionFault => new ConnectionFault(codes.compre
 const none = Buffer.alloc(0)
 
 export class FieldDecoder {
-  readonly #table: Entry[] = [] // The latest last.
+  readonly #table: Entry[] = [] // The newest entry is last.
   #tableBytes = 0
   #limitBytes = tableBytesMax
   #bytes: Buffer = none
   #at = 0
   #textBytes = 0 // The size of the last string read.
 
-  /** Tells each field of a block, in order, with its size (4.1). The table follows, whatever is made of them. */
+  /**
+   * Calls `field` for each header field in order, with its size (RFC 7541, 4.1). The table is updated even if the
+   * caller discards the fields.
+   */
   decode(block: Buffer, field: (name: string, value: string, bytes: number) => void): void {
     this.#bytes = block
     this.#at = 0
@@ -62,7 +66,7 @@ export class FieldDecoder {
     this.#bytes = none
   }
 
-  /** In the lower bits of a byte, and those that follow if it is larger (5.1). */
+  /** Reads an integer that starts in the low `bits` bits of a byte and may continue in the following bytes (RFC 7541, 5.1). */
   #number(bits: number): number {
     const most = (1 << bits) - 1
     let value = (this.#bytes[this.#at++] as number) & most

@@ -1,15 +1,16 @@
-// FrameReader: cuts what a client sends into frames, and checks all of them that needs no knowledge of streams (RFC 9113, 3.4, 4 and 6).
+// Splits a client's bytes into HTTP/2 frames, and does all the validation that needs no stream state (RFC 9113, 3.4, 4
+// and 6).
 //
-// Guarantee: a block of header fields is told whole. What breaks the protocol is thrown as a ConnectionFault.
+// A header block is only delivered once it is complete. A protocol violation throws a `ConnectionFault`.
 
 import { ConnectionFault, codes, flags, frameBytesMax, frameHeadBytes, frames, misplaced, windowMax } from './frames.js'
 
 export interface FrameListener {
-  /** Nothing more is read. */
+  /** Reading stops once this returns true. */
   isOver(): boolean
-  /** `sentBytes`: with its padding. */
+  /** `sentBytes` is the payload size including padding. */
   data(id: number, bytes: Buffer, sentBytes: number, isLast: boolean): void
-  /** `isFaulty`: the stream depends on itself. Its fields still change the table. */
+  /** `isFaulty` means that the stream depends on itself. Its header block must still be decoded, to update the HPACK table. */
   headers(id: number, block: Buffer, isLast: boolean, isFaulty: boolean): void
   faultyPriority(id: number, code: number): void
   reset(id: number): void
@@ -36,7 +37,7 @@ export class FrameReader {
   readonly #listener: FrameListener
   readonly #blockBytesMax: number
   #rest: Buffer | undefined // The start of an incomplete frame.
-  #block: Block | undefined // It goes on.
+  #block: Block | undefined // The header block that is waiting for CONTINUATION frames.
   #hasPreface = false
   #hasSettings = false
 
@@ -59,7 +60,7 @@ export class FrameReader {
     return known
   }
 
-  /** Answers where the whole ones end. */
+  /** Handles all complete frames, and returns the offset after the last one. */
   #frames(bytes: Buffer, from: number): number {
     let at = from
     while (bytes.length - at >= frameHeadBytes && !this.#listener.isOver()) {
@@ -108,7 +109,7 @@ export class FrameReader {
       case frames.window:
         if (body.length !== 4) throw wrongLength('a window')
         return listener.windowGrew(id, body.readUInt32BE(0) & windowMax)
-      default: // 5.5: what is not known is passed over.
+      default: // Unknown frame types are ignored (RFC 9113, 5.5).
     }
   }
 
@@ -139,7 +140,7 @@ export class FrameReader {
 const wrongLength = (what: string): ConnectionFault => new ConnectionFault(codes.frameSize, `${what} of a wrong length`)
 const parentIn = (priority: Buffer): number => priority.readUInt32BE(0) & windowMax
 
-/** Without what only makes it longer. `kept`: what must be left. */
+/** Removes a frame's padding. At least `kept` bytes must remain. */
 function unpadded(body: Buffer, flag: number, kept: number): Buffer {
   const isPadded = (flag & flags.padded) !== 0
   if (body.length < (isPadded ? kept + 1 : kept)) throw wrongLength('a frame')

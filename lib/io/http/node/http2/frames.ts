@@ -1,10 +1,10 @@
-// Frames: how HTTP/2 cuts a connection into pieces (RFC 9113, 4 and 6): their types, flags and codes, and how those without content of their own are written.
+// Defines HTTP/2's frame types, flags and error codes (RFC 9113, 4 and 6), and encodes control frames.
 
 export const frameHeadBytes = 9
-/** Without a word from the other side no frame is longer; we ask for no longer ones. */
+/** The protocol's default frame size limit. We never raise it for incoming frames. */
 export const frameBytesMax = 16_384
 
-/** Also the highest number of a stream. */
+/** The largest flow-control window, and also the largest stream id. */
 export const windowMax = 2 ** 31 - 1
 
 export const frames = {
@@ -36,7 +36,7 @@ export const codes = {
 
 export const settings = { tableBytesMax: 1, initialWindow: 4, frameBytesMax: 5, headBytesMax: 6, streamsMax: 3, push: 2 } as const
 
-/** What ends a whole connection. */
+/** An error that closes the whole connection. */
 export class ConnectionFault extends Error {
   readonly code: number
 
@@ -48,7 +48,7 @@ export class ConnectionFault extends Error {
 
 export const misplaced = (why: string): ConnectionFault => new ConnectionFault(codes.protocol, why)
 
-/** A frame's head, with room for `more` bytes behind it. */
+/** Encodes a frame header into a buffer that has `more` spare bytes for the payload. */
 export function frameHead(length: number, type: number, flag: number, id: number, more = 0): Buffer {
   const head = Buffer.allocUnsafe(frameHeadBytes + more)
   head[0] = length >> 16
@@ -63,7 +63,7 @@ export function frameHead(length: number, type: number, flag: number, id: number
   return head
 }
 
-/** A frame that says one number: a window's growth, or why a stream is over. */
+/** Encodes a frame whose payload is one number, which is WINDOW_UPDATE or RST_STREAM. */
 export function numberFrame(type: number, id: number, value: number): Buffer {
   const frame = frameHead(4, type, 0, id, 4)
   frame.writeUInt32BE(value, frameHeadBytes)

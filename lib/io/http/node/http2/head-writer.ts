@@ -1,9 +1,9 @@
-// HeadWriter: writes the header fields of an answer, each as it is: nothing of them depends on what a connection has seen before (RFC 7541, 6.2.2).
+// Encodes response headers as HPACK literals without indexing, so the result does not depend on any connection state (RFC 7541, 6.2.2).
 
 import type { SentHeaders as Head } from '../../../sockets/index.js'
 import { frameHeadBytes } from './frames.js'
 
-const lengthMax = 127 // What one byte can say.
+const lengthMax = 127 // The largest value of the 7-bit length prefix.
 const numberBytesMax = 5
 const statusIndexes = new Map([
   [200, 8],
@@ -21,21 +21,24 @@ const space = 0x20
 let page = Buffer.allocUnsafe(1 << 14)
 let dated = { atMs: Number.NEGATIVE_INFINITY, text: '' }
 
-/** The last block of each status: who answers with the same fields again has them copied. */
+/** The last block encoded for each status. It is reused if the next response has the same headers. */
 const written = new Map<number, { readonly headers: Head; readonly date: string; readonly block: Buffer }>()
 
-/** The block of fields, behind room for a frame's head, which is the caller's to fill. `headers` never change. */
+/** Returns the encoded headers, preceded by space for a frame header that the caller fills in. `headers` must never be mutated. */
 export function headBlock(status: number, headers: Head, nowMs: number): Buffer {
   if (nowMs - dated.atMs >= dateMs) dated = { atMs: nowMs, text: new Date().toUTCString() }
   const known = written.get(status)
   if (known?.headers === headers && known.date === dated.text) return copied(known.block)
-  const length = writeBlock(status, headers) // That may take a larger page.
+  const length = writeBlock(status, headers) // This call may replace `page` with a larger buffer.
   const block = copied(page.subarray(0, length))
   if (block.length <= keptBytesMax) written.set(status, { headers, date: dated.text, block })
   return block
 }
 
-/** The same block, after word that the table holds nothing from now on (RFC 7541, 6.3): that fits whatever size a client allows. */
+/**
+ * Prefixes the block with an update that sets the dynamic table size to 0 (RFC 7541, 6.3), which satisfies any limit
+ * that a client sets.
+ */
 export const withEmptyTable = (block: Buffer): Buffer =>
   Buffer.concat([block.subarray(0, frameHeadBytes), Buffer.of(0x20), block.subarray(frameHeadBytes)])
 
@@ -45,13 +48,13 @@ function copied(bytes: Buffer): Buffer {
   return copy
 }
 
-/** Into the page. Where it ends. */
+/** Writes the block into `page` and returns its end offset. */
 function writeBlock(status: number, headers: Head): number {
   let at = frameHeadBytes
   const indexed = statusIndexes.get(status)
   if (indexed !== undefined) page[at++] = 0x80 | indexed
   else {
-    page[at++] = 8 // The name of the eighth entry, `:status`.
+    page[at++] = 8 // Use the name of static table entry 8, which is `:status`.
     at = write(String(status), at)
   }
   for (const name in headers) {
@@ -68,7 +71,7 @@ function writeField(name: string, value: string, at: number): number {
   return write(value, write(name.toLowerCase(), at + 1))
 }
 
-/** A length and the text; answers where the next one goes, with room for another byte. */
+/** Writes a length-prefixed string and returns the next offset. The buffer then has space for at least one more byte. */
 function write(text: string, from: number): number {
   let at = from
   const { length } = text
@@ -104,5 +107,5 @@ function grow(bytes: number): void {
   page = larger
 }
 
-/** What would end a field is a space, and none is at its ends. */
+/** Replaces control characters with spaces, and trims the result. */
 const sendable = (text: string): string => text.replace(/\p{Cc}/gu, ' ').trim()

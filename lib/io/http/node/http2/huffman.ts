@@ -1,8 +1,9 @@
-// Huffman: the code in which clients shorten texts of header fields (RFC 7541, appendix B). It is canonical: how long each symbol's code is says all.
+// Decodes the Huffman code that HPACK uses for header strings (RFC 7541, appendix B). The code is canonical, so the
+// code lengths alone define it.
 
 import { ConnectionFault, codes } from './frames.js'
 
-// How many bits each byte has, from 0 on: a letter for each, `a` for 5.
+// The code length in bits for each byte value from 0, written as one letter each: `a` is 5, `b` is 6, and so on.
 const lengths =
   'isxxxxxxxtzxxzxxxxxxxxzxxxxxxxxxbffhibdgffdgdbbbaaabbbbbbbcdkbhfibccccccccccccccccccccccdcdioijbkabababbbaccbbbabcbaabccccckgjix' +
   'prpprrrsrssssststtrstssssqrsrsstrqprrssqsrrtqrssqqrqsrssprrrsrrsvvporsruvvvwwvtuoqvwwvwtqqvvxwwwptpqrqqsrruuttvsvwvvwwwwwxwwwwwv'
@@ -11,12 +12,12 @@ const longest = 30
 const symbols = 256
 const peekedBits = 8
 
-// For each length: the first code, how many there are, and where their symbols begin.
+// These tables are indexed by code length. They hold the first code, the number of codes, and the offset of their symbols in `ordered`.
 const first = new Int32Array(longest + 1)
 const counts = new Int32Array(longest + 1)
 const begins = new Int32Array(longest + 1)
 const ordered = new Uint8Array(symbols)
-/** By the next eight bits: a symbol and the length of its code, if it is no longer than that; otherwise 0. */
+/** Maps the next eight bits to a symbol and its code length, or to 0 if the code is longer than eight bits. */
 const short = new Uint16Array(1 << peekedBits)
 
 for (let length = shortest, code = 0, at = 0; length <= longest; length++, code <<= 1) {
@@ -36,7 +37,7 @@ let scratch = Buffer.allocUnsafe(4096)
 
 const fault = (): ConnectionFault => new ConnectionFault(codes.compression, 'a header field is no Huffman code')
 
-/** The bytes that were meant; they are good until the next call. */
+/** Returns the decoded bytes, which are only valid until the next call. */
 export function unpacked(bytes: Uint8Array, from: number, to: number): Buffer {
   const longestText = Math.ceil(((to - from) * 8) / shortest)
   if (scratch.length < longestText) scratch = Buffer.allocUnsafe(longestText)
@@ -52,13 +53,13 @@ export function unpacked(bytes: Uint8Array, from: number, to: number): Buffer {
       if (at > end) throw fault()
       scratch[length++] = known >> 4
     } else if (end - at < peekedBits && peeked === 0xff)
-      break // What fills the last byte.
+      break // The rest of the last byte is padding.
     else at = long(bytes, at, end, length++)
   }
   return scratch.subarray(0, length)
 }
 
-/** A symbol that is rare in header fields, bit by bit; answers where the next one begins. */
+/** Decodes a long code bit by bit, and returns the position of the next code. Long codes are rare in headers. */
 function long(bytes: Uint8Array, from: number, end: number, place: number): number {
   let code = 0
   for (let at = from, length = 1; at < end && length <= longest; length++) {

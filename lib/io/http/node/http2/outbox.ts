@@ -1,21 +1,22 @@
-// Outbox: what one connection sends: all that is written in one turn of the event loop leaves at once.
+// Buffers the output of one connection, so that everything written in one turn of the event loop is sent together.
 //
-// The socket gets a piece at a time, the next when it has taken the one before: given more it would join all that waits.
+// The socket receives one batch at a time. If it received more, it would concatenate all the pending data.
 
 import type { Socket } from 'node:net'
 import { type Bytes, pieceBytesMax } from '../parts.js'
 
-/** What is more is joined by the socket: copies of that size would be the garbage collector's. */
+/** Larger batches are left to the socket to concatenate, because copies of that size would burden the garbage collector. */
 const joinedBytesMax = 1 << 16
-/** What may wait here; more waits in its streams. */
+/** The limit on buffered output. Further data waits in its stream. */
 const waitingBytesMax = 1 << 22
 /** Limit on buffered replies to frames, for a client that does not read them. */
 const unreadBytesMax = 1 << 24
 
-/** What a part costs besides its bytes: a million answers to pings are few bytes, and much memory. */
+/** The memory overhead per chunk. A million ping acknowledgements have few bytes but use a lot of memory. */
 const partBytes = 128
 
-const now = Promise.resolve() // queueMicrotask makes an object for node's hooks each time.
+/** A resolved promise is cheaper than `queueMicrotask`, which allocates an object for Node's async hooks on every call. */
+const now = Promise.resolve()
 
 export class Outbox {
   readonly #socket: Socket
@@ -26,7 +27,7 @@ export class Outbox {
   #isWriting = false
   #wasFull = false
 
-  /** `drained`: after it was full there is room again. */
+  /** `drained` is called when a full outbox has space again. */
   constructor(socket: Socket, drained: () => void) {
     this.#socket = socket
     this.#drained = drained
@@ -53,7 +54,7 @@ export class Outbox {
     else this.add(to - from === bytes.length ? bytes : bytes.subarray(from, to))
   }
 
-  /** Sends what there is, and says that nothing follows. */
+  /** Flushes the buffered data and ends the socket. */
   end(): void {
     if (this.#socket.writable && this.#parts.length > 0) this.#write(this.#parts, this.#bytes)
     this.#parts = []

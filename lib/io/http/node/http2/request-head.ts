@@ -1,10 +1,11 @@
-// RequestHead: what the header fields of one request say, and whether they may say it (RFC 9113, 8.2 and 8.3).
+// Collects and validates the header fields of one request (RFC 9113, 8.2 and 8.3).
 //
-// As Go's server, it takes a value with spaces at its ends, which 8.2.1 would refuse: Go's client sends them as it is given them.
+// Like Go's server, it accepts values with leading or trailing spaces. Section 8.2.1 forbids them, but Go's client does
+// not trim values.
 
 import { setOwn } from '../../../../runtime/std/index.js'
 
-const pseudo = 58 // `:`
+const pseudo = 58 // The character code of `:`.
 const singles: ReadonlySet<string> = new Set(['authorization', 'content-length', 'content-type', 'host', 'user-agent', 'from', 'referer'])
 const ofConnection: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'])
 const fieldName = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/
@@ -14,7 +15,7 @@ const control = /[^\t\x20-\x7e\x80-\uffff]/
 export class RequestHead {
   method = ''
   path = ''
-  /** As `HeaderFields` has them. */
+  /** The headers, in the format of `HeaderFields`. */
   readonly headers: Record<string, string> = {}
   repeated: Record<string, string[]> | undefined
   bytes = 0
@@ -26,16 +27,16 @@ export class RequestHead {
   get isRequest(): boolean {
     const { method, path } = this
     if (this.#isMalformed || !methodName.test(method)) return false
-    if (method === 'CONNECT') return path === '' && this.#scheme === '' && this.#hasAuthority // 8.5
+    if (method === 'CONNECT') return path === '' && this.#scheme === '' && this.#hasAuthority // See RFC 9113, 8.5.
     return this.#scheme !== '' && (path.startsWith('/') || (path === '*' && method === 'OPTIONS'))
   }
 
-  /** Whether they may follow a body (8.1). */
+  /** Whether the fields are valid as trailers (RFC 9113, 8.1). */
   get isTrailer(): boolean {
     return !this.#isMalformed && this.method === '' && this.path === '' && this.#scheme === '' && !this.#hasAuthority
   }
 
-  /** Fields beyond `bytesMax` are only counted. */
+  /** Fields beyond `bytesMax` are counted but not stored. */
   add(name: string, value: string, bytes: number, bytesMax: number): void {
     this.bytes += bytes
     if (this.bytes > bytesMax) return
@@ -50,10 +51,10 @@ export class RequestHead {
   #put(name: string, value: string): void {
     const { headers } = this
     const known = headers[name]
-    // Every object has a `constructor`.
+    // Check the type, because a name such as "constructor" finds an inherited property.
     if (typeof known !== 'string') setOwn(headers, name, value)
     else if (name === 'cookie')
-      headers[name] = `${known}; ${value}` // 8.2.3
+      headers[name] = `${known}; ${value}` // See RFC 9113, 8.2.3.
     else if (!singles.has(name)) {
       headers[name] = `${known}, ${value}`
       this.repeated ??= {}
@@ -63,7 +64,7 @@ export class RequestHead {
     }
   }
 
-  /** They come first, once each. */
+  /** Pseudo-headers must come before all other fields, and each may appear only once. */
   #addPseudo(name: string, value: string): void {
     if (this.#hasFields || (value === '' && name !== ':authority')) this.#isMalformed = true
     else if (name === ':method' && this.method === '') this.method = value

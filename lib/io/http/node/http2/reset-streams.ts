@@ -1,11 +1,12 @@
-// ResetStreams: which streams of a connection were reset, and by whom. Frames that were on their way then are no fault (RFC 9113, 5.1).
+// Records which streams of a connection were reset, and by which side. Frames that were in flight at the time of a
+// reset are not errors (RFC 9113, 5.1).
 
 type Side = 'client' | 'server'
 
 const rememberedMax = 1024
 
 export class ResetStreams {
-  readonly #sides = new Map<number, Side>() // The oldest first.
+  readonly #sides = new Map<number, Side>() // Ordered from oldest to newest.
   #forgottenUpTo = 0
 
   note(id: number, side: Side): void {

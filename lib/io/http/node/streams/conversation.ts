@@ -1,23 +1,23 @@
-// Conversation: the streams of one remote command (exec, attach), whatever protocol its client speaks. What each version of the protocols can do is
-// upstream's (apimachinery's util/remotecommand, kubelet's pkg/cri/streaming).
+// A command session holds the streams of one remote command (exec or attach), independent of the client's protocol. The
+// features of each protocol version follow upstream (apimachinery's util/remotecommand, kubelet's pkg/cri/streaming).
 
 import type { WantedStreams } from '../../index.js'
 import type { Inbox } from './inbox.js'
 
 export interface Conversation {
   readonly inbox: Inbox
-  /** Resolves when the client has room for more, or is gone. */
+  /** Resolves when the client can accept more output, or has disconnected. */
   say(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void>
-  /** The last word, in the form that this version of the protocol has for it; then the connection ends. */
+  /** Sends the command's result in the format of the protocol version, and closes the connection. */
   conclude(status: object, text: string): void
 }
 
-/** By descending version, as upstream offers them. */
+/** The protocols are listed newest first, which is the order in which upstream offers them. */
 export const commandProtocols: readonly string[] = ['v5', 'v4', 'v3', 'v2']
   .map(version => `${version}.channel.k8s.io`)
   .concat('channel.k8s.io')
 
-/** Versions from the fourth on end with a Status; before, only failure is told, in words. */
+/** Versions 4 and later end with a `Status` in JSON. Earlier versions only report failures, as plain text. */
 export const lastWord = (protocol: string, status: object, text: string): string =>
   /^v[45]\./.test(protocol) ? JSON.stringify(status) : text
 

@@ -1,5 +1,6 @@
-// Forwarding: connections of a client to ports of a pod: over SPDY/3.1 (itself, or within WebSocket) a pair of streams for each connection, over
-// plain WebSocket a pair of channels for each port that the request names (kubelet's pkg/cri/streaming/portforward).
+// Forwards a client's connections to the ports of a pod (kubelet's pkg/cri/streaming/portforward). Over SPDY/3.1,
+// direct or tunneled in WebSocket, each connection has a pair of streams. Over plain WebSocket, each port listed in the
+// request has a pair of channels.
 
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
@@ -11,7 +12,7 @@ import { decoded, isBase64 } from './web-socket-conversation.js'
 export interface Forwarding {
   readonly pod: string
   readonly ports: readonly number[]
-  /** Rejects with the reason in the words of Go's dialler. */
+  /** Rejects with the error message that Go's dialer would give. */
   dial(port: number): Promise<Duplex>
 }
 
@@ -19,8 +20,8 @@ const connectionsMax = 512
 const normalClosure = 1000
 const policyViolation = 1008
 const waitingBytesMax = 1 << 20
-const messageBytes = 64 // What a message that waits costs besides its bytes.
-const channelPortsMax = 128 // Each has two channels, and a channel is a byte.
+const messageBytes = 64 // The memory overhead per buffered message.
+const channelPortsMax = 128 // Each port needs two channels, and a channel number is one byte.
 
 const failure = (pod: string, port: number, error: unknown): string =>
   `error forwarding port ${port} to pod ${pod}, uid : failed to execute portforward in network namespace: ${(error as Error).message}`
@@ -39,7 +40,7 @@ export function forwardStreams(wire: Duplex, { pod, dial }: Forwarding): void {
       const port = Number(stream.headers.get('port'))
       if ((type !== 'data' && type !== 'error') || !(port > 0 && port < 65_536) || pairs.size >= connectionsMax)
         return void stream.destroy(new Error('no such stream'))
-      // Old clients do not say which streams belong together: the one for errors is opened first, the other right after it.
+      // Old clients send no request id. They open the error stream first, and its data stream immediately after.
       const id = stream.headers.get('requestid') ?? String(type === 'error' ? stream.id : stream.id - 2)
       const pair = pairs.get(id) ?? {}
       pairs.set(id, pair)

@@ -1,4 +1,4 @@
-// HttpStreams: the part of the http port that goes on where a request was an upgrade, or is for another server (lib/io/http/streams.ts).
+// Implements the HTTP port's handlers for upgraded and relayed requests (lib/io/http/streams.ts).
 
 import type { Socket } from 'node:net'
 import { type Later, type Refusal, refuse } from '../../../../runtime/actor/index.js'
@@ -22,7 +22,10 @@ const dialTimeoutMs = 5_000
 const conversationsMax = 1_024
 const notThere = (id: number): Refusal => refuse('not found', `no request ${id}`)
 
-/** `post` sends the port a message: `settled` answers what was deferred, and `run` runs an action in the port's turn. */
+/**
+ * `post` sends a message to the port. The message `settled` completes a deferred reply, and `run` runs an action in a
+ * turn of the port.
+ */
 export function httpStreams(
   network: Network | undefined,
   machine: string,

@@ -1,8 +1,8 @@
-// Inbox: what a client has sent and nobody has heard yet, in its order. Who puts more in than it holds waits.
+// Queues a client's unread input in order. Writers wait while the queue is full.
 
 import { type Heard, heardBytesMax } from '../../index.js'
 
-/** What an item costs besides its bytes. */
+/** The memory overhead per queued item. */
 const itemBytes = 64
 const costOf = (item: Heard): number => itemBytes + (item.kind === 'bytes' ? item.bytes.length : 0)
 
@@ -11,10 +11,10 @@ export class Inbox {
   #bytes = 0
   #hearer: ((item: Heard) => void) | undefined
   #full: (() => void) | undefined
-  #room: Promise<void> | undefined // One for all who wait.
+  #room: Promise<void> | undefined // All blocked writers share this promise.
   #gone = false
 
-  /** Resolves when there is room for more. */
+  /** Adds an item. If the queue is then full, returns a promise that resolves when it has space again. */
   put(item: Heard): Promise<void> | undefined {
     if (this.#gone) return undefined
     if (this.#hearer !== undefined) {

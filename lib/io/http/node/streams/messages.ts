@@ -1,4 +1,4 @@
-// Messages: an answer that comes bit by bit, as messages of a WebSocket.
+// Sends a streaming response as WebSocket messages.
 
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -8,7 +8,7 @@ import { webSocket } from './web-socket.js'
 const textProtocol = 'base64.binary.k8s.io'
 const protocols = ['binary.k8s.io', textProtocol]
 const normalClosure = 1000
-const roomBytes = 64 << 10 // Below it who writes need not wait.
+const roomBytes = 64 << 10 // Writers only have to wait once this much is buffered.
 
 export class Messages {
   waitingBytes = 0
@@ -16,14 +16,14 @@ export class Messages {
   readonly #socket: Promise<WebSocket>
   #drained: (() => void)[] = []
 
-  /** `isLines`: each line is a message, in text. */
+  /** If `isLines` is set, each line is sent as its own text message. */
   constructor(request: IncomingMessage, connection: Duplex, isLines: boolean) {
     this.#isLines = isLines
     this.#socket = webSocket(request, connection, protocols)
     connection.on('close', () => this.#took(this.waitingBytes))
   }
 
-  /** False: it waits for the client. */
+  /** Returns false if the caller should wait for the client to catch up. */
   write(bytes: Uint8Array): boolean {
     this.waitingBytes += bytes.length
     void this.#socket.then(socket => {

@@ -18,19 +18,19 @@ export class NamespaceDialler {
   readonly #child: ChildProcess
   readonly #sockets: SocketSource
 
-  /** `path`: of the namespace, such as `/proc/PID/ns/net`. */
+  /** `path` is the namespace's file, such as `/proc/PID/ns/net`. */
   constructor(path: string) {
-    const env = { PATH: process.env.PATH } // Without NODE_OPTIONS.
+    const env = { PATH: process.env.PATH } // The child must not inherit NODE_OPTIONS.
     this.#child = spawn('nsenter', [`--net=${path}`, process.execPath, '-e', script], { env, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
     this.#sockets = new SocketSource(this.#child)
   }
 
-  /** Rejects with the system's `code`, if there is one. */
+  /** On failure, the error has the system's `code` if there is one. */
   async dial(port: number, timeoutMs: number): Promise<Socket> {
     return Object.assign(await this.#sockets.request({ port }, timeoutMs), { allowHalfOpen: true }).setNoDelay()
   }
 
-  /** Connections that were made stay. */
+  /** Stops the child process. Established connections stay open. */
   close(): void {
     this.#child.kill('SIGKILL')
   }

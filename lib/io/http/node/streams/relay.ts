@@ -1,4 +1,4 @@
-// Relay: a request sent on to another server, and its answer sent back, whatever it is: a body of any length, or an upgrade and the bytes that follow.
+// Proxies a request to another server and relays its response, which may be a body of any length or an upgraded connection.
 
 import * as http from 'node:http'
 import * as https from 'node:https'
@@ -24,12 +24,12 @@ import type { Exchange } from '../exchange.js'
 import { translationOf } from './translation.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
 
-/** As much as upstream reads of a kubelet's refusal. */
+/** Upstream reads the same amount of a kubelet's error response. */
 const withheldBytesMax = 50_000
-/** A server on another machine may vanish without a word while its answer goes on. */
+/** TCP keep-alive detects a server on another machine that disappears in the middle of a response. */
 const keepAliveMs = 30_000
 
-/** `done` is called once: the other server has begun to answer, or cannot be reached. */
+/** Calls `done` once, when the other server starts to respond or turns out to be unreachable. */
 export function relay(
   exchange: Exchange,
   way: HttpRelay,
@@ -93,7 +93,7 @@ function relayTo(
     if (head.length > 0) socket.unshift(head)
     if (translation === undefined) joinStreams(upgrade.take(response.rawHeaders), socket)
     else translation.carry(socket)
-    exchange.answered = false // Its owner hears when it is over, as of any other that is relayed.
+    exchange.answered = false // This makes the port send `httpClosed` to its owner at the end, as for any relayed request.
   })
   call.on('response', (response: http.IncomingMessage) => {
     const { statusCode: status = 0 } = response

@@ -1,11 +1,11 @@
-// SpdyConversation: a remote command over SPDY/3.1: a stream for each of its own, which the client opens.
+// Runs a remote command session over SPDY/3.1. The client opens one SPDY stream for each of the command's streams.
 
 import type { Duplex } from 'node:stream'
 import { type Conversation, lastWord, resized, type WantedStreams } from './conversation.js'
 import { Inbox } from './inbox.js'
 import { SpdySession, type SpdyStream } from './spdy.js'
 
-const streamsTimeoutMs = 30_000 // As upstream's DefaultStreamCreationTimeout.
+const streamsTimeoutMs = 30_000 // This matches upstream's DefaultStreamCreationTimeout.
 
 export class SpdyConversation implements Conversation {
   readonly inbox = new Inbox()
@@ -13,7 +13,7 @@ export class SpdyConversation implements Conversation {
   readonly #session: SpdySession
   readonly #streams = new Map<string, SpdyStream>()
   #ready: (isReady: boolean) => void = () => undefined
-  /** False: the client did not open its streams in time. */
+  /** Resolves to false if the client does not open its streams in time. */
   readonly opened = new Promise<boolean>(resolve => {
     this.#ready = resolve
   })
@@ -65,7 +65,7 @@ export class SpdyConversation implements Conversation {
       for await (const chunk of stream.iterator({ destroyOnReturn: false }))
         await this.inbox.put({ kind: 'bytes', bytes: new Uint8Array(chunk as Buffer) })
     } catch {
-      // It was reset: nothing more comes of it.
+      // The stream was reset, which also ends the input.
     }
     void this.inbox.put({ kind: 'end' })
   }
@@ -78,12 +78,12 @@ export class SpdyConversation implements Conversation {
         if (size !== undefined) await this.inbox.put(size)
       }
     } catch {
-      // It was reset: nothing more comes of it.
+      // The stream was reset, so no more sizes will arrive.
     }
   }
 }
 
-/** Which streams the client opens: in the first two versions there is no size of a terminal. */
+/** Returns the types of the streams that the client will open. Protocol versions 1 and 2 have no resize stream. */
 export function wantedTypes(protocol: string, { stdin, stdout, stderr, tty }: WantedStreams): string[] {
   const hasResize = tty && /^v[3-5]\./.test(protocol)
   const wanted = { error: true, stdin, stdout, stderr: stderr && !tty, resize: hasResize }

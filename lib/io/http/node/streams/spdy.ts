@@ -1,7 +1,9 @@
-// Spdy: either end of a SPDY/3.1 connection, as far as Kubernetes uses it: streams that the client opens, each both ways.
+// Implements both ends of the subset of SPDY/3.1 that Kubernetes uses, which is bidirectional streams opened by the
+// client.
 //
-// There are no windows: clients of Kubernetes neither send nor heed them. Who does not read a stream holds up its connection, and no other.
-// Bounds: frames, streams, headers before and after they are inflated, and answers that are not read. Beyond them the connection ends.
+// There is no flow control, because Kubernetes clients neither send nor honor window updates. An unread stream blocks
+// its own connection only. The connection is closed if it exceeds the limits on frames, streams, compressed or
+// decompressed headers, or unread replies.
 
 import { Duplex } from 'node:stream'
 import { createInflate, type Inflate } from 'node:zlib'
@@ -12,16 +14,16 @@ const frameTypes = { synStream: 1, synReply: 2, reset: 3, ping: 6, goAway: 7, he
 const finFlag = 1
 const headBytes = 8
 const frameBytesMax = 4 << 20
-const partsMax = 1 << 16 // In which one frame comes.
+const partsMax = 1 << 16 // The limit on the number of chunks in which one frame may arrive.
 const dataBytes = 64 << 10 // Payload size of outgoing frames.
-const headerBytesMax = 8 << 10 // Compressed.
+const headerBytesMax = 8 << 10 // The size limit for a compressed header block.
 const inflatedBytesMax = 64 << 10
 /** Limit on buffered replies to frames, for a client that does not read them. */
 const unreadBytesMax = 1 << 20
 const streamsMax = 1024
-const cancelled = 5 // RST_STREAM's CANCEL.
+const cancelled = 5 // The CANCEL status code of RST_STREAM.
 
-// SPDY/3, 2.6.10.1: what headers are compressed with: words with their length before them, then a text.
+// The header compression dictionary consists of length-prefixed words, followed by plain text (SPDY/3, 2.6.10.1).
 const words =
   'options head post put delete trace accept accept-charset accept-encoding accept-language accept-ranges age allow authorization cache-control ' +
   'connection content-base content-encoding content-language content-length content-location content-md5 content-range content-type date etag ' +
@@ -54,7 +56,7 @@ export class SpdyStream extends Duplex {
     this.on('error', () => undefined)
   }
 
-  /** Resolves when its reader has room for more. */
+  /** Delivers incoming data. If the buffer is then full, returns a promise that resolves when the reader wants more. */
   received(bytes: Buffer | null): Promise<void> | undefined {
     if (this.destroyed || this.#hasEnded) return undefined
     this.#hasEnded = bytes === null
@@ -93,11 +95,11 @@ export class SpdySession {
   #headersBytes = 0
   #unreadBytes = 0
   #isFirstBlock = true
-  /** The streams that this end has opened, each with who waits for its acceptance. */
+  /** Maps each stream that this end opened to a callback for when the peer accepts it. */
   readonly #own = new Map<number, () => void>()
   #isOver = false
 
-  /** `closed`: once, when the connection is over. */
+  /** `closed` is called once, when the connection ends. */
   constructor(wire: Duplex, opened: (stream: SpdyStream) => void, closed: () => void) {
     this.#wire = wire
     this.#opened = opened
@@ -119,7 +121,10 @@ export class SpdySession {
       })
   }
 
-  /** As a client. It resolves when the server has accepted the stream, before which Go drops its data, or when the stream has ended. */
+  /**
+   * Opens a stream as a client. Resolves when the server accepts the stream or the stream ends. Go's server drops data
+   * that is sent before it accepts.
+   */
   open(headers: Readonly<Record<string, string>>): Promise<SpdyStream> {
     const id = 2 * this.#own.size + 1
     const stream = new SpdyStream(this, id, new Map(Object.entries(headers)))
@@ -131,7 +136,7 @@ export class SpdySession {
     })
   }
 
-  /** Nothing more is said; what was written still arrives. */
+  /** Closes the connection gracefully. Data that was already written is still delivered. */
   close(): void {
     if (!this.#wire.writable) return
     this.#wire.write(control(frameTypes.goAway, 0, uint32(0), uint32(0)))
@@ -150,7 +155,10 @@ export class SpdySession {
     this.#wire.uncork()
   }
 
-  /** A client resets no stream: a kubelet that is sent anything while it hangs up drops what it has yet to say. */
+  /**
+   * As a client we never reset a stream, because a kubelet that receives data while it closes the connection drops its
+   * unsent output.
+   */
   gone(stream: SpdyStream, isBroken: boolean): void {
     if (this.#streams.delete(stream.id) && isBroken && !this.#own.has(stream.id) && this.#wire.writable)
       this.#answer(control(frameTypes.reset, 0, uint32(stream.id), uint32(cancelled)))
@@ -168,7 +176,7 @@ export class SpdySession {
   async #read(): Promise<void> {
     let parts: Buffer[] = []
     let bytes = 0
-    let wanted = headBytes // Parts are joined once these are there, and not for each that comes.
+    let wanted = headBytes // Chunks are only concatenated once this many bytes have arrived.
     for await (const chunk of this.#wire) {
       parts.push(chunk as Buffer)
       bytes += (chunk as Buffer).length
@@ -204,13 +212,17 @@ export class SpdySession {
         if (body.length !== 4) throw new Error('a ping of another length')
         return this.#answer(control(frameTypes.ping, 0, body))
       case frameTypes.headers:
-        await this.#headersOf(body.subarray(4)) // Nobody reads them, but those of the next stream are compressed against them.
+        // These headers are unused, but must be decoded because later ones share their compression state.
+        await this.#headersOf(body.subarray(4))
         return this.#received(body.readUInt32BE(0), Buffer.alloc(0), isLast)
-      default: // Settings, windows, and a farewell that the end of the connection follows.
+      default: // Ignore SETTINGS, WINDOW_UPDATE and GOAWAY. After GOAWAY, the peer closes the connection anyway.
     }
   }
 
-  /** The peer is told of nothing that it has ended itself. A kubelet resets all streams after its last word, which must still be read. */
+  /**
+   * Ends a stream without sending a reset back. On streams that we opened, buffered data stays readable, because a
+   * kubelet resets all streams right after its final status.
+   */
   #endedByPeer(id: number): void {
     const stream = this.#streams.get(id)
     const accepted = this.#own.get(id)
@@ -240,7 +252,7 @@ export class SpdySession {
   async #headersOf(block: Buffer): Promise<SpdyHeaders> {
     if (block.length > headerBytesMax || this.#inflate.destroyed) throw new Error('headers too long')
     await new Promise<void>((resolve, reject) => {
-      this.#inflate.once('close', reject) // At bytes that are no deflate, zlib does not call back.
+      this.#inflate.once('close', reject) // zlib never calls the write callback if the data is invalid.
       this.#inflate.write(block, error => {
         this.#inflate.off('close', reject)
         if (error || this.#inflate.destroyed) reject(error)
@@ -261,7 +273,7 @@ export class SpdySession {
     return headers
   }
 
-  /** A list of headers, uncompressed: a stored block of deflate, and an empty one that flushes it. */
+  /** Encodes headers without compressing them, as a stored deflate block followed by an empty block that flushes it. */
   #block(headers: Readonly<Record<string, string>>): Buffer {
     const start = this.#isFirstBlock ? [0x78, 0x01] : []
     this.#isFirstBlock = false

@@ -1,7 +1,9 @@
-// Translation: what kubectl speaks over WebSocket, for a kubelet that takes it only over SPDY: version 5 of remote commands, and forwarded ports
-// in a tunnel (apiserver's util/proxy, StreamTranslatorHandler and TunnelingHandler). All other protocols pass as they are.
+// Translates kubectl's WebSocket protocols for a kubelet that only supports them over SPDY. This covers version 5 of
+// remote commands and tunneled port forwarding (apiserver's util/proxy, StreamTranslatorHandler and TunnelingHandler).
+// Other protocols pass through unchanged.
 //
-// Guarantee: the client is upgraded only after the kubelet was, so it gets the kubelet's refusal. A command whose end was not heard is no success.
+// The client's connection is upgraded only after the kubelet's, so the client sees a rejection by the kubelet. A
+// command whose final status never arrives is reported as failed.
 
 import type { Duplex } from 'node:stream'
 import { joinStreams } from '../../../network/index.js'
@@ -15,7 +17,7 @@ import { isWebSocket, portProtocol, tunnelProtocol, versionHeader } from './upgr
 import { webSocket } from './web-socket.js'
 import { WebSocketConversation } from './web-socket-conversation.js'
 
-/** How the kubelet is asked, and what is done with its connection once it has agreed. */
+/** The upgrade request to send to the kubelet, and the function that takes over the upgraded connection. */
 export interface Translation {
   readonly method: string
   readonly upgrade: string
@@ -24,11 +26,11 @@ export interface Translation {
 }
 
 const clientProtocol = 'v5.channel.k8s.io'
-/** SPDY closes streams by itself, which is all that version 5 adds. */
+/** Version 5 only adds the closing of streams, which SPDY supports natively. */
 const kubeletProtocol = 'v4.channel.k8s.io'
 const statusBytesMax = 64 << 10
 
-/** Undefined: the kubelet speaks what the client asks for. */
+/** Returns undefined if the request needs no translation. */
 export function translationOf(exchange: UpgradeExchange, { translates, headers, id }: HttpRelay): Translation | undefined {
   if (translates === undefined || !isWebSocket(exchange.request)) return undefined
   const asked = (exchange.request.headers['sec-websocket-protocol'] ?? '').split(',').map(name => name.trim())
@@ -49,7 +51,8 @@ export function translationOf(exchange: UpgradeExchange, { translates, headers, 
 }
 
 async function tunnel({ request }: UpgradeExchange, client: Duplex, kubelet: Duplex): Promise<void> {
-  const { createWebSocketStream } = await import('ws') // First: what a client says at once would find nobody.
+  // Import before the upgrade, or the client's first messages would arrive without a listener.
+  const { createWebSocketStream } = await import('ws')
   const stream = createWebSocketStream(await webSocket(request, client, [tunnelProtocol]))
   if (kubelet.destroyed) stream.destroy()
   else joinStreams(stream, kubelet)
@@ -83,7 +86,7 @@ async function sendInput({ inbox }: Conversation, streams: ReadonlyMap<string, P
   }
 }
 
-/** Undefined: the kubelet told none. */
+/** Returns undefined if the kubelet sent no valid status. */
 async function statusOf(errors: Promise<SpdyStream> | undefined): Promise<object | undefined> {
   const chunks: Buffer[] = []
   let bytes = 0

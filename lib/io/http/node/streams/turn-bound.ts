@@ -1,5 +1,5 @@
-// TurnBound: a connection that passes bytes only in the turns of its port. A paused actor's port takes no turns, so the connection stalls
-// with the actor, also if the rest of their thread goes on.
+// Wraps a connection so that data only passes during the turns of a port. The port of a paused actor takes no turns, so
+// the connection stalls with the actor, even if the rest of the thread keeps running.
 
 import { Duplex } from 'node:stream'
 
@@ -23,5 +23,5 @@ export function turnBound(socket: Duplex, inTurn: InTurn): Duplex {
   socket.on('end', () => inTurn(() => bound.push(null)))
   socket.on('error', error => inTurn(() => bound.destroy(error)))
   socket.on('close', () => inTurn(() => socket.readableEnded || bound.destroy()))
-  return bound.on('error', () => undefined) // Its user may not listen yet, and sees that it closes.
+  return bound.on('error', () => undefined) // The caller may have no error listener yet. It still sees the `close` event.
 }

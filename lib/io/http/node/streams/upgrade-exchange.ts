@@ -1,5 +1,6 @@
-// UpgradeExchange: a request that asks to go on in another protocol. It is answered as any other, or its connection is taken. An answer that comes
-// bit by bit, a watch or a log, goes over WebSocket if that was asked for: a message for each piece, or for each line of JSON (apiserver's wsstream).
+// Represents a request for a protocol upgrade. It either gets a normal response or has its connection taken over. If
+// the client asked for WebSocket, a streaming response such as a watch or a log is sent as one message per chunk or per
+// line of JSON (apiserver's wsstream).
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -15,7 +16,7 @@ export class UpgradeExchange extends Http1Exchange {
   readonly #socket: Duplex
   #messages: Messages | undefined
 
-  /** `head`: what the client sent after its request. */
+  /** `head` holds the bytes that the client sent after its request. */
   constructor(id: number, request: IncomingMessage, socket: Duplex, head: Buffer, events: ExchangeEvents) {
     const response = responseOn(socket, request)
     super(id, request, response, 0, { leftBytes: 0 }, events)
@@ -51,14 +52,14 @@ export class UpgradeExchange extends Http1Exchange {
     else this.#messages.onDrained(drained)
   }
 
-  /** The connection as it is: whoever takes it answers by himself. */
+  /** Takes over the raw connection. The caller must write the response itself. */
   bare(): Duplex {
     this.answered = true
     this.#response.detachSocket(this.#socket as Socket)
     return this.#socket
   }
 
-  /** The connection, once the client was told that it goes on as these fields say (names and values in turn). */
+  /** Sends a 101 response and returns the connection. `fields` alternates header names and values. */
   take(fields: readonly string[]): Duplex {
     const socket = this.bare()
     switchProtocols(socket, fields)

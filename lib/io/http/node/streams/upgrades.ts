@@ -1,4 +1,4 @@
-// Upgrades: from a request that asks to go on in another protocol to the streams of a command, or to forwarded ports.
+// Turns an upgrade request into a remote command session or a port forward.
 
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -11,12 +11,12 @@ import { webSocket } from './web-socket.js'
 import { WebSocketConversation } from './web-socket-conversation.js'
 
 export const portProtocol = 'portforward.k8s.io'
-export const tunnelProtocol = `SPDY/3.1+${portProtocol}` // What kubectl says since 1.31.
+export const tunnelProtocol = `SPDY/3.1+${portProtocol}` // kubectl requests this protocol since 1.31.
 export const versionHeader = 'X-Stream-Protocol-Version'
 
 export const isWebSocket = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === 'websocket'
 
-/** Undefined: the client speaks none of our protocols, or gave up; it was told. */
+/** Returns undefined if the client gave up, or if it supports none of our protocols and was sent an error. */
 export async function converse(exchange: UpgradeExchange, wanted: WantedStreams): Promise<Conversation | undefined> {
   if (isWebSocket(exchange.request)) {
     const versions = commandProtocols.flatMap(name => [name, name.replace('channel', 'base64.channel')])
@@ -34,13 +34,17 @@ export async function forward(exchange: UpgradeExchange, forwarding: Forwarding)
     if (protocol !== undefined) forwardStreams(spdy(exchange, protocol), forwarding)
     return
   }
-  const { createWebSocketStream } = await import('ws') // First: what a client says at once would find nobody.
+  // Import before the upgrade, or the client's first messages would arrive without a listener.
+  const { createWebSocketStream } = await import('ws')
   const socket = await webSocket(exchange.request, exchange.bare(), [tunnelProtocol, 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io'])
   if (socket.protocol !== tunnelProtocol) return forwardChannels(socket, forwarding)
   forwardStreams(createWebSocketStream(socket), forwarding)
 }
 
-/** The first of the client's versions that is known here; '' if it names none. Undefined: it was refused (httpstream.Handshake). */
+/**
+ * Returns the client's first protocol that we support, or '' if it lists none. If there is no match, responds with 403
+ * and returns undefined, like httpstream.Handshake.
+ */
 function agreed(exchange: UpgradeExchange, known: readonly string[]): string | undefined {
   const asked = [exchange.request.headers[versionHeader.toLowerCase()] ?? []].flat().flatMap(text => text.split(/\s*,\s*/))
   const found = asked.length === 0 ? '' : asked.find(name => known.includes(name))

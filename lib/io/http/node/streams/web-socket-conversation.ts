@@ -1,4 +1,5 @@
-// WebSocketConversation: a remote command over WebSocket: each message begins with its channel, as a byte or, in the base64 protocols, as a digit.
+// Runs a remote command session over WebSocket. Each message starts with its channel number, which is a byte, or a
+// digit in the base64 protocols.
 
 import type { WebSocket } from 'ws'
 import type { Heard } from '../../index.js'
@@ -17,7 +18,7 @@ export class WebSocketConversation implements Conversation {
     socket.on('message', (data: Buffer) => this.#heard(isBase64(socket) ? decoded(data) : data, wanted))
     socket.on('close', () => this.inbox.leave())
     socket.on('error', () => undefined)
-    // As upstream: a client learns by it that the streams are there.
+    // Like upstream, send an empty message to tell the client that the streams are ready.
     void this.#send(wanted.stdout ? channels.stdout : wanted.stderr ? channels.stderr : channels.error, new Uint8Array(0))
   }
 

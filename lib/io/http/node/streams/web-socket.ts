@@ -1,4 +1,4 @@
-// WebSocket: a connection whose client asked for it, once both have agreed. `ws` is loaded when the first one comes.
+// Performs the server side of the WebSocket handshake. The `ws` package is loaded on first use.
 
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -7,9 +7,13 @@ import type { WebSocket } from 'ws'
 const messageBytesMax = 32 << 20
 
 const protocolHeader = 'sec-websocket-protocol'
-const slash = '~' // Stands for it: `ws` takes no name that is no token, as `SPDY/3.1+portforward.k8s.io` is none.
+/**
+ * This character temporarily replaces "/", because `ws` rejects protocol names that are not HTTP tokens, such as
+ * `SPDY/3.1+portforward.k8s.io`.
+ */
+const slash = '~'
 
-/** Speaks the first of the client's protocols that is known; none, if the client names none. */
+/** Selects the client's first subprotocol that we support, or no subprotocol if the client lists none. */
 export async function webSocket(request: IncomingMessage, connection: Duplex, known: readonly string[]): Promise<WebSocket> {
   const { WebSocketServer } = await import('ws')
   const handleProtocols = (protocols: Set<string>): string | false =>
@@ -25,14 +29,17 @@ export async function webSocket(request: IncomingMessage, connection: Duplex, kn
   })
   return new Promise(resolve =>
     server.handleUpgrade(request, connection, Buffer.alloc(0), socket => {
-      socket.on('error', () => undefined) // `close` follows.
+      socket.on('error', () => undefined) // The `close` event follows and handles the failure.
       answerPings(socket)
       resolve(socket)
     })
   )
 }
 
-/** One pong at a time, for the latest ping (RFC 6455, 5.5.3): those for a client that does not read would pile up. */
+/**
+ * Sends one pong at a time, for the latest ping only (RFC 6455, 5.5.3). Pongs would otherwise pile up for a client that
+ * does not read.
+ */
 function answerPings(socket: WebSocket): void {
   let isSending = false
   let latest: Buffer | undefined

@@ -1,4 +1,4 @@
-// ws ships no declarations; these are the few names we use.
+// The `ws` package ships no type declarations, so this file declares the parts that we use.
 
 declare module 'ws' {
   import type { EventEmitter } from 'node:events'

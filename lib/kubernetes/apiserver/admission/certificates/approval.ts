@@ -1,5 +1,5 @@
-// CertificateApproval and CertificateSigning: who decides of a certificate, or makes it, must be allowed to for its signer: the verbs `approve`
-// and `sign` of the resource `signers`.
+// Implements the CertificateApproval and CertificateSigning plugins. A user who approves or signs a request needs the
+// verb `approve` or `sign` on the resource `signers` for its signer.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { CertificateSigningRequest } from '../../../kinds/index.js'
@@ -26,7 +26,7 @@ export const certificateSigning: Plugin = {
   }
 }
 
-/** For the signer itself, or for all of its domain. */
+/** Checks the permission for the signer's exact name, and then for the wildcard of its domain. */
 export function* isAllowedForSigner(context: PluginContext, { user }: Admission['call'], verb: string, signerName: string): Flow<boolean> {
   const attributes = { verb, group, resource: 'signers', subresource: '', namespace: '' }
   for (const name of [signerName, `${signerName.split('/')[0]}/*`]) {

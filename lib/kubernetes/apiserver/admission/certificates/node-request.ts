@@ -1,5 +1,6 @@
-// Node request: NodeRestriction's rule for PodCertificateRequests. A node asks only for its own pods, as they are, and only of signers that
-// they name. What may come from a cache that is behind is answered with 500, as upstream does.
+// Implements the NodeRestriction rules for PodCertificateRequests. A node may only request certificates for its own
+// pods, with matching details, and from signers that those pods reference. As upstream, mismatches that a stale cache
+// could cause get status 500.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import type { Pod, PodCertificateRequest } from '../../../kinds/index.js'

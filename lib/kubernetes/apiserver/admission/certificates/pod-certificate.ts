@@ -1,5 +1,6 @@
-// PodCertificateValidation: a PodCertificateRequest is signed by its own key, and answered with a fitting certificate by somebody who may
-// `sign` for its signer. Upstream checks that as it validates; here it takes a port, the clock and the authorizers.
+// The PodCertificateValidation plugin checks that a PodCertificateRequest is signed by its own key, that the issued
+// certificate matches it, and that the issuer may `sign` for its signer. Upstream does this during validation. Here it
+// is a plugin because it needs the crypto port, the clock and the authorizers.
 
 import { cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
@@ -33,7 +34,7 @@ function* signatureFaults({ ctx }: PluginContext, { spec }: PodCertificateReques
   return forged.value ? [{ reason: 'FieldValueInvalid', field: 'spec.stubPKCS10Request', message: 'Invalid value: invalid signature' }] : []
 }
 
-/** The kind lets a status change only by getting its one condition. */
+/** Comparing the first condition is enough, because validation only lets the status change by adding its single condition. */
 function* answerFaults(context: PluginContext, { call, old }: Admission, request: PodCertificateRequest): Flow<readonly FieldError[]> {
   const [answer, before] = [request, old as PodCertificateRequest].map(({ status }) => status?.conditions?.[0]?.type)
   if (answer === before) return []

@@ -1,4 +1,5 @@
-// CertificateRequester: who asks for a certificate, and when was decided of it. Upstream's registry of these requests fills that in.
+// The CertificateRequester plugin records the requesting user in a CertificateSigningRequest, and sets the timestamps
+// of its conditions. Upstream does this in the registry.
 
 import type { CertificateSigningRequest } from '../../../kinds/index.js'
 import { formatTime } from '../../../object/index.js'

@@ -1,4 +1,5 @@
-// CertificateSignature: a certificate request must be signed by its own key. Upstream checks that as it validates; here it takes a port.
+// The CertificateSignature plugin checks that a certificate request is signed by its own key. Upstream does this during
+// validation. Here it is a plugin because it needs the crypto port.
 
 import { cryptoPort } from '../../../../io/crypto/index.js'
 import { ask } from '../../../../runtime/actor/index.js'

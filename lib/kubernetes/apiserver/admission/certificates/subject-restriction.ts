@@ -1,4 +1,4 @@
-// CertificateSubjectRestriction: nobody becomes an administrator by a certificate for clients of the API.
+// The CertificateSubjectRestriction plugin rejects requests for API client certificates in the group system:masters.
 
 import { type CertificateSigningRequest, parseRequest } from '../../../kinds/index.js'
 import { mastersGroup } from '../../authentication/user.js'

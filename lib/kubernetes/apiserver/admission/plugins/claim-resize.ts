@@ -1,4 +1,4 @@
-// PersistentVolumeClaimResize: only claims grow whose class lets its volumes grow.
+// The PersistentVolumeClaimResize plugin only lets a claim grow if its storage class allows volume expansion.
 
 import { classOf, type PersistentVolumeClaim, type StorageClass, storageClassKind } from '../../../kinds/index.js'
 import { compareQuantities, errors, quantity } from '../../../object/index.js'

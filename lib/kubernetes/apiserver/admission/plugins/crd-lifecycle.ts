@@ -1,5 +1,5 @@
-// CRD lifecycle: no custom object is made once its definition goes away. The definition looked at is compared in the transaction that makes
-// it, so that nothing is left behind.
+// This plugin rejects new custom objects while their CRD is terminating. The creating transaction also compares the
+// CRD's revision, so that no object outlives its CRD.
 
 import type { Plugin } from '../plugin.js'
 import { refusal } from '../refusal.js'

@@ -1,6 +1,7 @@
-// CRD names: whoever changes a CustomResourceDefinition is told in the same transaction which of its names are its own, and whether its
-// group is approved; the entry in managedFields is as that of upstream's controllers. A new one is stored without conditions, as upstream's,
-// and gets them in a write of its own (crd-reconciler.ts): who watches for `Established` waits for a change.
+// When a CustomResourceDefinition is updated, this plugin sets its accepted names and the approval of its group in the
+// same transaction. The managedFields entry matches that of upstream's controllers. As upstream, a new CRD is stored
+// without conditions and gets them in a separate write (`crd-reconciler.ts`), because clients that watch for
+// `Established` expect a change.
 
 import { ask } from '../../../../runtime/actor/index.js'
 import type { CustomResourceDefinition } from '../../../kinds/index.js'
@@ -18,7 +19,7 @@ export const definitionNames: Plugin = {
   handles: [{ operations: ['UPDATE'], group: 'apiextensions.k8s.io', resources: ['customresourcedefinitions'] }],
   *txnPart(scheme, { object, call }) {
     if (object === undefined) return undefined
-    // Whatever was written before this was asked for counts.
+    // Wait until the cache includes all writes that preceded this request.
     yield* ask(scheme.ctx.self, freshTimeoutMs, 'fresh')
     const definition = object as CustomResourceDefinition
     const status = judged(scheme, definition)
@@ -29,14 +30,14 @@ export const definitionNames: Plugin = {
   }
 }
 
-/** The server has written the status. What else there is may be a megabyte, and is not compared. */
+/** Records the server as the manager of the status. The rest of the CRD is not compared, because it may be a megabyte in size. */
 function entriesWith(
   { ctx, schemas }: Scheme,
   { kind, apiVersion }: Resource,
   { apiVersion: version, kind: name, metadata, status: old }: CustomResourceDefinition,
   status: CustomResourceDefinition['status']
 ): ManagedFieldsEntry[] | undefined {
-  if (metadata.managedFields === undefined) return undefined // Nobody keeps any for it.
+  if (metadata.managedFields === undefined) return undefined // Field ownership is not tracked for this object.
   const object = { apiVersion: version, kind: name, metadata: {} }
   const manager = { manager: 'kube-apiserver', apiVersion, time: formatTime(ctx.clusterMs), subresource: 'status' }
   const typed = { schemas, schemaName: kind.schemaName }

@@ -1,4 +1,4 @@
-// DefaultIngressClass: an Ingress that names no class is of the one marked as the default.
+// The DefaultIngressClass plugin assigns the default class to an Ingress that specifies none.
 
 import { type Ingress, ingressClassKind } from '../../../kinds/index.js'
 import { defaultOf } from '../../storage/lookup.js'

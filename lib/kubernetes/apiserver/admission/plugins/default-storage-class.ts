@@ -1,4 +1,4 @@
-// DefaultStorageClass: a claim that names no class is of the one marked as the default.
+// The DefaultStorageClass plugin assigns the default class to a claim that specifies none.
 
 import { classOf, type PersistentVolumeClaim, storageClassKind } from '../../../kinds/index.js'
 import { defaultOf } from '../../storage/lookup.js'
@@ -11,7 +11,7 @@ export const defaultStorageClass: Plugin = {
   handles: [{ operations: ['CREATE'], group: '', resources: ['persistentvolumeclaims'] }],
   admit(reader, { object }) {
     const { metadata, spec } = object as PersistentVolumeClaim
-    // The empty name is a choice: no class.
+    // An empty `storageClassName` explicitly requests no class.
     if (spec.storageClassName !== undefined || classOf(metadata.annotations, undefined) !== '') return
     const name = defaultOf(reader, storageClassKind, annotations)
     if (name !== undefined) spec.storageClassName = name

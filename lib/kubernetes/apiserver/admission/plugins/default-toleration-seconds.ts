@@ -1,4 +1,5 @@
-// DefaultTolerationSeconds: pods stay for five minutes on a node that does not answer, unless they say otherwise.
+// The DefaultTolerationSeconds plugin lets a pod stay on an unresponsive node for five minutes, unless the pod has its
+// own tolerations for that.
 
 import { defaultTolerations, type Pod } from '../../../kinds/index.js'
 import type { Plugin } from '../plugin.js'

@@ -1,5 +1,5 @@
-// DeviceAdmin: who asks for devices that others have (`adminAccess`) needs a namespace that is labelled for it (upstream's strategies of
-// ResourceClaim and ResourceClaimTemplate).
+// The DeviceAdmin plugin only allows `adminAccess`, which grants devices that other claims use, in a namespace that is
+// labelled for it. Upstream checks this in the strategies of ResourceClaim and ResourceClaimTemplate.
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import { namespaceKind, type ResourceClaim, type ResourceClaimTemplate } from '../../../kinds/index.js'
@@ -24,7 +24,7 @@ export const deviceAdmin: Plugin = {
   }
 }
 
-/** The first request that asks for it; -1: none. */
+/** Returns the index of the first device request with `adminAccess`, or -1. */
 function asked(object: ApiObject): number {
   const { spec } = object as ResourceClaim | ResourceClaimTemplate
   const devices = 'spec' in spec ? spec.spec?.devices : (spec as ResourceClaim['spec']).devices

@@ -1,5 +1,6 @@
-// DeviceStatus: the right to write a ResourceClaim's status is not enough for its parts. Allocations and reservations need
-// `resourceclaims/binding`, and what is said of a driver's devices needs `resourceclaims/driver` (upstream's strategy of ResourceClaim).
+// The DeviceStatus plugin requires extra permissions for parts of a ResourceClaim's status. Allocations and
+// reservations need `resourceclaims/binding`, and the status of a driver's devices needs `resourceclaims/driver`
+// (upstream's strategy of ResourceClaim).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { DeviceAllocation, ResourceClaim } from '../../../kinds/index.js'
@@ -14,7 +15,7 @@ export const deviceStatus: Plugin = {
   handles: [{ operations: ['UPDATE'], group: 'resource.k8s.io', resources: ['resourceclaims/status'] }],
   *validate({ authorization }, { call: { user, target, resource, record }, object, old }) {
     const [now = {}, before = {}] = [object, old].map(claim => (claim as ResourceClaim).status)
-    /** Returns why the first verb is denied, if all are. */
+    /** Returns undefined if any verb is allowed, and otherwise the reason for denying the first. */
     function* denial(verbs: readonly string[], subresource: string, namespace = '', name = ''): Flow<string | undefined> {
       const right = (verb = '') => ({ verb, group: target.group, resource: target.resource, subresource, namespace, name })
       let first: string | undefined
@@ -49,7 +50,7 @@ function changedDrivers(now: Statuses = [], before: Statuses = []): string[] {
   return [...new Set([...only(now, before), ...only(before, now)].map(({ driver = '' }) => driver))].sort()
 }
 
-/** Whether it is a service account whose token is bound to the one node that has the devices. */
+/** Whether the user is a service account whose token is bound to the single node that has the devices. */
 function isOnNodeOf({ name, extra }: User, allocation: DeviceAllocation | undefined): boolean {
   const values = extra?.['authentication.kubernetes.io/node-name']
   if (!name.startsWith('system:serviceaccount:') || values?.length !== 1) return false

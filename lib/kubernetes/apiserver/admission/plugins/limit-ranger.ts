@@ -1,5 +1,4 @@
-// LimitRanger: pods and claims ask for no more and no less than their namespace's LimitRanges let them, and pods that do not say are given what
-// these say.
+// The LimitRanger plugin enforces a namespace's LimitRanges on pods and claims, and gives pods the default requests and limits.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import {
@@ -46,7 +45,7 @@ export const limitRanger: Plugin = {
 const rangesOf = (reader: CacheReader, { call }: Admission): readonly LimitRange[] =>
   entriesOf(reader, limitRangeKind, call.target.namespace).map(entry => entry.object() as LimitRange)
 
-// Filling in ---------------------------------------------------------------------------------------
+// The functions below apply the defaults.
 
 function fillIn(pod: Pod, limits: readonly LimitRangeItem[]): void {
   const ofContainers = limits.filter(({ type }) => type === 'Container')
@@ -61,7 +60,7 @@ function fillIn(pod: Pod, limits: readonly LimitRangeItem[]): void {
   pod.metadata.annotations = { ...pod.metadata.annotations, 'kubernetes.io/limit-ranger': note }
 }
 
-/** What was set of it, in words. */
+/** Returns descriptions of the defaults that were applied, for the pod's annotation. */
 function fillInContainer(container: Container, requests: ResourceList, limits: ResourceList, what: string): string[] {
   const { resources = {} } = container
   const missing = (defaults: ResourceList, given: ResourceList = {}): string[] =>
@@ -94,7 +93,7 @@ function podFaults({ spec }: Pod, item: LimitRangeItem): string[] {
   return faultsOf(item, wholeOf(podRequests(spec), spec.resources?.requests), wholeOf(podLimits(spec), spec.resources?.limits))
 }
 
-/** What a pod says of itself as a whole counts before the sum of its containers. */
+/** Pod-level CPU and memory take precedence over the sums of the containers. */
 const wholeOf = (sums: Amounts, own: ResourceList | undefined): Amounts =>
   new Map([...sums, ...[...amountsOf(own)].filter(([name]) => name === 'cpu' || name === 'memory')])
 

@@ -1,6 +1,8 @@
-// NamespaceLifecycle: nothing is created in a namespace that does not exist or is going away, and the cluster's own namespaces stay.
+// The NamespaceLifecycle plugin rejects new objects in a namespace that is missing or terminating, and prevents the
+// deletion of the system namespaces.
 //
-// The namespace looked at is compared in the transaction that creates, so a namespace that goes meanwhile refuses the create, too.
+// The creating transaction also compares the namespace's revision, so the create fails if the namespace is deleted in
+// the meantime.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { namespaceKind } from '../../../kinds/index.js'
@@ -35,7 +37,7 @@ export const namespaceLifecycle: Plugin = {
 
 const entryOf = (reader: CacheReader, { call }: Admission): Entry | undefined => cachedEntry(reader, namespaceKind, call.target.namespace)
 
-/** The cache may be a moment behind whoever made the namespace. */
+/** Waits for the cache to catch up, because the namespace may have just been created. */
 function* awaitEntry(reader: CacheReader, admission: Admission): Flow<Entry> {
   yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
   const entry = entryOf(reader, admission)
@@ -59,7 +61,7 @@ function txnPartOf(admission: Admission, entry: Entry): TxnPart {
 const none: readonly never[] = []
 
 function check(admission: Admission, entry: Entry): void {
-  // The phase is set together with the time of the deletion, and is at hand.
+  // The phase is set together with the deletion timestamp, and can be read without decoding the object.
   if (entry.field('status.phase') === 'Terminating') throw terminating(admission)
 }
 

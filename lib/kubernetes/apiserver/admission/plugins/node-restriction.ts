@@ -1,5 +1,5 @@
-// NodeRestriction: a kubelet changes its own node and the pods on it, and nothing else (upstream's plugin of that name). Nor does it say of its
-// node what would bring it pods that are not meant for it.
+// The NodeRestriction plugin, like upstream's, lets a kubelet modify only its own Node and the pods on it. It also
+// forbids changes to that Node that could attract pods meant for other nodes.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
@@ -55,7 +55,7 @@ function faultOfPod({ operation, object, old }: Admission, node: string): string
   return `node ${quoted} can only ${operation === 'CREATE' ? 'create' : 'delete'} pods with spec.nodeName set to itself`
 }
 
-/** A Node and its Lease are called alike. */
+/** One check covers both, because a Node and its Lease have the same name. */
 function faultOfOwn({ call, operation, object, old }: Admission, node: string): string | undefined {
   const { name, resource } = call.target
   const wanted = name || (object?.metadata.name ?? '')
@@ -74,7 +74,7 @@ function faultOfOwn({ call, operation, object, old }: Admission, node: string): 
 
 type Labels = Readonly<Record<string, string>>
 
-/** Labels that differ and are not a kubelet's to give: those of Kubernetes by which pods of others find their nodes. */
+/** Returns the changed labels that a kubelet may not set. These are reserved Kubernetes labels by which pods select their nodes. */
 function foreignLabels(labels: Labels = {}, before: Labels = {}): string[] {
   const changed = Object.keys({ ...labels, ...before }).filter(key => getOwn(labels, key) !== getOwn(before, key))
   return changed.filter(key => isWithin(key, ['kubernetes.io', 'k8s.io']) && !isKubelets(key)).sort()
@@ -113,7 +113,7 @@ function* judgeByPod(reader: CacheReader, admission: Admission, node: string): F
   const podName = isToken ? (bound?.name ?? '') : name
   let pod = coreObject<Pod>(reader, 'pods', namespace, podName)
   if (pod?.spec.nodeName === undefined) {
-    // The cache may be a moment behind what the kubelet has seen.
+    // The cache may lag behind what the kubelet has already seen.
     yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
     pod = coreObject<Pod>(reader, 'pods', namespace, podName)
   }

@@ -1,5 +1,5 @@
-// OwnerReferencesPermissionEnforcement: who makes an object depend on an owner must be allowed to: to delete the object, and to keep the owner
-// from going, which a reference that blocks its deletion does.
+// The OwnerReferencesPermissionEnforcement plugin requires permission to delete an object in order to change its owner
+// references. Setting `blockOwnerDeletion` also requires permission to update the owner's finalizers.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { semanticEqual } from '../../../object/index.js'

@@ -1,7 +1,9 @@
-// PodLimit: kabuki's own. No pod is created in a cluster that has as many as its threads have memory for.
+// The PodLimit plugin is specific to kabuki. It rejects new pods once the cluster has as many as its threads have
+// memory for.
 //
-// It refuses as a quota does, so controllers tell of it and back off. Nothing but a creation is refused, however many pods there are.
-// It counts the watch cache, so that creations need not wait for each other: those that are on their way at that moment still arrive.
+// It rejects them as a quota does, so controllers report the error and back off. Only creations are ever rejected. It
+// counts the pods in the watch cache so that creations need not be serialized, which means that creations in flight may
+// exceed the limit.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { podKind } from '../../../kinds/index.js'
@@ -9,7 +11,10 @@ import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, Plugin, PluginContext } from '../plugin.js'
 import { refusal } from '../refusal.js'
 
-/** 50,000, and a rollout's surge of a quarter with its pods that are ending. Each thread that watches pods must hold them within its budget. */
+/**
+ * This allows 50,000 pods, plus a rollout's 25% surge and its terminating pods. Each thread that watches pods must hold
+ * that many within its memory budget.
+ */
 export const podsMaxDefault = 65_000
 
 export const podLimit: Plugin = {
@@ -20,7 +25,7 @@ export const podLimit: Plugin = {
 
 const isFull = ({ cache, podsMax }: PluginContext): boolean => cache.cacherOf(podKind).size >= podsMax
 
-/** The cache may not have seen a deletion yet. */
+/** Checks again once the cache has caught up, in case it had missed a recent deletion. */
 function* refuseIfFull(context: PluginContext, admission: Admission): Flow<void> {
   yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
   if (!isFull(context)) return

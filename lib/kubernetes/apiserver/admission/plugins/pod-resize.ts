@@ -1,5 +1,5 @@
-// NodeDeclaredFeatureValidator and PodResizeValidator: a resize that the pod's node can never carry out is refused at once
-// (plugin/pkg/admission/nodedeclaredfeatures and podresize).
+// The NodeDeclaredFeatureValidator and PodResizeValidator plugins reject a resize that the pod's node could never carry
+// out (plugin/pkg/admission/nodedeclaredfeatures and podresize).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { type Node, nodeKind, type Pod, type ResourceRequirements } from '../../../kinds/index.js'
@@ -10,7 +10,7 @@ import type { CacheReader } from '../../storage/storage.js'
 import type { Admission, Plugin } from '../plugin.js'
 import { refusal } from '../refusal.js'
 
-// No other update of a pod can need a feature.
+// A resize is the only pod update that can require a node feature.
 const handles: Plugin['handles'] = [{ operations: ['UPDATE'], group: '', resources: ['pods/resize'] }]
 
 export const nodeDeclaredFeatureValidator: Plugin = {
@@ -50,7 +50,7 @@ export const podResizeValidator: Plugin = {
   }
 }
 
-/** Undefined: the pod has no node, or its spec stays as it is. */
+/** Returns undefined if the pod is unscheduled or its spec is unchanged. */
 function* nodeOf(reader: CacheReader, admission: Admission): Flow<Node | undefined> {
   const { metadata, spec } = admission.object as Pod
   if (!spec.nodeName || metadata.generation === admission.old?.metadata.generation) return undefined

@@ -1,5 +1,5 @@
-// PodTopologyLabels: a pod has the zone and the region of its node as labels, so that its containers can be told where they are
-// (plugin/pkg/admission/podtopologylabels).
+// The PodTopologyLabels plugin copies a node's zone and region labels to its pods, so that they can be exposed to the
+// containers (plugin/pkg/admission/podtopologylabels).
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import { nodeKind, type Pod } from '../../../kinds/index.js'
@@ -12,7 +12,7 @@ const copied = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region']
 export const podTopologyLabels: Plugin = {
   name: 'PodTopologyLabels',
   gate: 'PodTopologyLabelsAdmission',
-  // Labels of a Binding come to its pod.
+  // The labels of a Binding are copied to its pod.
   handles: [{ operations: ['CREATE'], group: '', resources: ['pods', 'pods/binding'] }],
   *admit(reader, { object }) {
     const { target, spec } = object as Partial<Pod> & { readonly target?: { readonly kind?: string; readonly name?: string } }

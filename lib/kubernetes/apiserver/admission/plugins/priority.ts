@@ -1,4 +1,4 @@
-// Priority: what a pod's priority class comes to.
+// The Priority plugin sets a pod's priority and preemption policy from its PriorityClass.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { defaultPreemptionPolicy, type Pod, type PriorityClass, priorityClassKind, systemPriorityClasses } from '../../../kinds/index.js'
@@ -29,7 +29,7 @@ export const priority: Plugin = {
   }
 }
 
-/** What was filled in at the creation stays when the client leaves it out. A manifest can so be sent again. */
+/** Preserves the values set at creation if an update omits them, so that the same manifest can be sent again. */
 function keep({ spec }: Pod, { spec: before }: Pod): void {
   if (before.priority !== undefined) spec.priority ??= before.priority
   if (before.preemptionPolicy !== undefined) spec.preemptionPolicy ??= before.preemptionPolicy
@@ -43,7 +43,7 @@ function* resolve(reader: CacheReader, pod: Pod, name: string): Flow<void> {
   fillIn(pod, found)
 }
 
-/** Each is read once, not for each pod. */
+/** Each class is decoded once instead of once per pod. */
 const readClass = oncePerEntry(entry => entry.object() as PriorityClass)
 
 /** If there are briefly several defaults, the one with the lowest value wins. */
@@ -71,7 +71,7 @@ function fillIn(pod: Pod, found: Class | undefined): void {
   spec.preemptionPolicy = policy
 }
 
-/** Those of the system stay, and only one is the default. */
+/** Rejects the deletion of a system class, and a second default class. */
 function checkClass(reader: CacheReader, admission: Admission): void {
   const { operation, call, object } = admission
   if (operation === 'DELETE') {

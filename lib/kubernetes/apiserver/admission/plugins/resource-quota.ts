@@ -1,7 +1,8 @@
-// ResourceQuota: nothing is made beyond what its namespace's quotas allow.
+// The ResourceQuota plugin rejects requests that would exceed a quota of their namespace.
 //
-// What a quota has of it is written in the transaction that writes the object: however many ask at once, at however many apiservers, none
-// exceeds it, and what fails takes nothing. What is deleted or over gives back in the same way. A controller counts anew.
+// A quota's usage is updated in the same transaction as the object. Concurrent requests therefore cannot exceed it,
+// even on different apiservers, and a failed request uses no quota. Deleted and finished objects release their usage in
+// the same way. A controller also recalculates the usage.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../../../runtime/std/index.js'
@@ -24,7 +25,7 @@ export const resourceQuota: Plugin = {
   ],
   txnPart(context, admission) {
     const { resource, target } = admission.call
-    // What is given back is upstream's controller's to notice.
+    // A standalone server leaves the release of usage to upstream's controller.
     if (context.isPlain && !isDemand(admission)) return undefined
     if (resource.kind.plural === 'events' || entriesOf(context, resourceQuotaKind, target.namespace).length === 0) return undefined
     return admission.dryRun ? tried(context, admission) : counted(context, admission)
@@ -55,14 +56,14 @@ function* counted(context: PluginContext, admission: Admission): Flow<TxnPart | 
   }
 }
 
-// What it takes ------------------------------------------------------------------------------------
+// The functions below compute the change in usage.
 
 interface Change {
   readonly entry: Entry
   readonly value: Uint8Array
 }
 
-/** Refuses only by what the store confirms. */
+/** Before rejecting a request, waits for the cache to catch up with the store and checks again. */
 function* plan(context: PluginContext, admission: Admission): Flow<readonly Change[]> {
   try {
     return changesOf(context, admission)
@@ -74,11 +75,11 @@ function* plan(context: PluginContext, admission: Admission): Flow<readonly Chan
 
 const quotasOf = (context: PluginContext, { call }: Admission): readonly Entry[] => {
   const { namespace, name, resource } = call.target
-  // A quota that is itself being written or deleted cannot be written by the way.
+  // A quota that is itself being written or deleted cannot also have its usage updated in the same transaction.
   return entriesOf(context, resourceQuotaKind, namespace).filter(({ key }) => resource !== 'resourcequotas' || !key.endsWith(`/${name}`))
 }
 
-/** A new pod may have to say more than it does, even if it takes nothing. */
+/** A new pod is always checked, even if it uses nothing, because a quota may require it to specify requests or limits. */
 const takesAny = (context: PluginContext, admission: Admission): boolean =>
   isNewPod(admission) || quotasOf(context, admission).some(entry => deltaOf(context, entry.object() as ResourceQuota, admission).size > 0)
 
@@ -98,14 +99,14 @@ function changesOf(context: PluginContext, admission: Admission): readonly Chang
   })
 }
 
-/** How much more of each limited resource it takes than before, or less. */
+/** Returns the change in usage for each resource that the quota limits. */
 function deltaOf(context: PluginContext, quota: ResourceQuota, { call, object, old }: Admission): Usage {
   const { kind } = call.resource
   const { gates } = context
   const usage = (one: ApiObject | undefined): Usage => {
     if (one === undefined || !countsFor(quota, kind, one)) return new Map()
     const own = usageOf(kind, one, gates.has('DRAImplicitResourceQuota'))
-    // What a claim took of extended resources depends on its pod and classes at that time: the controller gives it back.
+    // A claim's usage of extended resources depended on its pod and the device classes at the time, so only the controller releases it.
     if (one === old || kind.schemaName !== names.resourceClaims.schemaName || !gates.has('DRAExtendedResource')) return own
     const { namespace } = call.target
     const extended = extendedUsageOf(one, {
@@ -125,9 +126,9 @@ function deltaOf(context: PluginContext, quota: ResourceQuota, { call, object, o
   return delta
 }
 
-// Refusals -----------------------------------------------------------------------------------------
+// The functions below enforce the limits.
 
-/** What only tells how things are is never refused. */
+/** Only creations and spec changes can be rejected, never status updates or deletions. */
 function isDemand({ operation, call }: Admission): boolean {
   const { resource, subresource } = call.target
   return operation === 'CREATE' || (operation === 'UPDATE' && subresource === (resource === 'pods' ? 'resize' : ''))

@@ -1,5 +1,6 @@
-// Role escalation: nobody gives away by roles and bindings what he does not have (upstream's pkg/registry/rbac/*/policybased, which is no
-// admission plugin there). Who may `escalate` a role, or `bind` one, may do so all the same; `system:masters` may, too.
+// This plugin prevents users from granting permissions that they do not hold, through roles or bindings. Users with the
+// verb `escalate` or `bind` on the role are exempt, as is `system:masters`. Upstream does this in
+// pkg/registry/rbac/*/policybased instead of in admission.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import type { Binding, ClusterRole, PolicyRule } from '../../../kinds/index.js'
@@ -12,7 +13,7 @@ import type { Admission, Plugin, PluginContext } from '../plugin.js'
 
 const group = 'rbac.authorization.k8s.io'
 
-const combinationsMax = 100_000 // The largest roles of operators have a few thousand.
+const combinationsMax = 100_000 // The largest operator roles have a few thousand combinations.
 
 export const roleEscalation: Plugin = {
   name: 'RoleEscalation',
@@ -20,10 +21,10 @@ export const roleEscalation: Plugin = {
   *admit(context, admission) {
     const { call, object, old } = admission
     if (object === undefined || call.user.groups.includes(mastersGroup)) return
-    // As upstream: the garbage collector can do its work on what it could not write itself.
+    // As upstream, let the garbage collector update objects that it could not have created.
     if (old !== undefined && deepEqual(withoutOwners(object), withoutOwners(old))) return
     if ((yield* refusalOf(context, admission, object)) === undefined) return
-    // The index may be a moment behind who has just been given a role, or made one.
+    // The role index may lag behind a role that was just created or granted.
     yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
     const refused = yield* refusalOf(context, admission, object)
     if (refused === undefined) return
@@ -39,7 +40,7 @@ function refusalOf(context: PluginContext, admission: Admission, object: ApiObje
   return refusalOfRole(context, admission, object as ClusterRole)
 }
 
-/** Who has it may give away rules without holding them. */
+/** Returns the permission that lets a user grant rules without holding them. */
 function rightToGive(admission: Admission, object: ApiObject): Attributes {
   const { resource, namespace, name } = admission.call.target
   if (!isBinding(admission)) return { verb: 'escalate', group, resource, subresource: '', namespace, name }
@@ -47,7 +48,7 @@ function rightToGive(admission: Admission, object: ApiObject): Attributes {
   return { verb: 'bind', group: apiGroup, resource: `${kind.toLowerCase()}s`, subresource: '', namespace, name: role }
 }
 
-/** Without what the garbage collector may change. */
+/** Returns the object without the fields that the garbage collector may change. */
 export function withoutOwners({ metadata, ...rest }: ApiObject): object {
   const { ownerReferences: _owners, finalizers: _finalizers, managedFields: _managers, resourceVersion: _version, ...meta } = metadata
   return { ...rest, metadata: meta }
@@ -59,7 +60,7 @@ function* refusalOfRole(context: PluginContext, admission: Admission, role: Clus
   if ((yield* decide(context.authorization, user, rightToGive(admission, role))).decision === 'allow') return undefined
   const refused = refusalOfRules(context, admission, role.rules ?? [])
   if (refused !== undefined || (!gathers(role) && !gathers(admission.old as ClusterRole | undefined))) return refused
-  // It can gather anything.
+  // An aggregation rule can collect any permission, so the user must hold all of them.
   const everything = [
     { apiGroups: ['*'], resources: ['*'], verbs: ['*'] },
     { nonResourceURLs: ['*'], verbs: ['*'] }
@@ -75,7 +76,7 @@ function* refusalOfBinding(context: PluginContext, admission: Admission, binding
   const { roleRef } = binding
   const { kind = '', name = '' } = roleRef ?? {}
   const { namespace } = target
-  if (kind !== 'Role' && kind !== 'ClusterRole') return undefined // Validation says so.
+  if (kind !== 'Role' && kind !== 'ClusterRole') return undefined // Validation rejects other kinds.
   if ((yield* decide(context.authorization, user, rightToGive(admission, binding))).decision === 'allow') return undefined
   const rules = context.authorization.roles.rulesBehind(roleRef, namespace)
   if (rules === undefined) return errors.notFound(admission.call.resource.groupResource, name)

@@ -1,4 +1,4 @@
-// RuntimeClass: what a pod's runtime costs and where it is there become the pod's own.
+// The RuntimeClass plugin copies the overhead and scheduling constraints of a RuntimeClass into its pods.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
@@ -16,7 +16,7 @@ export const runtimeClass: Plugin = {
     const pod = object as Pod
     return pod.spec.runtimeClassName ? fillIn(reader, pod) : undefined
   },
-  // After webhooks, which may have changed the class or the overhead.
+  // Check again after webhooks, which may have changed the class or the overhead.
   validate(reader, { object }) {
     const pod = object as Pod
     if (pod.spec.runtimeClassName) return checkOverhead(reader, pod)

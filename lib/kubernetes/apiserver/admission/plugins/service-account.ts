@@ -1,5 +1,6 @@
-// ServiceAccount: a pod runs as an account that exists, `default` if it names none, and finds where its clients look for it what it needs to reach
-// the API: a token, the certificate of the cluster's authority, its namespace.
+// The ServiceAccount plugin ensures that a pod runs as an existing service account, which is `default` unless it
+// specifies one. It mounts the token, the cluster's CA certificate and the namespace at the path where API clients
+// expect them.
 
 import { type Flow, sleep } from '../../../../runtime/actor/index.js'
 import { type Container, type Pod, type ServiceAccount, serviceAccountKind, type Volume } from '../../../kinds/index.js'
@@ -12,7 +13,10 @@ import type { Plugin, PluginContext } from '../plugin.js'
 import { refusedPod } from '../refusal.js'
 
 const defaultName = 'default'
-/** The account of that name is made by a controller, a moment after its namespace. Above the moments of a busy machine. */
+/**
+ * How long to wait for the default account, which a controller creates shortly after the namespace. The value allows
+ * for a busy machine.
+ */
 const defaultWaitMs = 5_000
 const retryMs = 100
 
@@ -23,7 +27,7 @@ export const serviceAccount: Plugin = {
     { operations: ['UPDATE'], group: '', resources: ['pods/ephemeralcontainers'] }
   ],
   admit: (context, { operation, call, object }) => (operation === 'CREATE' ? fillIn(context, call, object as Pod) : undefined),
-  // Once more, since webhooks may have changed the account or added secrets.
+  // Check again, because webhooks may have changed the account or added secrets.
   *validate(context, { operation, call, object }) {
     const pod = object as Pod
     if (operation === 'CREATE' && isMirror(pod)) return checkMirror(pod)
@@ -36,7 +40,7 @@ export const serviceAccount: Plugin = {
 
 const onlyEphemeral = (pod: Pod): Pod => ({ ...pod, spec: { containers: [], ephemeralContainers: pod.spec.ephemeralContainers ?? [] } })
 
-/** Each is read once, not for each of its pods. */
+/** Each account is decoded once instead of once per pod. */
 const readAccount = oncePerEntry(entry => entry.object() as ServiceAccount)
 
 function* accountOf(context: PluginContext, { target: { namespace } }: Call, pod: Pod): Flow<ServiceAccount> {
@@ -75,7 +79,10 @@ function* find(context: PluginContext, namespace: string, name: string): Flow<En
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
 const volumePrefix = 'kube-api-access-'
 
-/** Into every container that has nothing else there. A volume whose name says that it is for this is used as it is. */
+/**
+ * Mounts the token in every container that has no mount at that path. An existing volume with the token volume's name
+ * prefix is reused unchanged.
+ */
 function mountToken(spec: Pod['spec'], random: () => number): void {
   const { volumes = [] } = spec
   const own = volumes.find(({ name }) => name.startsWith(volumePrefix))
@@ -102,7 +109,7 @@ const tokenSources = (): NonNullable<Volume['projected']> => ({
 const isMirror = ({ metadata: { annotations } }: Pod): boolean =>
   annotations !== undefined && Object.hasOwn(annotations, 'kubernetes.io/config.mirror')
 
-/** A kubelet's own pod, shown here: it runs without the API, so without anything of it. */
+/** A mirror pod represents a static pod, which runs without the API and so may not reference API objects. */
 function checkMirror(pod: Pod): void {
   const { serviceAccountName, imagePullSecrets = [], volumes = [] } = pod.spec
   if (serviceAccountName) throw refusedPod(pod, 'a mirror pod may not reference service accounts')
@@ -115,7 +122,7 @@ function checkMirror(pod: Pod): void {
   }
 }
 
-/** Sources name their secrets differently. */
+/** Volume sources use different field names to reference a secret. */
 function hasSecret({ projected, ...volume }: Volume): boolean {
   if (projected?.sources?.some(({ secret }) => secret !== undefined)) return true
   return Object.values(volume).some(
@@ -131,7 +138,7 @@ const truths = ['1', 't', 'T', 'true', 'TRUE', 'True']
 const limitsSecrets = ({ metadata: { annotations } }: ServiceAccount): boolean =>
   truths.includes(annotations?.['kubernetes.io/enforce-mountable-secrets'] ?? '')
 
-/** Such an account lets its pods use but the secrets it names. */
+/** An account that enforces mountable secrets only lets its pods use the secrets that it lists. */
 function checkSecrets(pod: Pod, account: ServiceAccount): void {
   const own = new Set((account.secrets ?? []).map(({ name }) => name))
   const reason = `is not allowed because service account ${account.metadata.name} does not reference that`

@@ -1,5 +1,6 @@
-// StandIns: kabuki's own, in a cluster that other machines can join. A kubelet from outside cannot pass for one of kabuki's nodes, and must
-// have a version that fits. One of kabuki's nodes that comes while real ones are expected has its taint from the start.
+// The StandIns plugin is specific to kabuki, for clusters that other machines can join. An external kubelet may not
+// impersonate one of kabuki's nodes, and must have a compatible version. While real nodes are expected, kabuki's own
+// nodes are tainted on creation.
 
 import type { Gates } from '../../../gates/index.js'
 import { type CertificateSigningRequest, type Node, parseRequest } from '../../../kinds/index.js'
@@ -48,7 +49,10 @@ function faultOfNode({ call, object, old }: Admission, gates: Gates): string | u
   return faultOfName(name) ?? (version === before?.status?.nodeInfo?.kubeletVersion ? undefined : skewFault(version ?? '', gates))
 }
 
-/** The first thing that a kubelet writes: refused here, it has changed nothing, and kubeadm does not report that it has joined. */
+/**
+ * The certificate request is a kubelet's first write. If it is rejected, nothing has changed, and kubeadm does not
+ * report a successful join.
+ */
 function faultOfRequest({ call, object }: Admission, gates: Gates): string | undefined {
   const { signerName, request } = (object as CertificateSigningRequest).spec
   const asked = parseRequest(request)

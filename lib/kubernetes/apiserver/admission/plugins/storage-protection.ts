@@ -1,4 +1,5 @@
-// StorageObjectInUseProtection: what pods, claims or volumes use stays until they are gone. The storage protection controller lets it go then.
+// The StorageObjectInUseProtection plugin adds a finalizer that keeps a storage object while pods, claims or volumes
+// use it. The storage protection controller removes the finalizer afterwards.
 
 import type { Plugin } from '../plugin.js'
 

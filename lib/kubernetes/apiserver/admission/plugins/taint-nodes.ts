@@ -1,4 +1,5 @@
-// TaintNodesByCondition: no pod comes to a node before it is ready. Its taint goes as its condition says (node lifecycle controller).
+// The TaintNodesByCondition plugin taints new nodes, so that no pod is scheduled before they are ready. The node
+// lifecycle controller removes the taint according to the node's condition.
 
 import type { Node } from '../../../kinds/index.js'
 import { isConditionTrue } from '../../../object/index.js'
@@ -12,7 +13,8 @@ export const taintNodesByCondition: Plugin = {
   handles: [{ operations: ['CREATE'], group: '', resources: ['nodes'] }],
   admit(_context, { call, object }) {
     const node = object as Node
-    // The cluster's own kubelets register when they are ready: their pods would wait for a controller, at every start.
+    // The built-in kubelets are already ready when they register. A taint would make their pods wait for the controller
+    // at every startup.
     if (call.inside && isConditionTrue(node.status?.conditions, 'Ready')) return
     const taints = node.spec?.taints ?? []
     if (taints.some(taint => taint.key === key && taint.effect === effect)) return

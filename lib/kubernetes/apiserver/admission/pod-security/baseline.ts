@@ -1,4 +1,5 @@
-// Baseline: the rules that keep pods from what is known to give away a node (k8s.io/pod-security-admission/policy).
+// Implements the checks of the Baseline Pod Security Standard, which prevent known privilege escalations
+// (k8s.io/pod-security-admission/policy).
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { Container, Pod, PodSpec } from '../../../kinds/index.js'
@@ -9,7 +10,7 @@ const capabilities = new Set([
   ...['SETUID', 'SYS_CHROOT']
 ])
 
-/** Sysctls that do no harm, and since which minor version they count as such. */
+/** Maps each safe sysctl to the minor version since which it is allowed. */
 const sysctls: Readonly<Record<string, number>> = {
   'kernel.shm_rmid_forced': 0,
   'net.ipv4.ip_local_port_range': 0,

@@ -1,16 +1,16 @@
-// Check: one rule of pod security: why a pod breaks it, in upstream's words.
+// Defines a pod security check, and the helpers that format its violations with upstream's wording.
 
 import type { Container, PodSpec, PodTemplateSpec } from '../../../kinds/index.js'
 
 export interface Check {
   readonly id: string
-  /** The minor version of Kubernetes that brought it. Absent: it was always there. */
+  /** The Kubernetes minor version that introduced the check. Without it, the check applies from the first version. */
   readonly since?: number
-  /** The minor version from which another has its place. */
+  /** The minor version from which another check replaces this one. */
   readonly until?: number
   /** Checks of a lower level that this check already covers. */
   readonly replaces?: readonly string[]
-  /** Undefined: the pod keeps it. `minor`: the version whose rules count. */
+  /** Returns undefined if the pod complies. `minor` is the version of the standard to apply. */
   readonly check: (pod: PodTemplateSpec, minor: number) => Fault | undefined
 }
 
@@ -24,20 +24,19 @@ export const fault = (reason: string, detail: string): Fault => ({ reason, detai
 /** Since 1.35 a pod in its own user namespace is exempt from some rules. */
 export const hasOwnUsers = ({ hostUsers }: PodSpec, minor: number): boolean => minor >= 35 && hostUsers === false
 
-/** In upstream's order. */
+/** Returns all containers, in the order in which upstream visits them. */
 export const containersOf = ({ initContainers = [], containers, ephemeralContainers = [] }: PodSpec): readonly Container[] => [
   ...initContainers,
   ...containers,
   ...ephemeralContainers
 ]
 
-/** `"a", "b"` */
+/** Formats a list as `"a", "b"`. */
 export const listed = (items: readonly string[]): string => (items.length === 0 ? '' : `"${items.join('", "')}"`)
 
-/** `container` or `containers`, as there are one or more. */
 export const counted = (what: string, items: readonly unknown[]): string => (items.length === 1 ? what : `${what}s`)
 
-/** `containers "a", "b"` */
+/** Formats a list as `containers "a", "b"`. */
 export const quoted = (containers: readonly Container[]): string =>
   `${counted('container', containers)} ${listed(containers.map(({ name }) => name))}`
 
@@ -45,7 +44,7 @@ export const sorted = (items: ReadonlySet<string>): string[] => [...items].sort(
 
 type Context = NonNullable<Container['securityContext']> & NonNullable<PodSpec['securityContext']>
 
-/** Who sets something in a security context: `pod`, `containers "a", "b"`. */
+/** Lists the owners of the security contexts that match, as message fragments such as `pod` and `containers "a", "b"`. */
 export function setBy(spec: PodSpec, isSet: (context: Partial<Context>) => boolean): string[] {
   const isBad = (context: Partial<Context> | undefined): boolean => context !== undefined && isSet(context)
   const setters = isBad(spec.securityContext as Partial<Context> | undefined) ? ['pod'] : []

@@ -1,6 +1,8 @@
-// PodSecurity: pods as safe as their namespace wants them, by its labels `pod-security.kubernetes.io/…`.
+// The PodSecurity plugin applies the Pod Security Standards that a namespace selects with its
+// `pod-security.kubernetes.io/…` labels.
 //
-// A pod that is not is refused, or warned of; of a Deployment and its like whoever writes it is warned, since only its pods would be refused.
+// A violating pod is rejected or causes a warning. A Deployment or other workload only causes a warning, because
+// enforcement applies to its pods.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { minorOf, versionOf } from '../../../gates/index.js'
@@ -68,7 +70,7 @@ interface WithTemplate {
   }
 }
 
-/** The pod itself, or the template of those to come. */
+/** Returns the pod itself, or a workload's pod template. */
 function podOf(object: ApiObject): PodTemplateSpec | undefined {
   if (object.kind === 'Pod') return object as Pod
   const { template, spec } = object as WithTemplate
@@ -108,7 +110,7 @@ const texts = (faults: readonly Fault[]): string =>
 
 const podsCheckedMax = 3_000
 
-/** Labels must be right; whoever makes a namespace stricter is told which of its pods would not come in any more. */
+/** Validates the namespace's labels. If enforcement becomes stricter, warns about existing pods that would no longer be admitted. */
 function checkNamespace(reader: CacheReader, { call, old }: Admission, namespace: ApiObject): void {
   const policy = policyOf(namespace.metadata.labels)
   const before = old === undefined ? undefined : policyOf(old.metadata.labels)
@@ -126,7 +128,7 @@ function isRaised({ enforce }: Policy, before: Policy | undefined): boolean {
 
 function violations(reader: CacheReader, namespace: string, standard: Standard): string[] {
   const entries = entriesOf(reader, podKind, namespace)
-  const names = new Map<string, string[]>() // By what is wrong with them.
+  const names = new Map<string, string[]>() // The pod names, grouped by their violations.
   for (const entry of entries.slice(0, podsCheckedMax)) {
     const pod = entry.object() as Pod
     const why = faultsOf(reader, standard, pod)

@@ -1,5 +1,5 @@
-// Policy: how safe a namespace wants its pods: a level and the version whose rules count, for what is refused, warned of, and
-// written into the audit log (k8s.io/pod-security-admission/api).
+// Parses a namespace's pod security labels into a level and a version for each of the modes enforce, warn and audit
+// (k8s.io/pod-security-admission/api).
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import { type FieldError, field } from '../../../object/index.js'
@@ -8,7 +8,7 @@ export type Level = 'privileged' | 'baseline' | 'restricted'
 
 export interface Standard {
   readonly level: Level
-  /** The minor version of Kubernetes; infinite: the latest. */
+  /** The Kubernetes minor version. Infinity means "latest". */
   readonly minor: number
 }
 
@@ -28,7 +28,7 @@ const versionForm = /^v1\.([0-9]|[1-9][0-9]*)$/
 
 type Labels = Readonly<Record<string, string>>
 
-/** Undefined: the namespace says nothing of it. */
+/** Returns undefined if the namespace has no pod security labels. */
 export function policyOf(labels: Labels | undefined): Policy | undefined {
   let isStated = false
   for (const name in labels) isStated ||= name.startsWith(prefix)
@@ -42,7 +42,7 @@ export function policyOf(labels: Labels | undefined): Policy | undefined {
   return { enforce, audit, warn: follows ? { level: enforce.level, minor } : warn, faults }
 }
 
-/** `otherwise`: the level meant by a word that is none. */
+/** `otherwise` is used if the label's value is not a valid level. */
 function standardOf(labels: Labels, mode: string, otherwise: Level, faults: FieldError[]): Standard {
   const refuse = (name: string, value: string, why: string): void => {
     faults.push(field.invalid(`metadata.labels[${name}]`, value, why))
@@ -67,5 +67,5 @@ const isLevel = (text: string | undefined): text is Level => levels.includes(tex
 
 export const isStricter = (a: Standard, b: Standard): boolean => levels.indexOf(a.level) > levels.indexOf(b.level)
 
-/** `restricted:latest` */
+/** Formats a standard as, for example, `restricted:latest`. */
 export const formatStandard = ({ level, minor }: Standard): string => `${level}:${minor === latest ? 'latest' : `v1.${minor}`}`

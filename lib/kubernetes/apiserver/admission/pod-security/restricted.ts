@@ -1,4 +1,5 @@
-// Restricted: the rules of those who follow every advice (k8s.io/pod-security-admission/policy).
+// Implements the checks of the Restricted Pod Security Standard, which follows hardening best practices
+// (k8s.io/pod-security-admission/policy).
 
 import type { PodSpec } from '../../../kinds/index.js'
 import { checkProcMount } from './baseline.js'
@@ -9,7 +10,7 @@ const mildVolumes = [
 ]
 const profileTypes: readonly unknown[] = ['RuntimeDefault', 'Localhost']
 
-/** Since 1.25 what means nothing to Windows is not asked of its pods. */
+/** Since 1.25, Windows pods are exempt from the Linux-only checks. */
 const isWindows = ({ os }: PodSpec, minor: number): boolean => minor >= 25 && os?.name === 'windows'
 
 export const restrictedChecks: readonly Check[] = [

@@ -1,22 +1,21 @@
-// Judging: what the expressions of a policy say of one request (apiserver, policy/validating/validator.go).
+// Evaluates the expressions of a ValidatingAdmissionPolicy for one request (apiserver, policy/validating/validator.go).
 
 import { admissionCostMax, BudgetExceeded, Evaluation, type Subject } from '../../../cel/index.js'
 import { holds } from '../expressions.js'
 import type { Policy, Rule } from './policy.js'
 
-/** Why a request is not good. */
 export interface Objection {
   readonly message: string
-  /** Absent: it could not be told whether it is good. Then the failure policy has decided. */
+  /** This is absent if the expression could not be evaluated and the failure policy applied. */
   readonly reason?: string
-  /** Which of the policy's validations says so. */
+  /** The index of the validation that failed. */
   readonly index?: number
 }
 
 const messageCharactersMax = 5 * 1024
 const annotationCharactersMax = 10 * 1024
 
-/** `annotate`: hears what the policy has to say for the audit log. */
+/** `annotate` receives the policy's audit annotations. */
 export function objectionsOf(policy: Policy, subject: Subject, annotate: (key: string, value: string) => void): readonly Objection[] {
   const failsOpen = policy.spec.failurePolicy === 'Ignore'
   const unclear = (message: string): readonly Objection[] => (failsOpen ? [] : [{ message }])
@@ -30,7 +29,7 @@ export function objectionsOf(policy: Policy, subject: Subject, annotate: (key: s
       if ('fault' in result) return unclear(result.fault).map(one => ({ ...one, index }))
       return result.value === true ? [] : [{ ...rule, index }]
     })
-    // Messages come after all rules, of what is left of the budget.
+    // Message expressions run after all validations, with the remaining cost budget.
     const spoken = broken.map(one =>
       'compiled' in one ? { message: messageOf(evaluation, one), reason: one.reason, index: one.index } : one
     )

@@ -1,5 +1,6 @@
-// MutatingAdmissionPolicy: changes objects before they are validated, by the expressions of policies, where bindings say so (apiserver,
-// policy/mutating/dispatcher.go). When one has changed an object, all plugins look at it once more, and of the policies those that wish so.
+// The MutatingAdmissionPolicy plugin mutates objects before validation with the expressions of bound policies
+// (apiserver, policy/mutating/dispatcher.go). If an object changes, all plugins run a second time, along with the
+// policies that request reinvocation.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { Subject } from '../../../cel/index.js'
@@ -23,7 +24,7 @@ import { isFor, namespaceOf } from './scope.js'
 
 type Binding = MutatingAdmissionPolicyBinding
 
-/** What was asked in the first round, of an object that is looked at twice. */
+/** For each object, the policies that ran in the first round and requested reinvocation. */
 const rounds = new WeakMap<ApiObject, Set<string>>()
 
 const policyOf = oncePerEntry(readMutations)
@@ -65,7 +66,7 @@ function* changeBy(
   return isChanged && before === undefined ? 'again' : undefined
 }
 
-/** True: the object is another now. */
+/** Returns true if the object changed. */
 function* changeOnce(context: PluginContext, attributes: Attributes, named: Named, policy: Mutations, binding: Binding): Flow<boolean> {
   const { admission } = attributes
   const parameters = yield* parametersOf(context, policy.spec.paramKind, binding.spec.paramRef, attributes.namespace)
@@ -92,7 +93,7 @@ function* changeOnce(context: PluginContext, attributes: Attributes, named: Name
   return isChanged
 }
 
-/** Throws, unless the policy says that its own faults do not matter. */
+/** Rejects the request, unless the policy's `failurePolicy` is Ignore. */
 function refuse(admission: Admission, { name, spec }: Mutations, binding: Binding | undefined, why: string): void {
   if (spec.failurePolicy === 'Ignore') return
   const message =

@@ -1,4 +1,4 @@
-// Mutation: what the expressions of a MutatingAdmissionPolicy make of an object (apiserver, policy/mutating/patch).
+// Compiles the mutations of a MutatingAdmissionPolicy and applies them to an object (apiserver, policy/mutating/patch).
 
 import {
   admissionCostMax,
@@ -45,7 +45,7 @@ export function readMutations(entry: Entry): Mutations {
 
 export type Mutated = { readonly value: Json } | { readonly fault: string }
 
-/** `object`: in the version in which the policy sees it; it is not changed. */
+/** `subject.object` must be in the version that the policy matched. It is not modified. */
 export function mutated(scheme: Scheme, environment: Environment, step: Step, subject: Subject, schemaName: string): Mutated {
   const object = subject.object as ApiObject & Record<string, unknown>
   let given: ReturnType<Evaluation['evaluate']>
@@ -82,6 +82,6 @@ function patched(object: ApiObject, given: unknown, operations: Json): Mutated {
   const result = applyJsonPatch(object as unknown as Json, operations)
   if (result.ok) return result
   const { why = result.error.message } = result
-  // A test that fails is no fault: the policy wanted it so.
+  // A failed `test` operation is not an error, because policies use it to skip a patch.
   return /^testing value .* failed$/s.test(why) ? { value: object as unknown as Json } : { fault: `JSON Patch: ${why}` }
 }

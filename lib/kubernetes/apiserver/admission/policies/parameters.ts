@@ -1,5 +1,4 @@
-// Parameters: the objects by which a binding sets a policy up: one by its name, or all that a selector finds (apiserver, policy/generic,
-// CollectParams).
+// Finds the parameter objects that a binding passes to its policy, by name or by selector (apiserver, policy/generic, CollectParams).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ParamRef, ValidatingAdmissionPolicy } from '../../../kinds/index.js'
@@ -12,13 +11,16 @@ import type { Entry } from '../../storage/watch-cache/entry.js'
 
 type ParamKind = ValidatingAdmissionPolicy['spec']['paramKind']
 
-/** Why no binding can have any: there is no such kind. */
+/** Returns an error message if the policy's `paramKind` does not exist. */
 export function kindFault({ catalogue }: Egress, kind: ParamKind): string | undefined {
   if (kind === undefined || catalogue.ofKind(kind.apiVersion ?? '', kind.kind ?? '') !== undefined) return undefined
   return `failed to find resource referenced by paramKind: '${kind.apiVersion}, Kind=${kind.kind}'`
 }
 
-/** The policy is asked once for each, and once without any where there is to be none. A text says what is wrong with the binding. */
+/**
+ * Returns the parameter objects, for each of which the policy is evaluated once, or `[undefined]` if it takes none.
+ * Returns an error message if the binding is misconfigured.
+ */
 export function* parametersOf(
   egress: Egress,
   kind: ParamKind,

@@ -1,4 +1,4 @@
-// Policy: a ValidatingAdmissionPolicy with its bindings, compiled once for each of its revisions.
+// Compiles each revision of a ValidatingAdmissionPolicy once, and pairs policies with their bindings.
 
 import { type Compiled, Environment } from '../../../cel/index.js'
 import {
@@ -16,7 +16,7 @@ import { type Condition, conditionsOf } from '../expressions.js'
 export interface Rule {
   readonly expression: string
   readonly compiled: Compiled | string
-  /** Says what is wrong, of the object it is wrong with. */
+  /** The compiled expression that builds a failure message from the object. */
   readonly spoken: Compiled | string | undefined
   readonly message: string
   readonly reason: string
@@ -28,7 +28,7 @@ export interface Policy {
   readonly environment: Environment
   readonly conditions: readonly Condition[]
   readonly rules: readonly Rule[]
-  /** For the audit log. What fails of them refuses, too. */
+  /** The audit annotations. An error in one of them can also reject the request. */
   readonly annotations: readonly (Condition & { readonly key: string })[]
 }
 
@@ -42,7 +42,7 @@ export type BoundPolicy = Bound<Policy, ValidatingAdmissionPolicyBinding>
 const bindingOf = oncePerEntry(entry => entry.object())
 const policyOf = oncePerEntry(readPolicy)
 
-/** The policies that have a binding, by name. */
+/** Returns the policies that have at least one binding, sorted by name. */
 export function boundPolicies<P extends { readonly name: string }, B extends { readonly spec: { readonly policyName?: string } }>(
   reader: CacheReader,
   policyKind: Kind,

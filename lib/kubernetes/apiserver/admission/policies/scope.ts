@@ -1,4 +1,4 @@
-// Scope: what a policy is for, and where a request stands. Policies that judge and policies that change ask the same.
+// Matches a request against a policy or binding, and finds its Namespace object. Validating and mutating policies share this code.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { namespaceKind, type ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
@@ -16,7 +16,7 @@ export function isFor(reader: CacheReader, attributes: Attributes, match: Match)
   return matched(reader, attributes, criteria)
 }
 
-/** A namespace itself is in none. */
+/** Returns undefined for cluster-scoped objects, including Namespaces. */
 export function* namespaceOf(reader: CacheReader, { namespace, asked }: Attributes): Flow<ApiObject | undefined> {
   if (namespace === '' || (asked.resource.resource === 'namespaces' && asked.resource.group === '')) return undefined
   return (yield* findEntry(reader, namespaceKind, namespace))?.object()

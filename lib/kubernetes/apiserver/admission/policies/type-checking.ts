@@ -1,11 +1,12 @@
-// TypeChecking: whoever writes a policy is told in its status where its expressions do not fit the kinds that it is for (apiserver,
-// policy/validating/typechecking.go). Upstream's controller says so a moment later. It changes nothing of what the policy does.
+// Type-checks a policy's expressions against the kinds that it matches, and writes warnings to its status (apiserver,
+// policy/validating/typechecking.go). Upstream does this asynchronously in a controller. The warnings do not affect how
+// the policy behaves.
 
 import { Environment, type RuleSchema, type Type, typeOfSchema, typeOfSchemas } from '../../../cel/index.js'
 import type { Kind, ValidatingAdmissionPolicy } from '../../../kinds/index.js'
 import type { Plugin, PluginContext } from '../plugin.js'
 
-const kindsMax = 10 // As upstream.
+const kindsMax = 10 // Upstream checks the same number of kinds.
 const none: readonly never[] = []
 
 export const policyTypes: Plugin = {
@@ -58,7 +59,7 @@ const typeOf = ({ schemas }: PluginContext, { schema, openApi, schemaName }: Kin
   return stated && typeOfSchema(stated as RuleSchema)
 }
 
-/** Those that its rules name outright. */
+/** Returns the kinds that the policy's rules list without wildcards. */
 function kindsOf({ catalogue }: PluginContext, { matchConstraints }: ValidatingAdmissionPolicy['spec']): readonly Kind[] {
   const found = new Set<Kind>()
   for (const { apiGroups = [], apiVersions = [], resources = [] } of matchConstraints?.resourceRules ?? []) {

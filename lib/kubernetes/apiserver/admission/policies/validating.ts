@@ -1,4 +1,4 @@
-// ValidatingAdmissionPolicy: refuses, or warns of, what breaks the rules of a policy where a binding says that it holds (apiserver,
+// The ValidatingAdmissionPolicy plugin rejects or warns about requests that violate a bound policy (apiserver,
 // policy/validating/dispatcher.go).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
@@ -44,7 +44,7 @@ function* judge(context: PluginContext, attributes: Attributes, policies: readon
       if (policy.spec.failurePolicy !== 'Ignore') first ??= refusalOf(attributes.admission, policy, undefined, { message })
       continue
     }
-    const noted = new Map<string, Set<string>>() // Bindings may say different things.
+    const noted = new Map<string, Set<string>>() // Different bindings may produce different values for the same audit annotation.
     for (const binding of bindings) {
       if (binding.spec.matchResources !== undefined && !(yield* isFor(context, attributes, binding.spec.matchResources))) continue
       const objections = yield* objectionsTo(context, attributes, named, policy, binding, noted)
@@ -52,7 +52,7 @@ function* judge(context: PluginContext, attributes: Attributes, policies: readon
       for (const objection of objections) {
         if (actions.includes('Audit') && failures.length < failuresMax) failures.push(failureOf(binding, objection))
         if (actions.includes('Warn')) warn(attributes.admission.call, [warningOf(policy, binding, objection)])
-        // What is wrong with the configuration itself refuses, whatever the binding wants.
+        // A misconfigured binding rejects the request, regardless of its validation actions.
         if (actions.includes('Deny') || objection.isOfBinding) first ??= refusalOf(attributes.admission, policy, binding, objection)
       }
     }

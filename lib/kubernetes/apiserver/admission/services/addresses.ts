@@ -1,5 +1,5 @@
-// Addresses of services: where they may be from, which are taken, and by whom. A ServiceCIDR that is ready is a range of them; an IPAddress says
-// who has one.
+// Looks up the ranges and allocations of Service IPs. Each ready ServiceCIDR provides a range, and an IPAddress object
+// records which Service has an address.
 
 import { familyOf } from '../../../../runtime/std/index.js'
 import { type IPAddress, ipAddressKind, type Service, type ServiceCIDR, serviceCIDRKind } from '../../../kinds/index.js'
@@ -12,7 +12,7 @@ import type { PluginContext } from '../plugin.js'
 import { type Cidr, parseCidr } from './cidr.js'
 
 export interface ServiceRanges {
-  /** One, or one of each family: `10.96.0.0/16`, `fd00:10:96::/112`. Services have addresses of the first unless they ask for others. */
+  /** One range, or one per IP family, such as `10.96.0.0/16` and `fd00:10:96::/112`. Services use the first by default. */
   readonly serviceCidrs: readonly string[]
   readonly nodePortFirst: number
   readonly nodePortLast: number
@@ -24,12 +24,15 @@ export const addressLabels = (address: string): Record<string, string> => ({
   'ipaddress.kubernetes.io/managed-by': 'ipallocator.k8s.io'
 })
 
-const sizeMin = 8 // Upstream takes no addresses of a smaller range.
+const sizeMin = 8 // Upstream does not allocate from smaller ranges.
 
-/** The families that services can have; the first is what they have if they do not say. */
+/** Returns the IP families that Services can use. The first is the default. */
 export const familiesOf = ({ ranges }: PluginContext): readonly string[] => ranges.serviceCidrs.map(familyOf)
 
-/** The server's own ranges first: they count from the start, whatever is said of them, until they are deleted. */
+/**
+ * Returns the ranges to allocate from. The server's configured ranges come first, and are usable regardless of their
+ * conditions until their ServiceCIDR is being deleted.
+ */
 export function readyRanges(context: PluginContext): readonly Cidr[] {
   const ranges = entriesOf(context, serviceCIDRKind).map(entry => entry.object() as ServiceCIDR)
   const own = context.ranges.serviceCidrs
@@ -52,7 +55,7 @@ export const serviceReference = ({ metadata: { namespace = '', name = '' } }: Se
   parentRef: { resource: 'services', namespace, name }
 })
 
-/** As it is stored: the address is that Service's. */
+/** Returns the stored form of an IPAddress that belongs to the Service. */
 export function encodedAddress({ ctx, cache }: PluginContext, key: string, service: Service): Uint8Array {
   const address: IPAddress = {
     apiVersion: 'networking.k8s.io/v1',

@@ -1,8 +1,9 @@
-// Service allocation: the cluster IP and the node ports of a Service. Upstream's registry of Services does this, after admission.
+// Allocates the cluster IPs and node ports of a Service. Upstream does this in the Service registry, after admission.
 //
-// An address that is taken is an IPAddress, which is written and deleted in the transaction that writes the Service. A port is taken as long as a
-// Service has it. So two apiservers cannot give one away twice, and a crash leaves none behind. What is free is guessed from the watch cache
-// before validating admission, which sees it, and decided by the transaction.
+// An allocated address is an IPAddress object, which is created and deleted in the same transaction as the Service. A
+// port is allocated as long as a Service lists it. So two apiservers cannot allocate the same value, and a crash leaks
+// nothing. Free values are picked from the watch cache before validating admission, which therefore sees them, and are
+// confirmed by the transaction.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { familyOf, formatIp, integerBelow, parseIp } from '../../../../runtime/std/index.js'
@@ -27,13 +28,13 @@ const guesses = 64
 const staticAddressesMax = 256
 const staticPortsMax = 128
 
-/** Servers whose last transaction for a Service failed: their cache may not know yet what is taken. */
+/** The servers whose last Service transaction failed. Their cache may be missing recent allocations. */
 const behind = new WeakSet<PluginContext>()
 
-/** A copy with what it needs. Throws if something demanded cannot be had. */
+/** Returns a copy of the Service with its IPs and ports set. Throws if a requested value is unavailable. */
 function* allocated(context: PluginContext, asked: Service, old: Service | undefined): Flow<Service> {
-  const service = cloneJson(asked) // What is picked in one attempt must not be demanded in the next.
-  // Whoever had what it asks for may have been deleted a moment ago.
+  const service = cloneJson(asked) // Work on a copy, so that values picked in one attempt do not count as requested in the next.
+  // Let the cache catch up first, because the Service that held a requested value may have just been deleted.
   if (behind.delete(context) || demandFault(context, service, old) !== undefined) {
     yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
     const fault = demandFault(context, service, old)
@@ -46,7 +47,7 @@ function* allocated(context: PluginContext, asked: Service, old: Service | undef
   return service
 }
 
-/** If the transaction finds something taken, the next attempt picks anew or refuses. */
+/** If the transaction finds a value already allocated, the next attempt picks another or rejects the request. */
 function* changes(context: PluginContext, { object, old, dryRun }: Admission): Flow<TxnPart> {
   const service = object as Service | undefined
   const [before, after] = [keysOf(old as Service | undefined), keysOf(service)]
@@ -74,7 +75,7 @@ const hasAddress = ({ spec }: Service): boolean => spec.type !== 'ExternalName' 
 const hasNodePorts = ({ spec }: Service): boolean =>
   spec.type === 'NodePort' || (spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false)
 
-/** By its one canonical form. */
+/** The key uses the canonical form of the address. */
 function keyOfAddress(address: string): string {
   const ip = parseIp(address)
   return addressPrefix + (ip === undefined ? address : formatIp(ip))
@@ -85,7 +86,7 @@ const addressesOf = (service: Service | undefined): readonly string[] =>
 
 const keysOf = (service: Service | undefined): ReadonlySet<string> => new Set(addressesOf(service).map(keyOfAddress))
 
-/** Why an address or a port that it asks for anew cannot be had, as far as the cache knows. */
+/** Returns an error if a newly requested address or port is unavailable according to the cache. */
 function demandFault(context: PluginContext, service: Service, old: Service | undefined): FieldError | undefined {
   const before = keysOf(old)
   for (const ip of addressesOf(service)) {
@@ -109,7 +110,7 @@ function demandFault(context: PluginContext, service: Service, old: Service | un
   return field.invalid(`spec.ports[${index}].nodePort`, port, `provided port ${why}`)
 }
 
-/** One of each of its families, unless it brings one. */
+/** Assigns an address for each of the Service's IP families that does not already have one. */
 function assignAddresses(context: PluginContext, service: Service): void {
   const { spec } = service
   if (spec.type === 'ExternalName') return
@@ -143,7 +144,7 @@ function freeAddress(context: PluginContext, range: Cidr): string | undefined {
 function assignPorts(context: PluginContext, service: Service): void {
   const { spec } = service
   const { nodePortFirst, nodePortLast } = context.ranges
-  let taken: Set<number> | undefined // Most Services need none.
+  let taken: Set<number> | undefined // This is computed lazily, because most Services need no node port.
   const next = (): number => {
     taken ??= new Set([...takenPorts(context), ...portsOf(service)])
     const reserved = Math.min(staticPortsMax, Math.max(16, (nodePortLast - nodePortFirst) >>> 5))
@@ -153,7 +154,7 @@ function assignPorts(context: PluginContext, service: Service): void {
     return found
   }
   if (hasNodePorts(service)) {
-    // The same port over TCP and UDP gets the same node port, as upstream tries.
+    // As upstream, TCP and UDP ports with the same number share a node port.
     const byPort = new Map((spec.ports ?? []).flatMap(({ port, nodePort }) => (nodePort ? [[port, nodePort] as const] : [])).reverse())
     for (const port of spec.ports ?? []) {
       port.nodePort ||= byPort.get(port.port) ?? next()
@@ -165,7 +166,7 @@ function assignPorts(context: PluginContext, service: Service): void {
   }
 }
 
-/** One that is free as far as we know: from the upper part by chance, else the first of all. */
+/** Picks a free value. It first tries random values in the upper part of the range, and then scans the whole range downwards. */
 function pick(context: PluginContext, first: number, upper: number, last: number, isFree: (index: number) => boolean): number | undefined {
   for (let guess = 0; guess < guesses; guess++) {
     const index = upper + integerBelow(() => context.ctx.random(), last - upper + 1)

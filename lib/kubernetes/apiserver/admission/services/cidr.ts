@@ -1,10 +1,10 @@
-// Cidr: a range of addresses, of which services take theirs.
+// Parses the CIDR ranges from which Service IPs are allocated.
 
 import { formatIp, type IpRange, ipAt, isFour, isInRange, isSame, parseIp, parseIpRange } from '../../../../runtime/std/index.js'
 
 export interface Cidr extends IpRange {
   readonly family: 'IPv4' | 'IPv6'
-  /** How many addresses are used of it at most. */
+  /** The number of addresses in the range, capped at 2^32. */
   readonly size: number
   /** Whether a service may have that address. */
   contains(address: string): boolean
@@ -17,7 +17,7 @@ export function parseCidr(text: string): Cidr {
   if (range === undefined) throw new Error(`not a range of addresses: ${text}`)
   const family = isFour(range.first) ? 'IPv4' : 'IPv6'
   const size = 2 ** Math.min(indexBits, 128 - range.bits)
-  // The first address is the network's, and of IPv4 the last is for all.
+  // The first address is reserved for the network, and in IPv4 the last is the broadcast address.
   const last = ipAt(range, size - 1)
   return {
     ...range,

@@ -1,6 +1,6 @@
-// ServiceEndpoints: the Endpoints of a Service go with it, also those that were written by hand. Upstream's API server does that itself
-// (pkg/registry/core/service/storage, afterDelete), so that a new Service of the name never leads to the old addresses.
-// Since 1.37 it leaves that to the controller.
+// The ServiceEndpoints plugin deletes a Service's Endpoints with it, even if they were created manually, so that a new
+// Service of the same name never routes to the old addresses. Upstream's API server does the same
+// (pkg/registry/core/service/storage, afterDelete), but leaves it to the controller since 1.37.
 
 import { endpointsKind } from '../../../kinds/index.js'
 import { keyOf } from '../../resources/catalogue.js'
@@ -18,7 +18,7 @@ export const serviceEndpoints: Plugin = {
     const entry = cacher.get(key)
     const decision = entry && decideDeletion(resource, {}, entry.object(), entry.revision, ctx.clusterMs)
     if (entry === undefined || decision?.kind !== 'store') return { keys: [], compares: [], ops: [{ type: 'delete', key }] }
-    // Finalizers hold them.
+    // The Endpoints have finalizers, so only mark them for deletion.
     const compares = [{ key, target: 'mod', result: 'equal', operand: entry.revision }] as const
     return { keys: [], compares, ops: [{ type: 'put', key, value: cacher.format.encode(decision.object) }] }
   }

@@ -1,14 +1,15 @@
-// Node ports: which are taken, and how a transaction takes more, however many.
+// Tracks the allocated node ports, and lets one transaction allocate any number of them.
 //
-// The Services themselves say which are taken. Whoever takes some also writes one key, and compares that nobody has written it since the
-// revision of its cache: so the cache knew all that are taken. A key for each port would not do, as a transaction has 128 operations at most.
+// The Services themselves record which ports are allocated. Each allocating transaction also writes one shared key, and
+// checks that the key has not changed since the cache's revision. That proves that the cache knew every allocation. One
+// key per port would not work, because a transaction is limited to 128 operations.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { type Service, serviceKind } from '../../../kinds/index.js'
 import { entriesOf, oncePerEntry } from '../../storage/lookup.js'
 import type { PluginContext, TxnPart } from '../plugin.js'
 
-/** Not `servicenodeports`, which a kube-apiserver on the same etcd reads as its own. */
+/** The key differs from `servicenodeports`, which a kube-apiserver on the same etcd would read as its own. */
 const key = '/registry/ranges/nodeports-taken'
 const value = new TextEncoder().encode('{}')
 
@@ -19,19 +20,19 @@ export function portsOf(service: Service | undefined): ReadonlySet<number> {
 
 const portsOfEntry = oncePerEntry(entry => [...portsOf(entry.object() as Service)])
 
-/** As far as the cache knows. */
+/** Returns the allocated ports according to the cache. */
 export function takenPorts(context: PluginContext): ReadonlySet<number> {
   const taken = new Set<number>()
   for (const entry of entriesOf(context, serviceKind)) for (const port of portsOfEntry(entry)) taken.add(port)
   return taken
 }
 
-/** Those who take ports wait in one line, since of several at once only one could succeed. */
+/** Allocations are serialized, because only one of several concurrent transactions could succeed. */
 export function* portsTxnPart(context: PluginContext, ports: readonly number[]): Flow<TxnPart> {
   const { keyedQueue, cache } = context
   const ticket = yield* keyedQueue.take('node ports')
   const taken = takenPorts(context)
-  // If one was taken since it was picked, no revision will do, and the next attempt picks anew.
+  // If a port was allocated after we picked it, use a comparison that always fails, so that the next attempt picks again.
   const operand = ports.some(port => taken.has(port)) ? 0 : cache.revision + 1
   return {
     keys: [],

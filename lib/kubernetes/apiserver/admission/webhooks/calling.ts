@@ -1,7 +1,7 @@
-// Calling: which webhooks there are, whether one is for a request, and what it says.
+// Lists the admission webhooks, matches them against a request, and calls them.
 //
-// A webhook that is slow, gone or wrong costs its timeout, and its failure policy decides. Nothing that keeps the cluster itself going waits
-// for one (`mayBeAsked`).
+// A slow, unreachable or broken webhook delays a request by at most its timeout, and then its failure policy applies.
+// Requests that the cluster needs to keep running never wait for a webhook (see `mayBeAsked`).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { Environment } from '../../../cel/index.js'
@@ -21,13 +21,13 @@ import { type Judgement, judgementOf, reviewOf, reviewVersion } from './review.j
 
 export interface Hook<T extends Webhook = Webhook> {
   readonly webhook: T
-  /** Among all of its kind. */
+  /** The id is unique among the webhooks of the same kind. */
   readonly id: string
   readonly configuration: string
   readonly conditions: readonly Condition[]
 }
 
-/** A webhook and how it names the request. */
+/** A webhook, and the group and version in which it matched the request. */
 export interface Invocation<T extends Webhook = Webhook> {
   readonly hook: Hook<T>
   readonly named: Named
@@ -35,7 +35,7 @@ export interface Invocation<T extends Webhook = Webhook> {
 
 const environment = new Environment({})
 
-/** In the order of their configurations' names. */
+/** Returns the webhooks, sorted by the name of their configuration. */
 export const hooksOf = <T extends Webhook>(context: PluginContext, kind: Kind): readonly Hook<T>[] =>
   entriesOf(context, kind).flatMap(read) as Hook<T>[]
 
@@ -52,8 +52,9 @@ const ownNamespaces = ['kube-system', 'kube-node-lease']
 const ownUser = 'system:apiserver'
 
 /**
- * Webhooks are not asked about what this server does itself, nor about what the cluster's own parts do in the system's namespaces, where their
- * leases are: else one that is gone could keep the cluster from ever starting again. They are asked about every new pod, and every client.
+ * Webhooks are skipped for this server's own requests, and for built-in components in the system namespaces, where
+ * their leases are. An unreachable webhook could otherwise prevent the cluster from ever starting again. New pods and
+ * the requests of other clients are not exempt.
  */
 export function mayBeAsked(attributes: Attributes): boolean {
   const { call, operation } = attributes.admission
@@ -79,7 +80,7 @@ export function* invocationOf<T extends Webhook>(
   throw errors.forbidden(attributes.admission.call.resource.groupResource, attributes.name, result)
 }
 
-/** The objects of a request in the version in which a webhook or policy wants to see them. */
+/** Converts the request's objects to the version that a webhook or policy matched. */
 export function* shownTo(context: PluginContext, { admission, asked, subresource }: Attributes, { view }: Named): Flow<Shown> {
   const { object, old } = admission
   if (view === asked.view || (subresource !== '' && (object ?? old)?.kind !== asked.view.kind.kind)) return { object, old }
@@ -89,14 +90,17 @@ export function* shownTo(context: PluginContext, { admission, asked, subresource
   }
 }
 
-// The call -----------------------------------------------------------------------------------------
+// The functions below call a webhook.
 
 const secondMs = 1000
 const timeoutSecondsDefault = 10
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** Throws what the client is to be told if it says no. Undefined: it could not be asked, and that does not matter. */
+/**
+ * Throws the error for the client if the webhook denies the request. Returns undefined if the call failed and the
+ * failure policy is Ignore.
+ */
 export function* ask(
   context: PluginContext,
   attributes: Attributes,
@@ -122,7 +126,7 @@ export function* ask(
   return said
 }
 
-/** A text says why it could not be asked. */
+/** Returns the webhook's response, or an error message if the call failed. */
 function* judgementFor(
   context: PluginContext,
   attributes: Attributes,
@@ -157,7 +161,7 @@ function* judgementFor(
   return judgementOf(answer, version, uid, mutates)
 }
 
-/** What it says is passed on, as a refusal in any case. */
+/** Passes the webhook's status on to the client, but always with an error code. */
 function refusalOf(name: string, { status = {} }: Judgement): StatusError {
   const denied = `admission webhook ${JSON.stringify(name)} denied the request`
   const { code = 0, message, reason } = status

@@ -1,7 +1,7 @@
-// MutatingAdmissionWebhook: lets others change an object before it is validated, one after the other.
+// The MutatingAdmissionWebhook plugin calls the mutating webhooks one after another, before the object is validated.
 //
-// As upstream: when one has changed it, all plugins look at it once more, and of the webhooks those that wish so (`reinvocationPolicy: IfNeeded`) and
-// were asked before the change.
+// As upstream, if a webhook changes the object, all plugins run a second time. A webhook is called again only if it has
+// `reinvocationPolicy: IfNeeded` and was called before the change.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { apiVersionOf, type MutatingWebhook, mutatingWebhookConfigurationKind } from '../../../kinds/index.js'
@@ -23,10 +23,10 @@ import type { Plugin, PluginContext } from '../plugin.js'
 import { ask, type Hook, hooksOf, invocationOf, mayBeAsked, shownTo } from './calling.js'
 import type { Judgement } from './review.js'
 
-/** What happened to an object in the first round. */
+/** The state that is carried from the first round of admission to the second. */
 interface Round {
   readonly asked: Set<string>
-  /** To be asked once more. */
+  /** The ids of the webhooks to call again. */
   readonly wanted: Set<string>
   output: string
 }
@@ -72,7 +72,7 @@ function* askEach(context: PluginContext, attributes: Attributes, hooks: readonl
   return isChanged && before === undefined ? 'again' : undefined
 }
 
-/** For the audit log: what came of the call, and what it changed. */
+/** Records the outcome of the call and its patch as audit annotations. */
 function note(
   { admission }: Attributes,
   { configuration, webhook: { name = '' } }: Hook,
@@ -90,7 +90,7 @@ function note(
   audited.annotate(`patch.webhook.admission.k8s.io/${place}`, writeJson(patch))
 }
 
-/** True: it is another now. */
+/** Returns true if the object changed. */
 function* patched(
   context: PluginContext,
   attributes: Attributes,
@@ -109,7 +109,7 @@ function* patched(
   return yield* replaced(context, attributes, named, result.value)
 }
 
-/** Puts what was made of an object, in the version of `named`, in its place. True: it is another now. */
+/** Replaces the request's object in place with `value`, which is in the matched version. Returns true if the object changed. */
 export function* replaced(
   context: PluginContext,
   { admission, asked, subresource }: Attributes,
@@ -126,7 +126,7 @@ export function* replaced(
   return true
 }
 
-/** Read as if a client had sent it: what its kind does not know is dropped. */
+/** Decodes the value as if a client had sent it, which drops unknown fields. */
 function decoded(context: PluginContext, expected: Expected, value: Json): ApiObject {
   try {
     return checkObject(cloneJson(value), expected, 'Ignore', context.decoders, [])
@@ -135,7 +135,7 @@ function decoded(context: PluginContext, expected: Expected, value: Json): ApiOb
   }
 }
 
-/** The same of what a subresource takes. The options of a connection have no metadata, and get none. */
+/** Decodes the object of a subresource. Connect options have no metadata, so none is added to them. */
 function decodedPart(context: PluginContext, { group, version, kind }: Named['kind'], value: Json, before: Partial<ApiObject>): ApiObject {
   const schemaName = `io.k8s.api.${group.split('.', 1)[0] || 'core'}.${version}.${kind}`
   const { metadata, ...rest } = decoded(context, { apiVersion: apiVersionOf({ group, version }), kind, schemaName }, value)

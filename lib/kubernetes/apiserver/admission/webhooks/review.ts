@@ -1,4 +1,4 @@
-// Review: what a webhook is asked, and what its answer may be (apiserver, pkg/admission/plugin/webhook/request).
+// Builds the AdmissionReview that is sent to a webhook, and validates the response (apiserver, pkg/admission/plugin/webhook/request).
 
 import { decodeBase64 } from '../../../../runtime/std/index.js'
 import { type ApiObject, type DeleteOptions, isMap, type Json, parseJson, type Status } from '../../../object/index.js'
@@ -6,30 +6,30 @@ import { userInfoOf } from '../../authentication/user.js'
 import type { Attributes, Named } from '../attributes.js'
 import type { Admission } from '../plugin.js'
 
-/** What an answer says, once it is found to be one. */
+/** A webhook's response, after validation. */
 export interface Judgement {
   readonly allowed: boolean
   readonly status: Partial<Status> | undefined
-  /** The operations of a JSON Patch; absent: nothing is to be changed. */
+  /** The JSON Patch operations, or undefined if there are none. */
   readonly patch: Json[] | undefined
   readonly warnings: readonly string[]
-  /** For the audit log. */
+  /** The annotations for the audit log. */
   readonly annotations: Readonly<Record<string, string>>
 }
 
 const group = 'admission.k8s.io'
 const versions = ['v1', 'v1beta1']
 
-/** The first of the versions that the webhook reads and we write. */
+/** Returns the first of the webhook's accepted versions that we support. */
 export const reviewVersion = (accepted: readonly string[] = []): string | undefined => accepted.find(version => versions.includes(version))
 
-/** Objects are in the version of `named`. */
+/** The objects must already be converted to the version of `named`. */
 export function reviewOf(version: string, uid: string, attributes: Attributes, named: Named, object?: ApiObject, old?: ApiObject): object {
   const request = { uid, ...requestOf(attributes, named), object: object ?? null, oldObject: old ?? null }
   return { kind: 'AdmissionReview', apiVersion: `${group}/${version}`, request }
 }
 
-/** The request without its objects, in the words of `named`: expressions see it as `request`. */
+/** Builds the AdmissionRequest for the matched version, without its objects. CEL expressions see it as `request`. */
 export function requestOf({ admission, asked, subresource, namespace, name }: Attributes, named: Named): object {
   return {
     kind: named.kind,
@@ -48,7 +48,7 @@ export function requestOf({ admission, asked, subresource, namespace, name }: At
 
 const optionKinds: Readonly<Record<string, string>> = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions' }
 
-/** The options of the verb, which a query says, or the body of a deletion. */
+/** Returns the operation's options, which come from the query or from the body of a delete request. */
 function optionsOf({ operation, call, options }: Admission): DeleteOptions | object | null {
   const kind = optionKinds[operation]
   if (kind === undefined) return null
@@ -63,7 +63,7 @@ function optionsOf({ operation, call, options }: Admission): DeleteOptions | obj
   }
 }
 
-// Answers ------------------------------------------------------------------------------------------
+// The functions below parse responses.
 
 interface Answered {
   readonly kind?: unknown
@@ -75,7 +75,7 @@ const textsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? v
 
 const invalid = (why: string): string => `received invalid webhook response: ${why}`
 
-/** A text says why it is no answer to that request. */
+/** Returns an error message if the body is not a valid response to the request. */
 export function judgementOf(body: unknown, version: string, uid: string, mutates: boolean): Judgement | string {
   const { kind, apiVersion, response } = (isMap(body) ? body : {}) as Answered
   if (!isMap(response)) return invalid('webhook response was absent')

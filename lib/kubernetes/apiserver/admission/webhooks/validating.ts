@@ -1,4 +1,4 @@
-// ValidatingAdmissionWebhook: asks others whether a request may be, all at once. One that says no is enough.
+// The ValidatingAdmissionWebhook plugin calls all matching webhooks concurrently. A single denial rejects the request.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { validatingWebhookConfigurationKind } from '../../../kinds/index.js'

@@ -1,4 +1,4 @@
-// Claims: what a token of an OpenID Connect provider says, and the user that it makes (apiserver, plugin/pkg/authenticator/token/oidc).
+// Maps the claims of an OpenID Connect token to a user (apiserver, plugin/pkg/authenticator/token/oidc).
 
 import { getOwn, setOwn } from '../../../../runtime/std/index.js'
 import { compileSettingExpression, type SettingExpression } from '../../../cel/index.js'
@@ -10,7 +10,7 @@ export type Claims = Readonly<Record<string, unknown>>
 const expressions = new Map<string, SettingExpression | string>()
 const expressionsMax = 1024
 
-/** Throws an Error that says why there is none. */
+/** Throws a descriptive error if the claims do not yield a valid user. */
 export function userOfClaims(settings: IssuerSettings, claims: Claims): User {
   const name = partOf(settings.username, claims)
   if (typeof name !== 'string' || name === '') throw new Error('no username')
@@ -53,7 +53,7 @@ function evaluated(expression: string, about: 'claims' | 'user', subject: object
   return result.value
 }
 
-/** One, or many; nothing is none. */
+/** Normalizes a string, an array of strings or a missing value to an array of non-empty strings. */
 function textsOf(value: unknown): readonly string[] {
   if (value === undefined || value === null || value === '') return []
   return [value]

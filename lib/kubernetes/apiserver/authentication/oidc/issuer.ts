@@ -1,5 +1,5 @@
-// Issuer: who signs the tokens of an OpenID Connect provider: its keys, which are read when they are first needed, and again when a token names one that
-// is not known (openid-connect-discovery-1_0, RFC 7517).
+// Verifies token signatures with the keys of an OpenID Connect provider. The keys are fetched on first use, and again
+// when a token matches none of them (openid-connect-discovery-1_0, RFC 7517).
 
 import { cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
@@ -25,7 +25,7 @@ type Context = Pick<ServerContext, 'port' | 'nowMs' | 'log'>
 
 const timeoutMs = 5_000
 const readTimeoutMs = 10_000
-/** A stranger may show tokens of keys that nobody has. */
+/** Refreshes are rate-limited, because any client can send tokens with made-up keys. */
 const readAgainMs = 10_000
 const waitMs = 20
 const decoder = new TextDecoder()
@@ -71,7 +71,7 @@ export class Issuer {
     }
   }
 
-  /** A text says why there are none. */
+  /** Returns the provider's signing keys, or an error message. */
   *#found(): Flow<readonly Key[] | string> {
     const { url, discoveryUrl } = this.#settings
     const own = yield* this.#json(discoveryUrl || `${url.replace(/\/$/, '')}/.well-known/openid-configuration`)

@@ -1,6 +1,7 @@
-// OidcAuthenticator: tokens of OpenID Connect providers: `--oidc-*`, or `jwt` of `--authentication-config` (apiserver, plugin/pkg/authenticator/token/oidc).
+// Authenticates OpenID Connect tokens, as configured by the `--oidc-*` flags or by `jwt` in `--authentication-config`
+// (apiserver, plugin/pkg/authenticator/token/oidc).
 //
-// Guarantee: nothing that a token says counts before its signature is known to be its issuer's.
+// No claim is trusted until the issuer's signature has been verified.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ServerContext } from '../../context/context.js'

@@ -1,7 +1,8 @@
-// SigningKey: the key that tokens of service accounts are signed with: that of the API's certificate, so that every apiserver of the cluster
-// knows them, also after a restart.
+// Signs and verifies service account tokens. The key is that of the API's certificate, so every apiserver of the
+// cluster accepts the tokens, even after a restart.
 //
-// A client shows the same token with each request: a signature that was found good is remembered, and nothing else of the token is.
+// A client sends the same token with every request, so valid signatures are cached. No other result of checking a token
+// is cached.
 
 import { cryptoPort, type PublicKey } from '../../../../io/crypto/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
@@ -21,7 +22,7 @@ export class SigningKey {
     this.#keyPem = keyPem
   }
 
-  /** Undefined: the key cannot be used. */
+  /** Returns undefined if the key is unusable. */
   *publicKey(): Flow<PublicKey | undefined> {
     if (this.#public !== undefined) return this.#public
     const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'publicKey', { keyPem: this.#keyPem })
@@ -29,7 +30,7 @@ export class SigningKey {
     return this.#public
   }
 
-  /** The text, a dot, and its signature. */
+  /** Returns the text followed by a dot and its signature. */
   *signed(text: string): Flow<string | undefined> {
     const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'sign', { keyPem: this.#keyPem, text })
     return answer.ok ? `${text}.${answer.value}` : undefined

@@ -1,7 +1,8 @@
-// Tokens: what a service account shows to say who it is: a JWT of this cluster. Claims, checks and wording are upstream's
-// (pkg/serviceaccount/claims.go). A server without a key issues none, takes none, and has none mounted.
+// Issues and authenticates service account tokens, which are JWTs signed by this cluster. Claims, checks and messages
+// follow upstream (pkg/serviceaccount/claims.go). A server without a signing key does not issue, accept or mount
+// tokens.
 //
-// A token is as good as what it is bound to: when its account, pod, secret or node is gone, it is nobody's.
+// A token becomes invalid when the account, pod, secret or node that it is bound to is deleted.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { encodeBase64Url } from '../../../../runtime/std/index.js'
@@ -16,9 +17,11 @@ import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import { type Authenticating, jwtPartOf, type TokenAuthenticator } from '../token-authenticator.js'
 import { serviceAccount, type User } from '../user.js'
 
-/** Unless the server is told another. */
 export const issuerDefault = `https://kubernetes.default.svc.${clusterDomain}`
-/** What pods ask for unless told otherwise. As upstream, such a token of a pod's lasts a year, for clients that never read it again. */
+/**
+ * The token lifetime that pods request by default. As upstream, such a token is extended to a year, for clients that
+ * never reload it.
+ */
 export const mountedSeconds = 3607
 const tokenLengthMax = 16_384
 /** Tolerance for clock skew, and grace period for objects that are being deleted. */
@@ -32,7 +35,7 @@ interface Reference {
 
 export interface Claims {
   readonly aud: readonly string[]
-  readonly exp: number // Seconds, as all times here.
+  readonly exp: number // All times in the claims are in seconds.
   readonly iat: number
   readonly iss: string
   readonly jti: string
@@ -42,7 +45,7 @@ export interface Claims {
     readonly pod?: Reference
     readonly secret?: Reference
     readonly serviceaccount: Reference
-    /** From then on its holder should have had a newer one. */
+    /** The time by which the client should have switched to a newer token. */
     readonly warnafter?: number
   }
   readonly nbf: number
@@ -52,7 +55,7 @@ export interface Claims {
 export type Bound = Omit<Claims['kubernetes.io'], 'warnafter'>
 export type Grant = Pick<Claims, 'aud'> & { readonly bound: Bound; readonly seconds: number; readonly warnSeconds?: number | undefined }
 
-/** Undefined: there is no key, or it could not be used. */
+/** Returns undefined if the signing key is missing or unusable. */
 export function* issueToken(
   { ctx, signingKey, issuers: [iss = ''] }: Authenticating,
   { aud, bound, seconds, warnSeconds }: Grant
@@ -80,7 +83,10 @@ export const accountTokens: TokenAuthenticator = {
   }
 }
 
-/** What its signer wrote is an account's, and for now. A token that was good when it was issued is so now, whatever its issuer's clock said. */
+/**
+ * Whether the claims are those of a currently valid service account token. With a shared store, a token that was valid
+ * when it was issued is accepted even if the issuing server's clock is ahead.
+ */
 function isCurrent({ iss, exp, iat, nbf, 'kubernetes.io': own }: Claims, { issuers, isShared }: Authenticating, now: number): boolean {
   const hasBegun = nbf <= now + leewaySeconds || (isShared === true && nbf <= iat)
   return issuers.includes(iss) && own?.serviceaccount !== undefined && exp + leewaySeconds > now && hasBegun
@@ -96,7 +102,7 @@ function accountOf({ jti, 'kubernetes.io': { namespace, serviceaccount: account,
   return { ...serviceAccount(namespace, account.name), uid: account.uid, extra }
 }
 
-/** Whether all is there that a token is bound to. The node of its pod may be gone. */
+/** Whether all objects that the token is bound to still exist. For a token bound to a pod, the node is not checked. */
 function* stands(reader: CacheReader, { namespace, serviceaccount: account, pod, secret, node }: Bound): Flow<boolean> {
   const lives = function* (plural: string, reference: Reference | undefined, within = namespace): Flow<boolean> {
     return reference === undefined || (yield* entryAnew(reader, plural, within, reference)) !== undefined
@@ -105,7 +111,10 @@ function* stands(reader: CacheReader, { namespace, serviceaccount: account, pod,
   return pod === undefined ? yield* lives('nodes', node, '') : yield* lives('pods', pod)
 }
 
-/** The cache may be a moment behind whoever asked for the token: what it does not know is looked for once more when it knows all. */
+/**
+ * Finds an object that has not been deleted. On a miss, it waits for the cache to catch up and tries again, because the
+ * object may have just been created.
+ */
 export function* entryAnew(
   reader: CacheReader,
   plural: string,
@@ -129,7 +138,7 @@ const isOver = ({ deletionTimestamp }: Head, nowMs: number): boolean =>
 
 type Head = Pick<ApiObject['metadata'], 'uid' | 'deletionTimestamp'>
 
-/** Kept, since every request with a token asks for those of its account and pod. */
+/** This is cached, because every request with a token checks its account and its pod. */
 const headOf = oncePerEntry((entry): Head => {
   const { uid, deletionTimestamp } = entry.object().metadata
   return { ...(uid !== undefined && { uid }), ...(deletionTimestamp !== undefined && { deletionTimestamp }) }
@@ -140,7 +149,7 @@ function entryOf({ catalogue, cache }: CacheReader, plural: string, namespace: s
   return resource && cache.cacherOf(resource.stored).get(keyOf(resource, namespace, name))
 }
 
-/** The node of a pod, as a token of it names it. */
+/** Returns the reference to a pod's node, for the claims of the pod's token. */
 export function nodeOf(reader: CacheReader, { spec }: Pod): Reference | undefined {
   const entry = spec.nodeName === undefined ? undefined : entryOf(reader, 'nodes', '', spec.nodeName)
   const uid = entry && headOf(entry).uid

@@ -1,7 +1,9 @@
-// Node: an authorizer of kubelets: upstream's rules of nodes, and of Leases only a node's own (plugin/pkg/auth/authorizer/node).
+// The Node authorizer gives kubelets upstream's node permissions, and access to their own Lease only
+// (plugin/pkg/auth/authorizer/node).
 //
-// It sees its own node and pods, and the Secrets, ConfigMaps, claims and service accounts that these name. A volume it may read by its name: it removes
-// a volume's directory once the volume is gone, long after its pods.
+// A kubelet can read its own Node and pods, and the Secrets, ConfigMaps, claims and service accounts that those pods
+// reference. It can get any volume by name, because it removes a volume's directory when the volume is deleted, which
+// may be long after its pods.
 
 import { nodesGroup, type User } from '../../authentication/user.js'
 import { type Attributes, type Authorizer, allowed, noOpinion, type Verdict } from '../authorizer.js'
@@ -15,7 +17,10 @@ const requests = 'podcertificaterequests'
 const reading = ['get', 'list', 'watch']
 const rules = clusterRoleRows['system:node'] ?? []
 
-/** The node that a user is, as upstream's identifier has it; '' for one that does not say which. Undefined: it is none. */
+/**
+ * Returns a user's node name, as upstream's node identifier does. Returns '' for a node user without a name, and
+ * undefined for other users.
+ */
 export function nodeOfUser({ name, groups }: User): string | undefined {
   return groups.includes(nodesGroup) && name.startsWith(prefix) ? name.slice(prefix.length) : undefined
 }
@@ -42,7 +47,7 @@ export const nodeAuthorizer: Authorizer = {
 
 const nothing = { resourceRules: [], nonResourceRules: [] }
 
-/** Whether a refusal may be of a pod that this server has not heard of yet. */
+/** Whether a denial may be caused by a pod that is not in this server's cache yet. */
 export const mayBeRelated = ({ message }: Error): boolean => message.includes(unrelated)
 
 const unrelated = 'no relationship found between node '
@@ -69,7 +74,7 @@ function judge(node: string, attributes: Attributes, relations: PodRelations): V
   }
   if (resource !== 'leases') return allowed
   if (namespace !== leases) return refused(`can only access leases in the "${leases}" system namespace`)
-  // Whose it is at its creation is the NodeRestriction plugin's to say.
+  // On creation, the NodeRestriction plugin checks the Lease's name instead.
   return verb === 'create' || name === node ? allowed : refused('can only access node lease with the same name as the requesting node')
 }
 

@@ -1,7 +1,7 @@
-// PodRelations: which Secrets, ConfigMaps and service accounts the pods of a node name: what its kubelet may see (upstream's graph of the node
-// authorizer, plugin/pkg/auth/authorizer/node/graph.go).
+// Indexes the Secrets, ConfigMaps, claims and service accounts that each node's pods reference, which determines what
+// its kubelet may read (upstream's plugin/pkg/auth/authorizer/node/graph.go).
 //
-// It follows the watch cache when it is asked, which is for kubelets alone.
+// The index is updated lazily from the watch cache, only when a kubelet's request needs it.
 
 import { type PersistentVolume, type Pod, persistentVolumeKind, podCertificateRequestKind, podKind } from '../../../kinds/index.js'
 import { prefixOf } from '../../resources/catalogue.js'
@@ -12,7 +12,7 @@ export type Related = 'secrets' | 'configmaps' | 'serviceaccounts' | 'claims'
 
 export class PodRelations {
   readonly #cache: WatchCache
-  /** By node, then by the pod's key: `secrets NAMESPACE/NAME`, `claims …`. */
+  /** The references, such as `secrets NAMESPACE/NAME`, by node and then by pod key. */
   readonly #nodes = new Map<string, Map<string, ReadonlySet<string>>>()
   readonly #placed = new Map<string, string>()
   #known: number | undefined
@@ -21,7 +21,7 @@ export class PodRelations {
     this.#cache = cache
   }
 
-  /** Whether a pod on that node names that object. */
+  /** Whether a pod on the node references the object. */
   relates(node: string, kind: Related, namespace: string, name: string): boolean {
     this.#catchUp()
     return this.#names(node, `${kind} ${namespace}/${name}`) || (kind === 'secrets' && this.#unlocks(node, namespace, name))
@@ -32,7 +32,7 @@ export class PodRelations {
     return false
   }
 
-  /** Whether a driver needs that Secret for a volume that a pod on that node claims. */
+  /** Whether a CSI driver needs the Secret for a volume that a pod on the node claims. */
   #unlocks(node: string, namespace: string, name: string): boolean {
     const cacher = this.#cache.cacherOf(persistentVolumeKind) as Cacher | undefined
     let isFound = false
@@ -47,13 +47,12 @@ export class PodRelations {
     return isFound
   }
 
-  /** Whether that pod is on that node. */
   hosts(node: string, namespace: string, name: string): boolean {
     this.#catchUp()
     return this.#placed.get(`${prefixOf(podKind)}${namespace}/${name}`) === node
   }
 
-  /** Whether that PodCertificateRequest is of a pod on that node. */
+  /** Whether the PodCertificateRequest belongs to a pod on the node. */
   requests(node: string, namespace: string, name: string): boolean {
     const cacher = this.#cache.cacherOf(podCertificateRequestKind) as Cacher | undefined
     return cacher?.get(`${cacher.prefix}${namespace}/${name}`)?.field('spec.nodeName') === node
@@ -93,12 +92,12 @@ export class PodRelations {
   }
 }
 
-/** Fields of a pod that name such an object by `name`, wherever they stand. */
+/** The fields, at any depth of a pod spec, whose `name` references a Secret or a ConfigMap. */
 const naming: Readonly<Record<string, Related>> = {
   secretRef: 'secrets',
   secretKeyRef: 'secrets',
   nodePublishSecretRef: 'secrets',
-  secret: 'secrets', // In a projected volume.
+  secret: 'secrets', // This field occurs in projected volumes.
   imagePullSecrets: 'secrets',
   configMapRef: 'configmaps',
   configMapKeyRef: 'configmaps',

@@ -1,6 +1,6 @@
-// Controller roles: what each controller of kube-controller-manager may do: upstream's
-// (plugin/pkg/auth/authorizer/rbac/bootstrappolicy/controller_policy.go). Each is a ClusterRole `system:controller:NAME`, bound to the service
-// account NAME of kube-system.
+// Lists the permissions of each controller in kube-controller-manager, as in upstream's
+// plugin/pkg/auth/authorizer/rbac/bootstrappolicy/controller_policy.go. Each entry becomes a ClusterRole
+// `system:controller:NAME`, bound to the service account NAME in kube-system.
 
 import { before, events, type RoleRows, rule, when } from './role-rows.js'
 

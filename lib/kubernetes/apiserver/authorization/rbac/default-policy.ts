@@ -1,6 +1,7 @@
-// Default policy: the roles and bindings that every cluster has from its start, as objects.
+// Builds the default roles and bindings that every cluster has.
 //
-// The apiserver knows them before the store does: until they are written there, they count as they stand here (role-index.ts).
+// Until they are written to the store, the apiserver authorizes requests with these in-memory objects (see
+// `role-index.ts`).
 
 import { defaultGates, type Gates } from '../../../gates/index.js'
 import { type Binding, type ClusterRole, type PolicyRule, type Role, rbacGroup, type Subject } from '../../../kinds/index.js'
@@ -16,7 +17,10 @@ export interface Policy {
   readonly roleBindings: readonly Binding[]
 }
 
-/** `false` on a role or binding: it is not to be changed at the start (upstream's AutoUpdateAnnotationKey). */
+/**
+ * Setting this annotation to `false` excludes a role or binding from reconciliation at startup (upstream's
+ * AutoUpdateAnnotationKey).
+ */
 export const autoUpdate = 'rbac.authorization.kubernetes.io/autoupdate'
 const bootstrapping = { 'kubernetes.io/bootstrapping': 'rbac-defaults' }
 const version = `${rbacGroup}/v1`
@@ -27,7 +31,7 @@ const account = (name: string): Subject => ({ kind: 'ServiceAccount', name, name
 const controllerPrefix = 'system:controller:'
 const ownPrefix = 'kabuki:controller:'
 
-/** By the ClusterRole, which is the binding's name, too. */
+/** The subjects of each ClusterRole. Each binding has the same name as its role. */
 const clusterSubjects: Readonly<Record<string, readonly Subject[]>> = {
   'cluster-admin': [group('system:masters')],
   'system:monitoring': [group('system:monitoring')],
@@ -44,7 +48,7 @@ const clusterSubjects: Readonly<Record<string, readonly Subject[]>> = {
   'system:service-account-issuer-discovery': [group('system:serviceaccounts')]
 }
 
-/** By the Role, and the binding's name where it is another. */
+/** The subjects of each Role, and the binding's name if it differs from the role's. */
 const subjects: readonly (readonly [role: string, subjects: readonly Subject[], name?: string])[] = [
   [
     'kube-system/extension-apiserver-authentication-reader',
@@ -64,27 +68,29 @@ const subjects: readonly (readonly [role: string, subjects: readonly Subject[], 
 
 const aggregationLabel = (name: string): string => `rbac.authorization.k8s.io/aggregate-to-${name}`
 
-/** What controllers need here beyond their roles upstream. */
+/** The permissions that kabuki's controllers need in addition to their upstream roles. */
 const ownRows: RoleRows = {
-  // One controller here, several upstream: slices and Endpoints; claims, volumes and their classes in use.
+  // These controllers each replace several upstream ones. The first also maintains Endpoints, and the second also
+  // protects volumes and their classes.
   'endpointslice-controller': controllerRows['endpoint-controller'] ?? [],
   'pvc-protection-controller': [
     ...(controllerRows['pv-protection-controller'] ?? []),
     ...(controllerRows['volumeattributesclass-protection-controller'] ?? [])
   ],
-  // Upstream's controllers share the watches of the controller manager, which may list everything.
+  // Upstream's controllers do not need these rules, because they share the watches of the controller manager, which may
+  // list everything.
   'node-controller': [rule('list watch', 'coordination.k8s.io', 'leases')],
   'storage-version-migrator-controller': when(
     'StorageVersionMigrator',
     rule('watch', 'storagemigration.k8s.io', 'storageversionmigrations')
   ),
   'disruption-controller': [rule('list watch', 'core', 'pods')],
-  // The same, and it publishes the cluster's CA.
+  // This controller needs its own watches too, and also publishes the cluster's CA.
   'service-account-controller': [
     rule('list watch', 'core', 'namespaces serviceaccounts configmaps'),
     ...(controllerRows['root-ca-cert-publisher'] ?? [])
   ],
-  // Upstream's are add-ons with roles of their own.
+  // Upstream, the next two controllers are add-ons with their own roles.
   'networkpolicy-controller': [
     rule('list watch', 'networking.k8s.io', 'networkpolicies'),
     rule('list watch', 'core', 'pods namespaces services'),
@@ -97,7 +103,7 @@ const ownRows: RoleRows = {
     rule('list watch', 'discovery.k8s.io', 'endpointslices'),
     events
   ],
-  // Upstream's shares the watches of the controller manager.
+  // Upstream, this controller shares the watches of the controller manager.
   'resource-claim-controller': [rule('list watch', 'resource.k8s.io', 'resourceclaimtemplates')],
   'node-devices-controller': [
     rule('list watch', 'core', 'nodes'),
@@ -105,19 +111,19 @@ const ownRows: RoleRows = {
     rule('create', 'resource.k8s.io', 'deviceclasses'),
     events
   ],
-  // Upstream's is part of a cloud-controller-manager, which has roles of its own.
+  // Upstream, this controller is part of a cloud-controller-manager, which has its own roles.
   'cloud-node-controller': [rule('read patch delete', 'core', 'nodes'), rule('patch', 'core', 'nodes/status'), events],
-  // It reads a quota once more before it writes what is used.
+  // This controller reads a quota again before it updates the usage.
   'resourcequota-controller': [rule('get', 'core', 'resourcequotas')]
 }
 
-/** Whether there is a controller of that name, whose roles its service account has. */
+/** Whether the service account of this name is bound to a controller's roles. */
 export const hasController = (name: string): boolean =>
   Object.hasOwn(controllerRows, name) ||
   Object.hasOwn(ownRows, name) ||
   subjects.some(([, all]) => all.some(one => one.kind === 'ServiceAccount' && one.name === name))
 
-/** Whether a role or its binding is a controller's. */
+/** Whether a role or binding belongs to a controller. */
 export const isOfController = ({ metadata: { name = '' } }: ApiObject): boolean =>
   name.startsWith(controllerPrefix) || name.startsWith(ownPrefix)
 
@@ -129,7 +135,10 @@ export function defaultPolicy(gates = defaultGates): Policy {
   return policy
 }
 
-/** As an API server has it where no controller runs: nobody aggregates roles, and kabuki's controllers need none. */
+/**
+ * Returns the policy for a standalone API server. Without controllers, aggregated roles have no rules and kabuki's
+ * controller roles are not needed.
+ */
 export function plainPolicy(gates: Gates): Policy {
   const { clusterRoles, clusterRoleBindings, ...rest } = defaultPolicy(gates)
   const isUpstreams = ({ metadata: { name = '' } }: ApiObject): boolean => !name.startsWith(ownPrefix)
@@ -142,7 +151,7 @@ export function plainPolicy(gates: Gates): Policy {
 }
 
 function makePolicy(gates: Gates): Policy {
-  // A role whose rules all need a closed gate does not exist.
+  // A role is omitted if all its rules depend on disabled feature gates.
   const rolesOf = (rows: RoleRows) =>
     Object.entries(rows)
       .map(([name, rules]) => [name, rulesWith(gates, rules)] as const)

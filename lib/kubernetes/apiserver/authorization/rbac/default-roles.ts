@@ -1,5 +1,5 @@
-// Default roles: the ClusterRoles and Roles that every cluster has, but for those of controllers (controller-roles.ts): upstream's
-// (plugin/pkg/auth/authorizer/rbac/bootstrappolicy: policy.go, namespace_policy.go).
+// Lists upstream's default ClusterRoles and Roles (plugin/pkg/auth/authorizer/rbac/bootstrappolicy: policy.go,
+// namespace_policy.go). The controllers' roles are in `controller-roles.ts`.
 
 import { before, events, paths, type RoleRows, type RuleRow, rule, when } from './role-rows.js'
 
@@ -14,7 +14,7 @@ const onEvents = (verbs: string): RuleRow[] => [
   ...when('1.35', rule(verbs, 'core events.k8s.io', 'events'))
 ]
 
-/** What a node may do; the Node authorizer says so, and nobody is bound to the role. */
+/** The permissions of a node. The Node authorizer grants them, so no subject is bound to the role. */
 const node = [
   rule('create', 'authentication.k8s.io', 'tokenreviews'),
   rule('create', 'authorization.k8s.io', 'subjectaccessreviews localsubjectaccessreviews'),
@@ -155,8 +155,8 @@ const admin = [
 ]
 
 /**
- * Roles that gather the rules of all that bear their label: what they have at the start, in the order in which the aggregation controller would
- * write it. Each is gathered by the one that is named.
+ * The initial rules of the aggregated ClusterRoles, in the order in which the aggregation controller would write them.
+ * `gatheredBy` is the role that this one is aggregated into.
  */
 export const aggregatedRows: Readonly<Record<string, { readonly rules: readonly RuleRow[]; readonly gatheredBy?: string }>> = {
   view: { rules: view, gatheredBy: 'edit' },

@@ -1,4 +1,4 @@
-// RBAC: an authorizer by roles and bindings. It allows, and never denies.
+// The RBAC authorizer allows requests based on roles and bindings. It never denies a request explicitly.
 
 import { type Authorizer, noOpinion } from '../authorizer.js'
 

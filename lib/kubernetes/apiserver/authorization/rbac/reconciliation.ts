@@ -1,12 +1,12 @@
-// Role reconciliation: what is to be written so that a role or binding that is there has at least what it has by default, as upstream does at
-// each start (component-helpers/auth/rbac/reconciliation). Whoever annotates one with `autoupdate: false` keeps it as it is.
+// Computes the write that gives an existing role or binding at least its default content, as upstream does at each
+// startup (component-helpers/auth/rbac/reconciliation). Objects annotated with `autoupdate: false` are left unchanged.
 
 import type { Binding, ClusterRole, PolicyRule, Role, Subject } from '../../../kinds/index.js'
 import { type ApiObject, deepEqual, type LabelSelector } from '../../../object/index.js'
 import { autoUpdate } from './default-policy.js'
 import { uncovered } from './rule-match.js'
 
-/** `replace`: a binding to another role cannot be changed, so it is deleted and made anew. Undefined: nothing is to be done. */
+/** Undefined means that no write is needed. `replace` deletes and recreates a binding, because its roleRef is immutable. */
 export type Correction = { readonly how: 'update' | 'replace'; readonly object: ApiObject } | undefined
 
 export function correctedRole(existing: Role | ClusterRole, expected: Role | ClusterRole): Correction {
@@ -37,7 +37,7 @@ const isProtected = ({ metadata }: ApiObject): boolean => metadata.annotations?.
 const isSame = (a: Subject, b: Subject): boolean =>
   a.kind === b.kind && a.name === b.name && (a.namespace ?? '') === (b.namespace ?? '') && (a.apiGroup ?? '') === (b.apiGroup ?? '')
 
-/** Its own labels and annotations count before the expected ones. */
+/** Existing labels and annotations take precedence over the default ones. */
 const labelled = ({ metadata }: ApiObject, { metadata: { labels, annotations } }: ApiObject): ApiObject['metadata'] => ({
   ...metadata,
   labels: { ...labels, ...metadata.labels },

@@ -1,9 +1,10 @@
-// Role index: who may do what by the roles and bindings of the cluster, ready to be asked for every request.
+// Indexes the cluster's roles and bindings, so that every request can be authorized quickly.
 //
-// It follows the watch cache, change by change. What a subject may do is put together when it is first asked for after a change of its roles,
-// and found by the resource of the request: that takes a microsecond, with hundreds of roles, too.
+// The index is updated incrementally from the watch cache. A subject's permissions are rebuilt on first use after its
+// roles change, and are indexed by resource. A lookup takes a microsecond, even with hundreds of roles.
 //
-// Until the store has the default roles they count as this program has them, so that no component waits for them at the start of a cluster.
+// Until the default roles are in the store, their built-in definitions apply, so that no component waits for them when
+// a cluster starts.
 
 import { addTo } from '../../../../runtime/std/index.js'
 import type { Gates } from '../../../gates/index.js'
@@ -27,28 +28,28 @@ import { type Attributes, allowed, type Verdict } from '../authorizer.js'
 import { defaultPolicy } from './default-policy.js'
 import { allowsObject, allowsPath } from './rule-match.js'
 
-/** Held in the store once all default roles are: it is among the last that are written. */
+/** This role is written in the last batch, so its presence means that all default roles are stored. */
 const lastDefault = 'cluster-admin'
 const roleKinds: readonly Kind[] = [clusterRoleKind, roleKind]
 const bindingKinds: readonly Kind[] = [clusterRoleBindingKind, roleBindingKind]
 const followed = [...roleKinds, ...bindingKinds]
 
-/** One rule that a subject has, and the answer that it gives. */
+/** One of a subject's rules, and the verdict for requests that match it. */
 interface Grant {
   readonly rule: PolicyRule
   readonly verdict: Verdict
 }
 
-/** All that one subject may do in one scope. */
+/** All permissions of one subject in one scope. */
 interface Grants {
   readonly all: readonly Grant[]
   readonly byResource: ReadonlyMap<string, readonly Grant[]>
   readonly onPaths: readonly Grant[]
-  /** Roles that it is bound to and that are not there. */
+  /** An error message for each bound role that does not exist. */
   readonly missing: readonly string[]
 }
 
-/** Who is bound in the whole cluster (''), or in one namespace. */
+/** The subjects that have bindings in one namespace, or cluster-wide under the key ''. */
 interface Scope {
   readonly users: Map<string, Bound>
   readonly groups: Map<string, Bound>
@@ -56,18 +57,18 @@ interface Scope {
 
 interface Bound {
   bindings: readonly { readonly binding: Binding; readonly subject: Subject }[]
-  grants?: Grants | undefined // Put together when it is first needed.
+  grants?: Grants | undefined // This is computed on first use.
 }
 
 export class RoleIndex {
   readonly #cache: WatchCache
-  // By name, those of a namespace by `NAMESPACE/NAME`.
+  // Roles and bindings are keyed by name, or by `NAMESPACE/NAME` if they are namespaced.
   readonly #roles = new Map<string, Role | ClusterRole>()
   readonly #bindings = new Map<string, Binding>()
   readonly #scopes = new Map<string, Scope>()
-  /** Who is bound to a role: what they may do is put together anew when it changes. */
+  /** The subjects bound to each role. Their cached grants are invalidated when the role changes. */
   readonly #holders = new Map<string, Set<Bound>>()
-  /** As of which revision each kind is known; none while the default roles are not in the store. */
+  /** The revision up to which each kind is indexed. This is empty until the default roles are in the store. */
   readonly #known = new Map<Kind, number>()
   readonly #changed = new Set<Kind>(followed)
 
@@ -79,7 +80,7 @@ export class RoleIndex {
     for (const kind of followed) cache.follow(kind, () => this.#changed.add(kind))
   }
 
-  /** Before it is asked: what came in one turn is read at once, and nothing for nobody. */
+  /** Applies pending changes before a lookup. Doing this lazily batches the changes, and avoids work while there are no lookups. */
   #catchUp(): void {
     if (this.#changed.size === 0) return
     const changed = [...this.#changed]
@@ -87,9 +88,9 @@ export class RoleIndex {
     if (!changed.every(kind => this.#follow(kind))) this.#readAll()
   }
 
-  /** False: its history is not known. */
+  /** Returns false if the events since the last sync are not available. */
   #follow(kind: Kind): boolean {
-    const cacher = this.#cache.cacherOf(kind) as Cacher | undefined // None once the kind is no longer served.
+    const cacher = this.#cache.cacherOf(kind) as Cacher | undefined // This is undefined if the kind is no longer served.
     const known = this.#known.get(kind)
     const events = known === undefined ? undefined : cacher?.eventsSince(known)
     if (cacher === undefined || events === undefined) return false
@@ -134,7 +135,7 @@ export class RoleIndex {
     const old = this.#bindings.get(name)
     if (old !== undefined) for (const subject of old.subjects ?? []) this.#unbind(old, subject)
     const binding = object as Binding | undefined
-    // Whoever wrote it past the API may have left out what it is about.
+    // A binding that was written directly to the store may lack its roleRef.
     if (binding?.roleRef === undefined) this.#bindings.delete(name)
     else {
       this.#bindings.set(name, binding)
@@ -174,7 +175,7 @@ export class RoleIndex {
     return { bounds: subject.kind === 'Group' ? scope.groups : scope.users, name }
   }
 
-  /** What allows it; without that, why not: roles that are named and are not there. */
+  /** Returns the verdict of the first rule that allows the request. Otherwise returns errors for the bound roles that do not exist. */
   decide(user: User, attributes: Attributes): Verdict | { readonly missing: readonly string[] } {
     const missing: string[] = []
     for (const grants of this.#grantsOf(user, attributes.namespace)) {
@@ -189,7 +190,7 @@ export class RoleIndex {
     return [...this.#grantsOf(user, namespace)].flatMap(({ all }) => all.map(({ rule }) => rule))
   }
 
-  /** The rules of a role as a binding in that namespace names it; undefined: there is none. */
+  /** Returns the rules of the role that a binding in the namespace refers to, or undefined if the role does not exist. */
   rulesBehind(roleRef: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
     this.#catchUp()
     return this.#rulesBehind(roleRef, namespace)
@@ -253,7 +254,7 @@ function granting({ byResource, onPaths }: Grants, attributes: Attributes): Gran
   )
 }
 
-/** In upstream's words and order: `RoleBinding "name/namespace" of Role "a" to User "b"`. */
+/** Describes a binding in upstream's format, such as `RoleBinding "name/namespace" of Role "a" to User "b"`. */
 function describe({ kind, metadata: { name, namespace }, roleRef }: Binding, subject: Subject): string {
   const binding = `${kind} ${JSON.stringify(namespace === undefined ? name : `${name}/${namespace}`)}`
   const who = subject.kind === 'ServiceAccount' ? `${subject.name}/${subject.namespace ?? namespace ?? ''}` : subject.name

@@ -1,4 +1,4 @@
-// Role rows: how the default roles are written down: one row a rule, each list as words.
+// Provides a compact notation for the default roles, with one call per rule and space-separated lists.
 
 import type { Feature, Gates } from '../../../gates/index.js'
 import type { PolicyRule } from '../../../kinds/index.js'
@@ -20,7 +20,7 @@ const sets: Readonly<Record<string, readonly string[]>> = {
   write: ['create', 'delete', 'deletecollection', 'patch', 'update']
 }
 
-/** Sorted, as upstream has every list of its default roles. */
+/** Upstream sorts every list in its default roles. */
 const words = (text: string): string[] => text.split(' ').sort()
 const verbsOf = (text: string): string[] =>
   text
@@ -28,7 +28,10 @@ const verbsOf = (text: string): string[] =>
     .flatMap(word => sets[word] ?? [word])
     .sort()
 
-/** `rule('read patch', 'core apps', 'pods deployments/scale')`: verbs, groups, resources, and which objects if not all. */
+/**
+ * Builds a rule, as in `rule('read patch', 'core apps', 'pods deployments/scale')`. `names` optionally restricts it to
+ * certain objects.
+ */
 export function rule(verbs: string, groups: string, resources: string, names?: string): PolicyRule {
   const apiGroups = words(groups)
     .map(group => (group === 'core' ? '' : group))

@@ -1,4 +1,4 @@
-// Rule match: whether a rule allows a request, and whether rules allow all that another one does (upstream's component-helpers/auth/rbac).
+// Checks whether a rule allows a request, and whether one set of rules covers another (upstream's component-helpers/auth/rbac).
 
 import type { PolicyRule } from '../../../kinds/index.js'
 import type { Attributes } from '../authorizer.js'
@@ -22,12 +22,12 @@ export const allowsPath = ({ verbs = none, nonResourceURLs = none }: ReadonlyRul
 export const coversUrl = (url: string, path: string): boolean =>
   url === path || (url.endsWith('*') && path.startsWith(url.replace(/(?<!\*)\*+$/, '')))
 
-/** What `rules` ask for and `owned` do not allow, in rules of one verb and one resource each. */
+/** Returns the permissions in `rules` that `owned` does not grant, as rules with one verb and one resource each. */
 export function uncovered(owned: readonly PolicyRule[], rules: readonly PolicyRule[]): PolicyRule[] {
   return rules.flatMap(broken).filter(part => !owned.some(rule => covers(rule, part)))
 }
 
-/** How many rules of one verb and one resource these stand for: four short lists can make billions. */
+/** Estimates how many single-permission rules these expand to. Four short lists can expand to billions. */
 export const combinationsOf = (rules: readonly PolicyRule[]): number =>
   rules.reduce((sum, { verbs = none, apiGroups = none, resources = none, resourceNames = none, nonResourceURLs = none }) => {
     const pairs = apiGroups.length * resources.length
@@ -64,7 +64,10 @@ function covers(rule: PolicyRule, { verbs, apiGroups, resources, resourceNames, 
   return names.length === 0 || (name !== undefined && names.includes(name))
 }
 
-/** `{APIGroups:["apps"], Resources:["deployments"], Verbs:["get" "list"]}`: as upstream tells of what is missing, a line for each resource. */
+/**
+ * Formats rules as upstream reports missing permissions, with one line per resource: `{APIGroups:["apps"],
+ * Resources:["deployments"], Verbs:["get" "list"]}`.
+ */
 export function describeRules(parts: readonly PolicyRule[]): string {
   const whole = new Map<string, PolicyRule>()
   for (const part of parts) {
@@ -88,5 +91,5 @@ function describe({ apiGroups, resources, nonResourceURLs, resourceNames, verbs 
   return `{${parts.flatMap(([name, list = []]) => (list.length === 0 ? [] : [`${name}:${quotedList(list)}`])).join(', ')}}`
 }
 
-/** Go's %q of a list. */
+/** Formats a list as Go's %q does. */
 export const quotedList = (list: readonly string[]): string => `[${list.map(text => JSON.stringify(text)).join(' ')}]`

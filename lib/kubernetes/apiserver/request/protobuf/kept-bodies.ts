@@ -1,6 +1,7 @@
-// KeptBodies: stored objects as they were written in protobuf, for the next list or watch of them.
+// Caches the protobuf encoding of stored objects for later lists and watches.
 //
-// An object that the cache forgets takes its body along. Bounded: once the younger half is full, the older one goes.
+// An encoding is released when the watch cache drops its object. The cache is bounded by keeping two generations. When
+// the young one is full, the old one is discarded.
 
 import type { Entry } from '../../storage/watch-cache/entry.js'
 

@@ -1,31 +1,32 @@
-// Messages: upstream's API types as protobuf writes them: which number and which form each field has.
+// Describes the protobuf messages of upstream's API types, with the number and type of each field.
 //
-// They are generated from upstream's Go types (build/schemas/protobuf.ts), and made ready when a message is first needed.
+// The definitions are generated from upstream's Go types (build/schemas/protobuf.ts). Each message is compiled on first
+// use.
 
 import { assert } from '../../../../runtime/std/index.js'
 
-/** As build/schemas/protobuf.ts writes them. */
+/** A field definition in the format that build/schemas/protobuf.ts generates. */
 export type WireField = readonly [number: number, json: string, type: string, presence: 0 | 1 | 2]
 export type WireMessages = Readonly<Record<string, readonly WireField[]>>
 
 export interface Field {
   readonly number: number
-  /** The number and the wire type, as they stand before the value. */
+  /** The tag that precedes the value, which combines the field number and the wire type. */
   readonly tag: number
-  /** In JSON; '' for a message whose fields are those of the message around it. */
+  /** The JSON name. It is empty for an embedded message whose fields are inlined into the parent. */
   readonly name: string
   readonly holds: 'one' | 'list' | 'map'
-  /** The letter of its type, as build/schemas/protobuf.ts explains them. */
+  /** A one-letter type code. The codes are listed in build/schemas/protobuf.ts. */
   readonly type: string
   readonly message: Message | undefined
-  /** Go has a value here even if there is none: it is always written. */
+  /** True if the Go field is not a pointer, so that its zero value is written when it is unset. */
   readonly always: boolean
-  /** JSON leaves out '', 0 and false. */
+  /** True if the JSON form omits the field when it is '', 0 or false. */
   readonly omitsZero: boolean
 }
 
 export interface Message {
-  /** By their numbers. */
+  /** The fields, sorted by field number. */
   readonly fields: readonly Field[]
   readonly byNumber: readonly (Field | undefined)[]
 }
@@ -37,11 +38,12 @@ export class MessageTable {
 
   constructor(described: WireMessages) {
     this.#described = described
-    // `io.k8s.api.apps.v1.Deployment`: whatever comes before the group says where upstream keeps the type.
+    // Index a model such as `io.k8s.api.apps.v1.Deployment` by group, version and kind. The rest of the name is only
+    // upstream's package path.
     for (const model of Object.keys(described)) this.#models.set(model.split('.').slice(-3).join('.'), model)
   }
 
-  /** The message of that kind; undefined if it has none, as custom kinds. Kinds of the machinery belong to every group. */
+  /** Returns the message for a kind, or undefined if there is none, as for custom kinds. The meta.v1 kinds are found in every group. */
   ofKind(apiVersion: string, kind: string): Message | undefined {
     const slash = apiVersion.indexOf('/')
     const group = slash < 0 ? 'core' : (apiVersion.slice(0, slash).split('.', 1)[0] as string)
@@ -57,7 +59,7 @@ export class MessageTable {
     const fields: Field[] = []
     const byNumber: (Field | undefined)[] = []
     const message = { fields, byNumber }
-    this.#messages.set(model, message) // Before its fields: some contain themselves.
+    this.#messages.set(model, message) // Register the message before compiling its fields, because some messages are recursive.
     for (const one of [...described].sort(([a], [b]) => a - b)) {
       const field = this.#field(one)
       fields.push(field)

@@ -1,7 +1,9 @@
-// Protobuf: API objects in the form that upstream's own components speak: `k8s\0` and a runtime.Unknown, which says the kind and holds
-// the object (apimachinery's serializer/protobuf). Events of a watch are frames with their length before them.
+// Encodes and decodes the Kubernetes protobuf format, which upstream's components use. An object is the prefix `k8s\0`
+// and a runtime.Unknown that holds its kind and data (apimachinery's serializer/protobuf). Watch events are
+// length-prefixed frames.
 //
-// Everything here works on JSON; it is turned into this form, and back, at the door. Custom kinds and tables have no such form.
+// The rest of the server works on JSON, so bodies are converted when they enter or leave. Custom kinds and tables have
+// no protobuf encoding.
 
 import { resourcesPort } from '../../../../io/resources/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
@@ -20,12 +22,12 @@ import { endField, writeMessage } from './writing.js'
 const magic = Uint8Array.of(0x6b, 0x38, 0x73, 0x00)
 const frameHeadBytes = 4
 const resourceTimeoutMs = 5_000
-// Fields of runtime.Unknown, of the TypeMeta in it, and of metav1.WatchEvent.
+// The field numbers of runtime.Unknown, its TypeMeta, and metav1.WatchEvent.
 const unknown = { typeMeta: 1, raw: 2, contentEncoding: 3, contentType: 4 }
 const typeMeta = { apiVersion: 1, kind: 2 }
 const watchEvent = { type: 1, object: 2 }
 
-/** Made when it is first needed: many clients speak JSON alone. */
+/** The codec is loaded on first use, because many clients use only JSON. */
 export function* loadProtobuf(ctx: Pick<ServerContext, 'port'>, gates: Gates): Flow<ProtobufForm> {
   const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: resourceOf(versionOf(gates), 'protobuf.json') })
   if (!file.ok) throw errors.internalError(file.error.detail)
@@ -37,14 +39,14 @@ export interface Named {
   readonly kind: string
 }
 
-/** All of a list but its items. */
+/** All fields of a list except its items. */
 export interface ListHead extends Named {
   readonly metadata: ListMeta
 }
 
 type JsonObject = Readonly<Record<string, unknown>>
 
-/** How much of a list is joined at once. Joining only copies bytes. */
+/** The chunk size of a list. It can be large, because building a chunk only copies bytes. */
 const pieceBytesMax = 4 << 20
 
 export class ProtobufForm {
@@ -56,7 +58,7 @@ export class ProtobufForm {
     this.#messages = new MessageTable(messages)
   }
 
-  /** The JSON of a body. Throws a BadRequest if it is no object of a kind we know. */
+  /** Decodes a body into a JSON value. Throws BadRequest unless it is a valid object of a known kind. */
   read(body: Uint8Array): Json {
     if (!magic.every((byte, index) => body[index] === byte))
       throw errors.badRequest('provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]')
@@ -72,14 +74,14 @@ export class ProtobufForm {
     }
   }
 
-  /** The same as text. */
+  /** Decodes a body into JSON text, encoded as UTF-8. */
   jsonOf = (body: Uint8Array): Uint8Array => new TextEncoder().encode(JSON.stringify(this.read(body)))
 
   has({ apiVersion, kind }: Named): boolean {
     return this.#messages.ofKind(apiVersion, kind) !== undefined
   }
 
-  /** Undefined: its kind has no such form. */
+  /** Encodes an object with its envelope. Returns undefined if its kind has no protobuf encoding. */
   write(object: object): Uint8Array | undefined {
     const { apiVersion = '', kind = '' } = object as Partial<Named>
     const message = this.#messages.ofKind(apiVersion, kind)
@@ -87,7 +89,7 @@ export class ProtobufForm {
     return this.#written(0, () => this.#envelope({ apiVersion, kind }, () => writeMessage(this.#writer, message, object as JsonObject)))
   }
 
-  /** The message alone, without what says of which kind it is: as it stands in lists. */
+  /** Encodes an object without the envelope that names its kind, as it appears in a list. */
   body(object: object): Uint8Array {
     const message = this.#message(object as Named)
     return this.#written(0, () => writeMessage(this.#writer, message, object as JsonObject))
@@ -102,7 +104,7 @@ export class ProtobufForm {
     return this.#kept.get(entry) !== undefined
   }
 
-  /** A frame of a watch. */
+  /** Encodes a watch event as a length-prefixed frame. */
   event(type: string, named: Named, body: Uint8Array): Uint8Array {
     const frame = this.#written(frameHeadBytes, () => {
       const writer = this.#writer
@@ -115,7 +117,7 @@ export class ProtobufForm {
     return frame
   }
 
-  /** Writes a list of objects of these lengths piece by piece, and returns the last piece. */
+  /** Encodes a list in chunks, and returns the last chunk. `lengths` holds the encoded size of each item. */
   *list(head: ListHead, lengths: readonly number[], bodyAt: (index: number) => Uint8Array): Pieces {
     const message = this.#message(head)
     const items = message.fields.find(({ name }) => name === 'items')
@@ -157,7 +159,7 @@ export class ProtobufForm {
     }
   }
 
-  /** Backwards, as the writer goes. */
+  /** The suffix is written first, because the writer fills its buffer backwards. */
   #envelope(named: Named, write: () => void): void {
     this.#close()
     const before = this.#writer.length
@@ -165,19 +167,19 @@ export class ProtobufForm {
     this.#open(named, before)
   }
 
-  /** What follows the object. */
+  /** Writes the envelope fields that follow the object. */
   #close(): void {
     this.#text(unknown.contentType, '')
     this.#text(unknown.contentEncoding, '')
   }
 
-  /** What stands before the object, which was begun when so many bytes were written. */
+  /** Writes the envelope fields that precede the object. `objectBefore` is the writer's length before the object was written. */
   #open({ kind, apiVersion }: Named, objectBefore: number): void {
     const writer = this.#writer
     endField(writer, unknown.raw, objectBefore)
     const before = writer.length
     this.#text(typeMeta.kind, kind)
-    this.#text(typeMeta.apiVersion, apiVersion) // APIVersions have none.
+    this.#text(typeMeta.apiVersion, apiVersion) // This is empty for the APIVersions kind.
     endField(writer, unknown.typeMeta, before)
     writer.raw(magic)
   }

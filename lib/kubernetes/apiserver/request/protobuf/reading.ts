@@ -1,6 +1,6 @@
-// Reading: a message of upstream's as the JSON that all else works on.
+// Decodes upstream's protobuf messages into the JSON values that the rest of the server uses.
 //
-// Unknown fields are passed over, as protobuf wants it; what is damaged throws a WireFault.
+// Unknown fields are skipped, as protobuf requires. Malformed input throws a `WireFault`.
 
 import { type Reader, WireFault } from '../../../../runtime/protobuf/index.js'
 import { encodeBase64 } from '../../../../runtime/std/index.js'
@@ -9,11 +9,11 @@ import type { Field, Message } from './messages.js'
 
 type JsonObject = { [name: string]: Json }
 
-const depthMax = 320 // A custom kind's schema may be nested 100 levels deep, and each of them is three here.
-const dateMsMax = 8.64e15 // What a Date can hold.
+const depthMax = 320 // A CRD schema may be nested 100 levels deep, and each level takes three levels in protobuf.
+const dateMsMax = 8.64e15 // The largest time that a `Date` can represent.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** The message that ends there, into an object. */
+/** Decodes the message that ends at offset `end` into an object. */
 export function readMessage(reader: Reader, { byNumber }: Message, end: number, depth = 0, into: JsonObject = {}): JsonObject {
   if (depth > depthMax) throw new WireFault('it is nested too deeply')
   within(reader, end, () => {
@@ -28,7 +28,7 @@ export function readMessage(reader: Reader, { byNumber }: Message, end: number, 
   return into
 }
 
-/** Nothing is read beyond that end. */
+/** Calls `read` with the reader limited to the bytes before `end`. */
 function within(reader: Reader, end: number, read: () => void): void {
   const outer = reader.end
   reader.end = end
@@ -139,7 +139,7 @@ function readTexts(reader: Reader): string[] {
   return texts
 }
 
-/** Fields that upstream keeps as JSON: FieldsV1, RawExtension. */
+/** Parses a field that upstream embeds as JSON text, such as FieldsV1 or RawExtension. */
 function jsonOf(json: string): Json {
   try {
     return parseJson(json || 'null') as Json
@@ -161,7 +161,7 @@ function readIntOrString(reader: Reader): number | string {
   return isText ? text : number
 }
 
-// An empty message is the zero time, which JSON leaves out.
+// An empty message is the zero time, which is omitted in JSON.
 function readTime(reader: Reader, type: 't' | 'u'): string | undefined {
   let seconds: number | undefined
   let nanos: number | undefined
@@ -176,7 +176,7 @@ function readTime(reader: Reader, type: 't' | 'u'): string | undefined {
   return type === 't' ? formatTime(ms) : formatMicroTime(ms)
 }
 
-/** A schema, or a boolean (B), schemas (A), names of fields (P). */
+/** Reads a union in a CRD schema. It holds a schema, or else a boolean (B), a list of schemas (A) or a list of field names (P). */
 function readEither(reader: Reader, type: string, message: Message, depth: number): Json {
   let schema: JsonObject | undefined
   let allows = false

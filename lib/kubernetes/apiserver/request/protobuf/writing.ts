@@ -1,7 +1,7 @@
-// Writing: an object as upstream's generated marshallers write it: fields by their numbers, maps by their keys, and whatever is no
-// pointer in Go even if it is empty; so the bytes are the same.
+// Encodes an object into the same bytes as upstream's generated marshallers. Fields are ordered by number and maps by
+// key, and a field that is not a pointer in Go is written even if it is empty.
 //
-// The writer goes backwards: the last field comes first, and a length after what it is the length of.
+// The writer fills its buffer backwards, so the last field is written first and a length is written after its data.
 
 import type { Writer } from '../../../../runtime/protobuf/index.js'
 import { parseTime } from '../../../object/index.js'
@@ -38,7 +38,7 @@ function writeMap(writer: Writer, field: Field, map: JsonObject): void {
   }
 }
 
-/** With its tag. Undefined: the zero value. */
+/** Writes a field with its tag. Undefined is written as the zero value. */
 function writeField(writer: Writer, field: Field, value: unknown): void {
   switch (field.type) {
     case 'i':
@@ -59,7 +59,7 @@ function writeField(writer: Writer, field: Field, value: unknown): void {
   writer.varint(field.tag)
 }
 
-/** What has a length before it, without that. */
+/** Writes the payload of a length-delimited field, without the length. */
 function writeValue(writer: Writer, { type, message }: Field, value: unknown): void {
   switch (type) {
     case 's':
@@ -93,7 +93,7 @@ function writeText(writer: Writer, number: number, text: string): void {
   endField(writer, number, before)
 }
 
-/** Its length and tag; it was begun when so many bytes were written. */
+/** Completes a length-delimited field. `before` is the writer's length before the payload was written. */
 export function endField(writer: Writer, number: number, before: number): void {
   writer.varint(writer.length - before)
   writer.varint(number * 8 + 2)
@@ -117,7 +117,7 @@ function writeIntOrString(writer: Writer, value: number | string = 0): void {
 
 const zeroTimeMs = -62_135_596_800_000 // 0001-01-01T00:00:00Z
 
-/** The zero time is an empty message. A Time has whole seconds, a MicroTime microseconds. */
+/** The zero time is an empty message. A Time has a precision of seconds, and a MicroTime of microseconds. */
 function writeTime(writer: Writer, text: string | undefined, type: 't' | 'u'): void {
   const ms = text === undefined ? undefined : msOf(text)
   if (ms === undefined || ms === zeroTimeMs) return
@@ -126,7 +126,7 @@ function writeTime(writer: Writer, text: string | undefined, type: 't' | 'u'): v
   writeInteger(writer, 1, seconds)
 }
 
-// An object says the same few times again and again, and so do those that were changed together.
+// Parsed times are cached, because the same few timestamps repeat within an object and across objects that changed together.
 const timesMax = 256
 const times = new Map<string, number | undefined>()
 

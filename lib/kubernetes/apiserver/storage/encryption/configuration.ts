@@ -1,8 +1,9 @@
-// EncryptionConfiguration: which objects are stored encrypted, and by which keys: the file of `--encryption-provider-config`
-// (apiserver.config.k8s.io/v1).
+// Parses the `--encryption-provider-config` file (apiserver.config.k8s.io/v1), which specifies the resources that are
+// encrypted at rest and their keys.
 //
-// New values are written by the first key that a resource has, and read by all of them. So a key is changed in steps: add the new one second, let
-// every server know it, put it first, write all objects anew, take the old one out.
+// A resource's first key encrypts new values, and any of its keys can decrypt. To rotate a key, add the new key in
+// second position, roll it out to every server, move it to first position, rewrite all objects, and then remove the old
+// key.
 
 import type { Cipher } from '../../../../io/crypto/index.js'
 import { binaryOfBase64 } from '../../../../runtime/std/index.js'
@@ -20,7 +21,7 @@ export interface Provider {
 }
 
 export interface EncryptedResource {
-  /** `secrets`, `deployments.apps`, `*.apps`, `*.`, `*.*` */
+  /** A resource name or wildcard, such as `secrets`, `deployments.apps`, `*.apps`, `*.` or `*.*`. */
   readonly name: string
   readonly providers: readonly Provider[]
 }
@@ -37,16 +38,16 @@ export type ReadEncryption =
   | { readonly ok: true; readonly sealings: EncryptedResources }
   | { readonly ok: false; readonly faults: readonly string[] }
 
-/** Those whose keys stand in the file. */
+/** The ciphers whose keys are in the configuration file itself. */
 type KeyedCipher = Exclude<Cipher, 'seedgcm'>
 
 export const encryptedHead = 'k8s:enc:'
 const ciphers: Readonly<Record<KeyedCipher, readonly number[]>> = { aescbc: [16, 24, 32], aesgcm: [16, 24, 32], secretbox: [32] }
 const providerNames = ['aesgcm', 'aescbc', 'secretbox', 'identity', 'kms']
-/** They are stored without an API of their own, or twice. */
+/** These storage resources have no API of their own, so the configuration may not name them. */
 const unnamed = ['apiserveripinfo', 'serviceipallocations', 'servicenodeportallocations']
 
-/** `value`: the file as plain data. */
+/** `value` is the parsed content of the file. */
 export function encryptedResourcesOf(value: unknown): ReadEncryption {
   const fields = new Fields(value)
   if (fields.raw('apiVersion') !== 'apiserver.config.k8s.io/v1') fields.fault('apiVersion', 'must be apiserver.config.k8s.io/v1')
@@ -91,7 +92,7 @@ function providerOf(fields: Fields): Provider[] {
 const serviceTimeoutMs = 3_000
 
 function serviceOf(fields: Fields): Provider[] {
-  const apiVersion = fields.text('apiVersion') || 'v1' // As upstream, whose default that is.
+  const apiVersion = fields.text('apiVersion') || 'v1' // Upstream also defaults to v1.
   const name = fields.text('name')
   const endpoint = fields.text('endpoint')
   const timeoutMs = fields.duration('timeout') ?? serviceTimeoutMs
@@ -147,7 +148,7 @@ function checkOverlap(fields: Fields, names: readonly string[]): void {
   if (overlaps) fields.fault('resources', 'names a resource twice')
 }
 
-/** What comes first decides, so that what comes later would never count. */
+/** Returns an error if an earlier wildcard covers the name. The first match wins, so this entry would never apply. */
 function maskedBy(name: string, earlier: ReadonlyMap<string, unknown>): string | undefined {
   const masks = [`*.${groupOf(name)}`, '*.*'].find(wild => wild !== name && earlier.has(wild))
   return masks === undefined ? undefined : `is masked by ${JSON.stringify(masks)}, which is listed before it`

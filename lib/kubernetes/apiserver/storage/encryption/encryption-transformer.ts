@@ -1,7 +1,8 @@
-// EncryptionTransformer: encrypts objects on their way into the store, and decrypts them on their way out of it (apiserver, pkg/storage/value). Everything between, the
-// watch cache too, has them as they are.
+// Encrypts objects as they are written to the store and decrypts them as they are read (apiserver, pkg/storage/value).
+// The rest of the server, including the watch cache, sees plaintext.
 //
-// Guarantee: what cannot be decrypted is never taken for missing. It is refused by name wherever it is asked for, and stays as it is stored.
+// An object that cannot be decrypted is never treated as missing. Every request for it fails with an error, and its
+// stored value is left unchanged.
 
 import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
@@ -21,13 +22,13 @@ const listedFaultsMax = 100
 const headLength = encryptedHead.length
 const decoder = new TextDecoder('latin1')
 const encoder = new TextEncoder()
-/** Longer than any prefix that a key of a sensible name has. */
+/** This exceeds the length of any provider prefix with a reasonable key name. */
 const prefixLengthMax = 512
 
 type Stored = Pick<StoreKeyValue, 'key' | 'value'>
 type TransformerContext = KmsContext & Pick<ServerContext, 'run'>
 
-/** A value, and what opens it. */
+/** An encrypted value, with the cipher and key that decrypt it. */
 interface Locked<T extends Stored> {
   readonly kv: T
   readonly bytes: Uint8Array
@@ -38,15 +39,18 @@ interface Locked<T extends Stored> {
 export class EncryptionTransformer {
   readonly #ctx: TransformerContext
   readonly #catalogue: Catalogue
-  /** Errors call an object corrupt, and those of lists name each one, so that it can be deleted. */
+  /** If true, errors describe an unreadable object as corrupt, and list errors name each such object so that it can be deleted. */
   readonly #namesCorrupt: boolean
   #resources: EncryptedResources
-  /** By key, why an object cannot be read. */
+  /** The decryption error of each unreadable object, by store key. */
   readonly #faults = new Map<string, string>()
-  /** By name, those that keep keys. */
+  /** The KMS plugins, by name. */
   #services: ReadonlyMap<string, KmsPlugin> = new Map()
   #readAnew: (() => void) | undefined
-  /** By key, how an object was last seen encrypted, where it is to be: the prefix, and of a service the key. */
+  /**
+   * Records, by store key, the provider prefix and KMS key ID with which an object was last read. It covers only
+   * resources that are configured for encryption.
+   */
   readonly #seen = new Map<string, string>()
   #places: { readonly edition: number; readonly byRoot: ReadonlyMap<string, readonly [string, string]> } | undefined
 
@@ -57,7 +61,7 @@ export class EncryptionTransformer {
     this.#resources = resources
   }
 
-  /** `readAnew`: what could not be decrypted may be readable now. */
+  /** `readAnew` is called when objects that could not be decrypted may have become readable. */
   start(readAnew: () => void): void {
     this.#readAnew = readAnew
     this.use(this.#resources)
@@ -81,7 +85,7 @@ export class EncryptionTransformer {
     for (const service of now) if (before.get(service.settings.name) !== service) this.#ctx.run(service.follow(recovered))
   }
 
-  /** Why services that keep keys are not well; undefined: there are none. */
+  /** Returns the errors of unhealthy KMS plugins, or undefined if no plugin is configured. */
   *health(): Flow<readonly string[] | undefined> {
     if (this.#services.size === 0) return undefined
     const faults: string[] = []
@@ -92,12 +96,12 @@ export class EncryptionTransformer {
     return faults
   }
 
-  /** There are objects that cannot be read. */
+  /** True if at least one object cannot be decrypted. */
   get hasFaults(): boolean {
     return this.#faults.size > 0
   }
 
-  /** Why an object cannot be read; undefined: it can, or there is none. */
+  /** Returns why an object cannot be decrypted, or undefined if it is readable or does not exist. */
   faultOf(key: string): string | undefined {
     return this.#faults.size === 0 ? undefined : this.#faults.get(key)
   }
@@ -106,13 +110,13 @@ export class EncryptionTransformer {
     return [...this.#faults.keys()].filter(key => key.startsWith(prefix))
   }
 
-  /** What a client is told of an object that cannot be read. */
+  /** Returns the API error for an object that cannot be decrypted. */
   readError(key: string): StatusError {
     const why = this.faultOf(key) ?? ''
     return errors.internalError(this.#namesCorrupt ? corruptText(key.slice(registryRoot.length - 1), why) : why)
   }
 
-  /** The same of a list that has such objects. */
+  /** Returns the API error for a list that contains objects that cannot be decrypted. */
   listError(keys: readonly string[]): StatusError {
     const [first = ''] = keys
     if (!this.#namesCorrupt) return errors.internalError(`unable to transform key ${JSON.stringify(first)}: ${this.faultOf(first) ?? ''}`)
@@ -126,14 +130,14 @@ export class EncryptionTransformer {
     return new StatusError({ ...errors.storageError(message).status, reason: 'StoreReadError', details })
   }
 
-  /** Whether it would be stored in another way if it was written now. */
+  /** Returns whether rewriting the object would encrypt it with a different provider or key. */
   isStale(key: string): boolean {
     const seen = this.#seen.get(key)
     const [provider] = this.#providersOf(key)
     return seen !== undefined && seen !== `${provider?.prefix}${this.#serviceOf(provider)?.keyId ?? ''}`
   }
 
-  /** What is to be written, encrypted where that is wanted. A text says why it cannot be. */
+  /** Encrypts the values of put operations as configured. Returns an error message on failure. */
   *encrypted(ops: readonly StoreOp[]): Flow<readonly StoreOp[] | string> {
     if (this.#resources.length === 0) return ops
     const made: StoreOp[] = []
@@ -168,14 +172,14 @@ export class EncryptionTransformer {
     return provider?.service && this.#services.get(provider.service.name)
   }
 
-  /** Those that can be read, as they are. The others are known from now on by `faultOf`. */
+  /** Returns the plaintext of the readable values. The others are omitted, and `faultOf` reports their errors. */
   *decrypted<T extends Stored>(kvs: readonly T[]): Flow<readonly T[]> {
     if (this.#resources.length === 0 && !kvs.some(({ value }) => isEncrypted(value))) {
       if (this.#faults.size > 0) for (const { key } of kvs) this.#faults.delete(key)
       return kvs
     }
     const values = new Map<T, Uint8Array>()
-    const left = new Map<Provider, T[]>() // By the key that is to open them.
+    const left = new Map<Provider, T[]>() // The encrypted values, grouped by each provider that may decrypt them.
     for (const kv of kvs) {
       const text = isEncrypted(kv.value) ? decoder.decode(kv.value.subarray(0, prefixLengthMax)) : ''
       const providers = this.#providersOf(kv.key)
@@ -185,7 +189,7 @@ export class EncryptionTransformer {
       else if (own[0] === undefined) this.#faults.set(kv.key, unknownFault(providers, text))
       for (const provider of own) left.set(provider, [...(left.get(provider) ?? []), kv])
     }
-    // Two providers may have keys of one name: the first that opens a value counts.
+    // Two providers may have keys with the same name. The first one that decrypts a value wins.
     for (const [provider, its] of left)
       yield* this.#open(
         provider,
@@ -197,16 +201,20 @@ export class EncryptionTransformer {
     return readable.map(kv => (values.get(kv) === kv.value ? kv : { ...kv, value: values.get(kv) as Uint8Array }))
   }
 
-  /** Values as they were, whatever has become of their objects since; null: nobody can read it any more. */
+  /**
+   * Decrypts old values, regardless of the current state of their objects. Returns null for a value that can no longer
+   * be decrypted.
+   */
   *revealed(kvs: readonly Stored[]): Flow<readonly (Uint8Array | null)[]> {
-    const reader = new EncryptionTransformer(this.#ctx, this.#catalogue, this.#resources) // What it finds out is of the past.
+    // Use a separate instance, so that results for old values do not affect the state of current objects.
+    const reader = new EncryptionTransformer(this.#ctx, this.#catalogue, this.#resources)
     reader.#services = this.#services
     const found = yield* reader.decrypted(kvs.map((kv, index) => ({ ...kv, index })))
     const values = new Map(found.map(({ index, value }) => [index, value]))
     return kvs.map((_, index) => values.get(index) ?? null)
   }
 
-  /** Such an object is gone. */
+  /** Discards the state of a deleted object. */
   forget(key: string): void {
     this.#seen.delete(key)
     this.#faults.delete(key)
@@ -226,10 +234,10 @@ export class EncryptionTransformer {
     for (const its of byKey.values()) yield* this.#decrypt(its, values)
   }
 
-  /** What a service has to open first: it is asked once for each key that is not known. */
+  /** Parses the KMS envelopes and gets their data keys. The plugin is called once for each key that is not cached. */
   *#unwrapped<T extends Stored>(service: KmsPlugin, prefix: string, kvs: readonly T[]): Flow<Locked<T>[]> {
     const locked: Locked<T>[] = []
-    const refused = new Map<string, string>() // A plugin that is away is waited for once.
+    const refused = new Map<string, string>() // Remember failures, so that an unavailable plugin causes only one timeout per key.
     for (const kv of kvs) {
       const envelope = envelopeOf(kv.value.subarray(prefix.length))
       if (typeof envelope === 'string') {
@@ -248,21 +256,21 @@ export class EncryptionTransformer {
     return locked
   }
 
-  /** All have the same key. */
+  /** Decrypts values that all use the same key. */
   *#decrypt<T extends Stored>(locked: readonly Locked<T>[], values: Map<T, Uint8Array>): Flow<void> {
     const [first] = locked
     if (first === undefined) return
     const { cipher, secret } = first
     const pieces = locked.map(({ kv, bytes }) => ({ bytes, context: kv.key }))
     let opened = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })
-    // A thread that has too much to do says nothing of the key.
+    // Retry other errors, because an overloaded crypto thread does not mean that the key is wrong.
     while (!opened.ok && opened.error.code !== 'invalid') {
       yield* sleep('real', retryMs)
       opened = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })
     }
     for (const [index, { kv }] of locked.entries()) {
       const found = opened.ok ? opened.value[index] : opened.error.detail
-      // A wrong key may, by chance, make something of it.
+      // Check the plaintext, because decryption with a wrong key can succeed by chance.
       if (found instanceof Uint8Array && isObject(found)) values.set(kv, found)
       else this.#faults.set(kv.key, typeof found === 'string' ? found : 'invalid padding on input')
     }
@@ -280,7 +288,7 @@ export class EncryptionTransformer {
     return places.get(first) ?? places.get(`${first}/${second}`) ?? (first.includes('.') ? [first, second] : ['', first])
   }
 
-  /** Under which names the store has the resources that are served. */
+  /** Maps the storage path of each served resource to its group and plural name. */
   #placesNow(): ReadonlyMap<string, readonly [string, string]> {
     const { edition, all } = this.#catalogue
     if (this.#places?.edition !== edition) {
@@ -317,5 +325,5 @@ function isEncrypted(value: Uint8Array): boolean {
 
 const brace = 123
 
-/** JSON, as it is stored here, or upstream's protobuf. */
+/** Returns whether the bytes start like kabuki's stored JSON or like upstream's protobuf. */
 const isObject = (bytes: Uint8Array): boolean => bytes[0] === brace || decoder.decode(bytes.subarray(0, 4)) === 'k8s\0'

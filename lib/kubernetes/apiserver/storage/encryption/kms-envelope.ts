@@ -1,5 +1,6 @@
-// Envelope: how a value is stored whose key is kept by a key management service (apiserver, pkg/storage/value/encrypt/envelope/kmsv2): encrypted by a
-// key of this server's, with that key beside it, which the service has encrypted. And what is said to such a service (k8s.io/kms, apis/v2).
+// Defines the stored format of KMS v2 envelope encryption (apiserver, pkg/storage/value/encrypt/envelope/kmsv2) and the
+// messages of the KMS plugin API (k8s.io/kms, apis/v2). The server encrypts a value with its own data key, and stores
+// that key next to the value, encrypted by the KMS.
 
 import type { Cipher } from '../../../../io/crypto/index.js'
 import { Codec, WireFault, type WireField } from '../../../../runtime/protobuf/index.js'
@@ -12,13 +13,13 @@ export interface Annotation {
 export interface Envelope {
   readonly encryptedData: Uint8Array
   readonly keyID: string
-  /** The data's key, or what it is made of, as the service encrypted it. */
+  /** The data encryption key, or the seed from which it is derived, encrypted by the KMS. */
   readonly encryptedDEKSource: Uint8Array
   readonly annotations: readonly Annotation[]
   readonly encryptedDEKSourceType: number
 }
 
-/** What its key is for. Upstream wrote the first before 1.29. */
+/** The cipher for each value of `encryptedDEKSourceType`. Upstream wrote the first one before 1.29. */
 export const envelopeCiphers: readonly Cipher[] = ['aesgcm', 'seedgcm']
 export const seedType = envelopeCiphers.indexOf('seedgcm')
 
@@ -73,14 +74,14 @@ const annotationsBytesMax = 32 << 10
 const domainForm = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)+\.?$/
 const encoder = new TextEncoder()
 
-/** Why nobody may have such a name for a key; '': it is good. */
+/** Returns an error message, or an empty string if the key ID is valid. */
 export function keyIdFault(keyId: string): string {
   const { length } = encoder.encode(keyId)
   if (length === 0) return 'keyID is empty'
   return length > keyBytesMax ? `keyID is ${length} bytes, which exceeds the max size of ${keyBytesMax}` : ''
 }
 
-/** The same of what a service made of a key. */
+/** Validates a data key that the KMS has encrypted. Returns an error message, or an empty string if it is valid. */
 export function encryptedKeyFault({ ciphertext, keyId, annotations: notes }: EncryptedKey): string {
   const { length } = ciphertext
   const source = 'failed to validate encrypted DEK source: encrypted DEK source is'
@@ -97,7 +98,7 @@ export function encryptedKeyFault({ ciphertext, keyId, annotations: notes }: Enc
     : ''
 }
 
-/** A text says why it is none. */
+/** Returns the envelope, or an error message if the bytes are not a valid envelope. */
 export function envelopeOf(bytes: Uint8Array): Envelope | string {
   try {
     const read = envelopes.decode<Envelope>('Envelope', bytes)

@@ -1,8 +1,10 @@
-// KmsPlugin: a plugin that keeps keys for this server: a provider `kms` of the encryption configuration, v2 (apiserver, encryptionconfig/config.go and
-// envelope/kmsv2). The server encrypts objects by a key of its own, which the plugin encrypts, so that it is asked once for many objects.
+// The client of a KMS v2 plugin, which is a `kms` provider in the encryption configuration (apiserver,
+// encryptionconfig/config.go and envelope/kmsv2). The server encrypts objects with its own data key and the plugin
+// encrypts only that key, so one plugin call covers many objects.
 //
-// Guarantee: what was written by a key that is known here can be read while the plugin is away. Writes go on for three minutes without it, and are
-// refused from then on: who changes the key in the plugin knows when the old one writes no more.
+// While the plugin is unavailable, objects whose data key is cached can still be read. Writes continue for three
+// minutes and are then rejected, so an operator who rotates the KMS key knows when the old one is no longer used for
+// writes.
 
 import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { localGrpcPort } from '../../../../io/local-grpc/index.js'
@@ -31,18 +33,18 @@ export interface KmsSettings {
 }
 
 export interface WritingKey extends EncryptedKey {
-  /** In base64. */
+  /** The plaintext data key, in base64. */
   readonly secret: string
 }
 
 const lookEveryMs = 60_000
 const lookAgainMs = 10_000
 const writesWithoutMs = 180_000
-/** How long an answer to `/healthz` counts. */
+/** How long the result of a health check is cached for `/healthz`. */
 const healthyMs = 20_000
 const unhealthyMs = 3_000
 const keysKnownMax = 4096
-const graceMs = 1_000 // The port itself says that time is over.
+const graceMs = 1_000 // Extra time, so that the gRPC port reports the timeout first.
 const waitMs = 20
 const versions = ['v2', 'v2beta1']
 const noAnswer = 'rpc error: code = DeadlineExceeded desc = context deadline exceeded'
@@ -56,12 +58,12 @@ export class KmsPlugin {
   #writing: WritingKey | undefined
   #writesUntilMs = 0
   #version = ''
-  /** By what they are encrypted as. */
+  /** Decrypted data keys, indexed by their encrypted form. */
   readonly #keys = new Map<string, string>()
   #fault: string | undefined = ''
   #lookedMs = Number.NEGATIVE_INFINITY
   #isLooking = false
-  /** It was away when something was to be opened. */
+  /** True if a decryption failed because the plugin was unavailable. */
   #isMissed = false
   #isClosed = false
 
@@ -70,7 +72,7 @@ export class KmsPlugin {
     this.settings = settings
   }
 
-  /** The name of the key that writes now; '': none does yet. */
+  /** The ID of the KMS key that is used for writes, or an empty string if there is none yet. */
   get keyId(): string {
     return this.#writing?.keyId ?? ''
   }
@@ -79,7 +81,10 @@ export class KmsPlugin {
     this.#isClosed = true
   }
 
-  /** Asks it again and again how it is. `recovered`: it answers, and did not when it was needed. */
+  /**
+   * Polls the plugin's health until this client is closed. It calls `recovered` when the plugin is healthy again after
+   * a decryption found it unavailable.
+   */
   *follow(recovered: () => void): Flow<void> {
     for (let before: string | undefined = ''; !this.#isClosed; ) {
       const fault = yield* this.look()
@@ -94,7 +99,7 @@ export class KmsPlugin {
     }
   }
 
-  /** Why it is not well; undefined: it is. What was heard a moment ago counts. */
+  /** Returns an error message, or undefined if the plugin is healthy. A recent result is reused. */
   *look(): Flow<string | undefined> {
     while (this.#isLooking) yield* sleep('real', waitMs)
     if (this.#ctx.nowMs - this.#lookedMs < (this.#fault === undefined ? healthyMs : unhealthyMs)) return this.#fault
@@ -126,7 +131,7 @@ export class KmsPlugin {
     return `kmsv2 Provider ${name} is not healthy, error: ${faults.length === 1 ? faults[0] : `[${faults.join(', ')}]`}`
   }
 
-  /** The key that writes is one that the plugin encrypted by the key it names now. */
+  /** Extends the validity of the write key, and first generates a new one if the plugin's key ID has changed. Returns any errors. */
   *#renew(keyId: string): Flow<readonly string[]> {
     const untilMs = this.#ctx.nowMs + writesWithoutMs
     if (this.#writing?.keyId !== keyId) {
@@ -150,7 +155,7 @@ export class KmsPlugin {
     return encryptedKeyFault(encrypted) || { ...encrypted, secret: key.value }
   }
 
-  /** By what to encrypt an object; a text says why by nothing. */
+  /** Returns the data key for encrypting objects, or an error message if there is no valid key. */
   *writing(): Flow<WritingKey | string> {
     if (this.#writing === undefined) yield* this.look()
     if (this.#writing === undefined) return 'got unexpected nil transformer'
@@ -160,7 +165,7 @@ export class KmsPlugin {
     return `encryptedDEKSource with keyID hash ${JSON.stringify(hashOf(this.keyId))} expired at ${untilText} (current time is ${nowText})`
   }
 
-  /** What opens such an object; a text says why nothing does. */
+  /** Returns the cipher and data key that decrypt the envelope, or an error message. */
   *opening(envelope: Envelope): Flow<{ readonly cipher: Cipher; readonly secret: string } | string> {
     const { keyID: keyId, encryptedDEKSource: ciphertext, annotations, encryptedDEKSourceType: type } = envelope
     const cipher = envelopeCiphers[type] as Cipher

@@ -1,11 +1,11 @@
-// Encoding: an object as the bytes that the store keeps.
+// Encodes an object into the JSON bytes that are written to the store.
 
 import type { Kind } from '../../../kinds/index.js'
 import { type ApiObject, everyMap, JsonWriter, type MapIndex, mapsOf, type ObjectMeta, type Schemas } from '../../../object/index.js'
 
 const writer = new JsonWriter()
 
-/** `head`: the JSON up to the first member of metadata. Whatever resource version the object has is left out. */
+/** `head` is the JSON up to the first field of `metadata`. The object's resource version is omitted. */
 export function encoded(head: Uint8Array, object: ApiObject, maps: MapIndex | undefined): Uint8Array {
   const { metadata } = object
   const ofMetadata = maps?.fields.get('metadata')

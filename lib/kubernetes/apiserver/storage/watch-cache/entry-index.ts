@@ -1,4 +1,4 @@
-// EntryIndex: the objects under one prefix, by their value of one label or field, in the order of their keys.
+// Indexes the objects under one key prefix by the value of one label or field. Objects with the same value are sorted by key.
 
 import { addTo, firstPlace, getOwn } from '../../../../runtime/std/index.js'
 import type { Entry } from './entry.js'
@@ -10,7 +10,7 @@ export interface Indexed {
 }
 
 export class EntryIndex {
-  /** It shows the objects as they were then. */
+  /** The revision whose state the index reflects. */
   revision = 0
   readonly #by: Indexed
   readonly #entries = new Map<string, Entry[]>()
@@ -23,13 +23,13 @@ export class EntryIndex {
     return this.#by.prefix === prefix && this.#by.of === of && this.#by.name === name
   }
 
-  /** From that key on, until `visit` returns false. */
+  /** Visits the entries that have the value, starting at key `from`, until the callback returns false. */
   visit(value: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
     const entries = this.#entries.get(value) ?? []
     for (let at = placeOf(entries, from); at < entries.length; at++) if (visit(entries[at] as Entry) === false) return
   }
 
-  /** To fill it: in the order of the keys. */
+  /** Adds an entry while the index is being built. Entries must be added in key order. */
   add(entry: Entry): void {
     const value = this.#valueOf(entry)
     if (value !== undefined) addTo(this.#entries, value, entry)

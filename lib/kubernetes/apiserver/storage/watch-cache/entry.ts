@@ -1,10 +1,11 @@
-// Entry: one object as the watch cache holds it: the bytes that go to clients.
+// A cache entry holds one object in the watch cache, as the JSON bytes that are sent to clients.
 //
-// The store keeps `{"kind":…,"apiVersion":…,"metadata":{…` without a resource version, since the revision is not known before the write.
-// It is spliced in as the first member of metadata, right after a head that is the same for every object of a kind; so it can be
-// spliced anew for the last state of a deletion without looking at the rest.
+// The store holds `{"kind":…,"apiVersion":…,"metadata":{…` without a resource version, because the revision is not
+// known before the write. The cache inserts it as the first metadata field, after a prefix that is identical for all
+// objects of a kind. It can therefore be replaced for a DELETED event without parsing the object.
 //
-// A large object comes from the store packed (lib/runtime/std/packed.ts), and is kept so: as it is stored, without a resource version.
+// A large object arrives from the store packed, which means compressed (lib/runtime/std/packed.ts). It is cached in
+// that form, without a resource version.
 
 import {
   concatBytes,
@@ -26,14 +27,17 @@ const decoder = new TextDecoder()
 
 type Labels = Readonly<Record<string, string>>
 
-/** What selectors look at. */
+/** The labels and fields that selectors match against. */
 export interface Selectable {
   readonly labels: Labels | undefined
-  /** '' if it has none. */
+  /** Returns an empty string if the field is not set. */
   field(name: string): string
 }
 
-/** Fields that every kind which offers them takes as they stand in the object: they are read without the rest. */
+/**
+ * Selectable fields that map directly to a JSON path in every kind that supports them. They can be read without parsing
+ * the whole object.
+ */
 const plainFields = new Map(
   ['metadata.name', 'metadata.namespace', 'metadata.uid', 'spec.nodeName', 'status.phase'].map(name => [name, name.split('.')])
 )
@@ -41,13 +45,16 @@ const ties = ['ownerReferences', 'finalizers', 'deletionTimestamp']
 /** How many distinct label sets are cached per kind, keyed by their text. */
 const labelSetsMax = 256
 const labelsLengthMax = 1024
-/** A scan takes so much less than a parse. */
+/** The cost of scanning JSON, relative to parsing it. */
 const scannedShare = 1 / 4
 
 /** Turns stored bytes of one kind into entries, and objects into bytes to store. */
 export class EntryFormat {
   readonly kind: Kind
-  /** What its entries have read of themselves so far, as bytes parsed: who asks many can tell when to pause. */
+  /**
+   * The work that this format's entries have done to read their labels and fields, measured in parsed bytes. A caller
+   * that inspects many entries uses it to decide when to yield.
+   */
   readBytes = 0
   readonly #labels = new Map<string, Labels | undefined>()
   readonly #head: Uint8Array
@@ -62,17 +69,17 @@ export class EntryFormat {
     this.#head = encoder.encode(head)
   }
 
-  /** The bytes to store. Whatever resource version the object has is left out. */
+  /** Returns the bytes to store, which omit the object's resource version. */
   encode(object: ApiObject): Uint8Array {
     this.#maps ??= this.#schemas && mapsOfKind(this.#schemas, this.kind)
     return encoded(this.#head, object, this.#maps)
   }
 
-  /** Undefined: what is stored is no object of this kind (somebody else wrote it). */
+  /** Returns undefined if the stored value is not an object of this kind, which can happen if another program wrote it. */
   decode(key: string, stored: Uint8Array, revision: number): Entry | undefined {
     const head = this.#head
     if (isPacked(stored)) {
-      // A copy: what a message brought is a view of it, and would keep all of it alive.
+      // Copy the bytes, because they are a view that would keep the whole message buffer alive.
       if (startsWith(unpackedHead(stored, head.length), head)) return new Entry(this, key, new Uint8Array(stored), revision)
       return this.decode(key, unpacked(stored), revision)
     }
@@ -84,7 +91,7 @@ export class EntryFormat {
       : new Entry(this, key, spliced(own, head.length, head.length, revision), revision, normal?.writtenAs)
   }
 
-  /** Objects of one template have the same labels, and share them. */
+  /** Parses a label set and caches it, so that objects created from the same template share one copy. */
   labelsOf(text: string): Labels | undefined {
     if (this.#labels.has(text)) return this.#labels.get(text)
     const labels = (withoutNulls(JSON.parse(text), text) as Labels | null) ?? undefined
@@ -93,12 +100,12 @@ export class EntryFormat {
     return labels
   }
 
-  /** Whether both write the same kind and version. */
+  /** Returns whether both formats write the same kind and API version. */
   isLike(other: EntryFormat): boolean {
     return equalBytes(this.#head, other.#head)
   }
 
-  /** As it is in the store; a large one may be packed. */
+  /** Returns the entry's bytes as the store holds them. A large object may be packed. */
   stored(entry: Entry): Uint8Array {
     if (entry.writtenAs !== undefined) {
       const { metadata, ...object } = entry.object()
@@ -108,18 +115,18 @@ export class EntryFormat {
     return entry.isPacked ? entry.kept : this.unspliced(entry)
   }
 
-  /** False: the entry was not stored in these bytes, nor in any others with the same members. */
+  /** A cheap test for changes. If it returns false, the bytes cannot encode the same fields as the entry, in any order. */
   isAsLong(entry: Entry, stored: Uint8Array): boolean {
     return stored.length === unpackedBytes(entry.kept) - (entry.isPacked ? 0 : revisionText(entry.revision).length)
   }
 
-  /** Without its resource version. */
+  /** Returns the entry's JSON without its resource version. */
   unspliced({ bytes, revision }: Entry): Uint8Array {
     const at = this.#head.length
     return concatBytes([bytes.subarray(0, at), bytes.subarray(at + revisionText(revision).length)])
   }
 
-  /** What was stored, with its resource version. */
+  /** Inserts the resource version into stored JSON. */
   spliced(stored: Uint8Array, revision: number): Uint8Array {
     const at = this.#head.length
     return spliced(stored, at, at, revision)
@@ -145,15 +152,15 @@ export class EntryFormat {
 export class Entry implements Selectable {
   readonly key: string
   readonly revision: number
-  /** Its version in the store, if that is another than its kind is stored in now. */
+  /** The API version in which the object is stored, if it differs from the kind's current storage version. */
   readonly writtenAs: string | undefined
-  /** The same object at another revision, of which this was made. */
+  /** The entry from which this one was copied with only a different revision. */
   readonly was: Entry | undefined
-  /** Packed: as it is stored. Else with its resource version. */
+  /** A packed entry holds the stored bytes. Any other entry holds JSON that includes the resource version. */
   #kept: Uint8Array
   #isPacked: boolean
   readonly #format: EntryFormat
-  // What was read of it is kept, since every list and watch asks again.
+  // These values are cached once computed, because every list and watch needs them again.
   #members: Members | undefined
   #labels: Labels | undefined | 'unread' = 'unread'
   #fields: Record<string, string> | undefined
@@ -174,7 +181,7 @@ export class Entry implements Selectable {
     return this.#isPacked ? this.#format.spliced(unpacked(this.#kept), this.revision) : this.#kept
   }
 
-  /** The beginning of a packed one, up to the end of its metadata: an object of its own. */
+  /** The JSON of a packed entry up to the end of its metadata, closed so that it is a valid object. */
   get head(): Uint8Array {
     return this.#format.spliced(headOf(this.#kept), this.revision)
   }
@@ -186,12 +193,12 @@ export class Entry implements Selectable {
     return this.#isPacked
   }
 
-  /** What it takes in memory. */
+  /** The size of the entry's bytes in memory. */
   get keptBytes(): number {
     return this.#kept.length
   }
 
-  /** To be called of what stays. */
+  /** Packs a large entry to save memory. Call this for entries that stay in the cache. */
   settle(): this {
     if (this.#isPacked || this.#kept.length < packedFromBytes) return this
     const stored = packed(this.#format.unspliced(this))
@@ -206,19 +213,19 @@ export class Entry implements Selectable {
     return this.key.slice(this.key.lastIndexOf('/') + 1)
   }
 
-  /** JSON, without a resource version if it is packed. */
+  /** The JSON text. It has no resource version if the entry is packed. */
   get text(): string {
     return decoder.decode(unpacked(this.#kept))
   }
 
-  /** A fresh copy: the caller may change it. */
+  /** Returns a newly parsed copy, which the caller may modify. */
   object(): ApiObject {
     const text = decoder.decode(this.bytes)
     const object = readJson(text) as ApiObject
-    return this.#format.kind.schema === undefined ? withoutNulls(object, text) : object // In a custom object a null is a value.
+    return this.#format.kind.schema === undefined ? withoutNulls(object, text) : object // Nulls are significant in a custom object.
   }
 
-  /** Where its members stand in `bytes`; of a packed one in `head`. */
+  /** The offsets of the JSON fields within `bytes`, or within `head` if the entry is packed. */
   get members(): Members {
     if (this.#members !== undefined) return this.#members
     const members = new Members(this.#isPacked ? this.head : this.#kept)
@@ -247,7 +254,7 @@ export class Entry implements Selectable {
     return fields[name] as string
   }
 
-  /** Whether it names an owner, has a finalizer, or is being deleted. */
+  /** True if the object has an owner reference or a finalizer, or is being deleted. */
   get isTied(): boolean {
     if (this.#isTied === undefined) {
       const { members } = this
@@ -257,7 +264,10 @@ export class Entry implements Selectable {
     return this.#isTied
   }
 
-  /** Whether its owners, finalizers or time of deletion are others than those of an earlier state; without one, whether it has any. */
+  /**
+   * Returns whether the owner references, finalizers or deletion timestamp differ from an earlier entry. Without an
+   * earlier entry, returns whether any of them is set.
+   */
   isTiedUnlike(earlier: Entry | undefined): boolean {
     if (!this.isTied || earlier?.isTied !== true) return this.isTied || earlier?.isTied === true
     const now = this.members
@@ -279,18 +289,18 @@ export class Entry implements Selectable {
     return format.decode(this.key, this.#format.stored(this), this.revision)?.settle()
   }
 
-  /** The same object with another resource version: what a DELETED event shows. */
+  /** Returns the same object with a different resource version, as needed for a DELETED event. */
   at(revision: number): Entry {
     const bytes = this.#isPacked ? this.#kept : this.#format.respliced(this, revision)
     return new Entry(this.#format, this.key, bytes, revision, this.writtenAs, this)
   }
 }
 
-/** What of a packed object is unpacked first. */
+/** How many bytes are unpacked in the first attempt to find the end of an object's metadata. */
 const headBytesMin = 16 << 10
 const closing = 0x7d
 
-/** `{"kind":…,"apiVersion":…,"metadata":{…}}` */
+/** Unpacks only the start of an object, and returns `{"kind":…,"apiVersion":…,"metadata":{…}}`. */
 function headOf(stored: Uint8Array): Uint8Array {
   for (let bytesMax = headBytesMin; ; bytesMax *= 4) {
     const beginning = unpackedHead(stored, bytesMax)
@@ -308,7 +318,7 @@ function headOf(stored: Uint8Array): Uint8Array {
 
 const revisionText = (revision: number): string => `"resourceVersion":"${revision}",`
 
-/** `bytes` with what is between `from` and `to` replaced by the revision. */
+/** Returns a copy of `bytes` in which the range between `from` and `to` is replaced by the resource version field. */
 function spliced(bytes: Uint8Array, from: number, to: number, revision: number): Uint8Array {
   const text = revisionText(revision)
   const result = new Uint8Array(bytes.length - (to - from) + text.length)

@@ -1,11 +1,12 @@
-// Feed: keeps the watch cache in step with the store, and tells who waits for a revision when the cache has it.
+// Keeps the watch cache in sync with the store, and notifies callers that wait for the cache to reach a revision.
 //
-// Guarantee: a watch stream's end, its member's death or a cut costs no event and repeats none: the stream is opened again, at another
-// member, after the last revision applied. If the store has compacted that away, the cache is loaded anew and its watchers are told.
-// If the store has gone back to a backup, nobody is answered from the cache any more, and its watchers are told.
+// No event is lost or repeated when the watch stream ends, its member dies or the network is partitioned. The stream is
+// reopened on another member, after the last applied revision. If that revision has been compacted, the cache is
+// reloaded and its watchers are notified. If the store has been restored from a backup, the watchers are notified and
+// the cache stops serving.
 //
-// At the start the cache is loaded as of some revisions ago and brought up to date by the watch, so that watches of clients that come
-// from another apiserver, or from this one's previous life, find the history they need.
+// At startup the cache is loaded at a slightly older revision and catches up through the watch. This gives it the event
+// history for clients that resume a watch from another apiserver, or from this server's previous incarnation.
 
 import { type Failure, type Flow, type Later, open, refuse, sleep } from '../../../../runtime/actor/index.js'
 import { addTo } from '../../../../runtime/std/index.js'
@@ -15,20 +16,23 @@ import { registryRoot } from '../../resources/catalogue.js'
 import type { StoreClient } from '../store-client.js'
 import { type CacheEvent, type Cacher, type Kept, prefixEnd, type WatchCache } from './watch-cache.js'
 
-const historyRevisions = 1024 // Loaded at the start; 4096 cost 200 ms more.
+const historyRevisions = 1024 // The number of past revisions that are loaded at startup. Loading 4096 takes 200 ms longer.
 const objects = { key: registryRoot, end: prefixEnd(registryRoot) }
 const openTimeoutMs = 2_000
 const idleMs = 500
-/** Not only our own keys: so every revision of the store shows itself here, and a read knows when the cache has reached it. */
+/**
+ * The watch covers all keys, not only API objects. The cache then sees every store revision, so a read can tell when it
+ * has caught up.
+ */
 const everyKey = { key: '\0', end: '\0' }
 const reopenDelayMs = 10
-const loadTimeoutMs = 10_000 // For each page: a full store takes much longer.
+const loadTimeoutMs = 10_000 // The timeout applies to each page, because loading a full store takes much longer.
 const watchWindow = 1024
 /** How long a request waits for the cache to reach a revision, as upstream. */
 export const freshTimeoutMs = 3_000
-/** How long a client's read of the newest state waits for the store: etcd's own limit, 5 s and two election timeouts. */
+/** How long a consistent read waits for the store. This is etcd's own limit of 5 s plus two election timeouts. */
 const storeTimeoutMs = 7_000
-/** How long it waits for a real etcd, as upstream waits out an election or a slow disk. */
+/** How long a consistent read waits for an external etcd. Like upstream, it waits through an election or a slow disk. */
 const slowStoreTimeoutMs = 30_000
 
 export const readTimeoutMsOf = ({ isWaitedFor }: StoreClient): number => (isWaitedFor ? slowStoreTimeoutMs : storeTimeoutMs)
@@ -38,11 +42,11 @@ export interface FeedEvents {
   run(flow: Flow<void>): unknown
   answer(later: Later<Reached>, outcome: Reached | ReturnType<typeof refuse>): void
   log(event: string, fields?: Readonly<Record<string, unknown>>): void
-  /** Once for all that one turn brought, in order. */
+  /** Called once per turn with all the events of that turn, in order. */
   changed(changes: ReadonlyMap<Cacher, readonly CacheEvent[]>): void
-  /** The first load has read that much, and goes on. A load of one page does not call this. */
+  /** Reports how many bytes the initial load has read so far. It is not called if the load has only one page. */
   loading?(bytes: number): void
-  /** The cache was filled. `again`: what it had seen is not told of what it missed, so watches end. */
+  /** Called when the cache has been loaded. If `again` is true, events may have been missed, so open watches must end. */
   loaded(again: boolean): void
 }
 
@@ -54,7 +58,7 @@ export class Feed {
   #asking = false
   #waiting: { readonly revision: number; readonly later: Later<Reached>; readonly untilMs: number }[] = []
   #knownRevision = 0 // The latest revision that the store has reported.
-  /** As of which revision the cache must be before anybody is answered. */
+  /** The revision that the cache must reach before it serves any request. */
   #readyRevision = Number.POSITIVE_INFINITY
   #isOutdated = false
 
@@ -72,17 +76,20 @@ export class Feed {
     this.#events.run(this.#follow())
   }
 
-  /** What could not be read may be readable now: the cache is loaded anew. */
+  /** Reloads the cache, because objects that could not be decrypted may have become readable. */
   readAnew(): void {
     this.#isOutdated = true
   }
 
-  /** Answered when the cache holds everything that was acknowledged before now. */
+  /** Replies once the cache contains every write that was acknowledged before this call. */
   awaitFresh(later: Later<Reached>): void {
     this.#fresh.push(later)
   }
 
-  /** To be called when a batch of messages is over: all who came with it, or while others were answered, share one question to the store. */
+  /**
+   * Call this after each batch of messages. All waiters from that batch, and those that arrived during the previous
+   * read, share one read of the store's revision.
+   */
   settled(): void {
     if (this.#asking || this.#fresh.length === 0) return
     this.#asking = true
@@ -102,7 +109,7 @@ export class Feed {
     const outcome = yield* this.#store.revision(this.#events.nowMs + readTimeoutMsOf(this.#store))
     this.#asking = false
     if (!outcome.ok) this.#notice(outcome.error)
-    // The storage notices this first, unless it has started again meanwhile.
+    // The etcd storage actor normally detects a restore first, unless it has restarted in the meantime.
     else if (outcome.value.revision < known && this.#store.isWaitedFor)
       this.#notice(refuse('restored', restoredText(`its revision went back from ${known} to ${outcome.value.revision}`)))
     for (const later of asking) {
@@ -133,7 +140,7 @@ export class Feed {
     }
   }
 
-  /** True: the cache is as of the revision it says. */
+  /** Loads the cache at `history` revisions before the current one, if possible. Returns false if the load failed. */
   *#load(history: number): Flow<boolean> {
     const current = yield* this.#store.revision(this.#events.nowMs + loadTimeoutMs)
     if (!current.ok) {
@@ -155,7 +162,7 @@ export class Feed {
     return true
   }
 
-  /** Each page gets the form in which it is kept before the next is read, so the objects are not in memory twice. */
+  /** Each page is converted to its cached form before the next is read, so that the objects are not held in memory twice. */
   *#read(revision: number): Flow<readonly Kept[] | 'compacted' | 'failed'> {
     const state: Kept[] = []
     let bytes = 0
@@ -169,7 +176,7 @@ export class Feed {
     return end === 'done' ? state : end
   }
 
-  /** Until the history it would need is gone. */
+  /** Watches the store, and returns when the cache must be reloaded, for example after a compaction. */
   *#watch(): Flow<void> {
     while (this.#store.restored === undefined) {
       const store = this.#store.current
@@ -189,12 +196,12 @@ export class Feed {
         if (batch.kind === 'items') {
           this.#apply(yield* this.#store.batches(batch.items))
           if (this.#store.current === store) continue
-          source.close() // Who leads tells a change first.
+          source.close() // Reopen the watch on the leader, which reports changes first.
           break
         }
         if (batch.kind === 'idle') {
           this.#answerReached()
-          // A member that is cut off goes on saying nothing: what others know of shows that it does.
+          // A partitioned member sends no events. We detect this when another member has reported a newer revision.
           const behind = this.#knownRevision > this.#cache.revision
           if (!behind && this.#store.current === store) continue
           if (behind) this.#store.leave(store)
@@ -203,7 +210,7 @@ export class Feed {
         } else {
           if (batch.kind === 'failed' && batch.error.code === 'compacted') return
           this.#store.leave(store, batch.kind === 'failed' ? batch.error.code : batch.kind)
-          // An etcd may open a watch and cancel it at once, again and again.
+          // Avoid a busy loop, because etcd may repeatedly open a watch and cancel it immediately.
           if (this.#store.isWaitedFor) yield* sleep('real', reopenDelayMs)
           break
         }

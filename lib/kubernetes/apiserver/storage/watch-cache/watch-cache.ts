@@ -1,11 +1,11 @@
-// WatchCache: every object of the store, as of one revision, and the last events of each kind of object.
+// The watch cache holds every object in the store at one revision, and the recent events of each kind.
 //
-// Guarantee: the state and the histories are exactly those of the store at `revision`; events come in order, each once.
-// How fresh that is, is asked for elsewhere (feed.ts). Bounded: `historyEventsMax` events and `historyBytesMax` bytes a cacher, and
-// `allHistoryBytesMax` in all.
+// Its objects and histories match the store exactly at `revision`, and each event appears once and in order. `feed.ts`
+// keeps it up to date. Each cacher's history is limited to `historyEventsMax` events and `historyBytesMax` bytes, and
+// all histories together to `allHistoryBytesMax`.
 //
-// Kinds come and go. What no kind claims is kept as it is stored, so that a cacher that comes later is filled at once; it is never more
-// than the store itself holds.
+// Kinds can be added and removed at runtime. Objects that belong to no served kind are kept in their stored form, so
+// that a cacher added later is filled immediately. They never take more space than they do in the store.
 
 import sortedBtree from 'sorted-btree'
 import type { StoreEvent, StoreKeyValue, StoreWatchBatch } from '../../../../store/storage/index.js'
@@ -19,43 +19,46 @@ const BTree = sortedBtree.default
 type Tree = InstanceType<typeof BTree<string, Entry>>
 
 export const historyEventsMax = 1024
-/** A definition of a custom kind may have a megabyte, and be patched again and again. */
+/** A byte limit is needed because a CRD can be a megabyte in size and be patched repeatedly. */
 export const historyBytesMax = 64 * 1024 * 1024
 const allHistoryBytesMax = 2 * historyBytesMax
-/** The histories are added up whenever this much has been written. */
+/** The total size of all histories is checked each time this many bytes have been added. */
 const historyCheckBytes = 1 << 20
-/** Per cacher. The least recently used index is evicted. */
+/** The maximum number of indexes per cacher. The least recently used index is evicted. */
 const indexesMax = 16
 const rangesPrefix = `${registryRoot}ranges/`
 
 export interface CacheEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
-  /** The new state; of a deletion the last one, at the revision of the deletion. */
+  /** The new state of the object. For a deletion it is the last state, with the revision of the deletion. */
   readonly entry: Entry
   readonly prev: Entry | undefined
   readonly revision: number
 }
 
-/** The objects under one prefix of the store. */
+/** Caches the objects under one key prefix of the store. */
 export class Cacher {
   readonly prefix: string
   readonly format: EntryFormat
-  /** Nothing here has changed since this revision: the newest change, or as of when it was filled, for who knows what was deleted before. */
+  /**
+   * No object in this cacher has changed after this revision. It starts at the revision of the load, because earlier
+   * deletions are unknown.
+   */
   lastRevision = 0
   /** Every event after this revision is in the history. */
   since = 0
-  /** What its objects take in memory. */
+  /** The total size of the cached objects in memory. */
   bytes = 0
-  /** Set in a copy that shows an older state: the revision of that state. */
+  /** The revision of the snapshot, if this cacher is a copy made by `asOf`. */
   frozenAt: number | undefined
   #entries: Tree = emptyTree()
-  /** Empty before `#first`. */
+  /** The slots before `#first` are empty, because their events were trimmed. */
   #history: (CacheEvent | undefined)[] = []
   #first = 0
   #historyBytes = 0
   /**
-   * The one used last comes last. Writes do nothing for an index: it catches up from the history when it is used, and is dropped when the history
-   * no longer reaches back to it.
+   * The indexes, with the most recently used one last. Writes do not update them. An index catches up from the history
+   * when it is used, and is dropped once the history no longer reaches back to its revision.
    */
   #indexes: EntryIndex[] = []
 
@@ -76,7 +79,10 @@ export class Cacher {
     return this.#historyBytes
   }
 
-  /** Returns the entry of a stored object, without a copy if this cacher has it. Undefined: it is no object of this kind. */
+  /**
+   * Returns the entry for a stored object, reusing the cached entry if possible. Returns undefined if the value is not
+   * an object of this kind.
+   */
   entryOf({ key, value, modRevision }: StoredObject): Entry | undefined {
     const known = this.#entries.get(key)
     return known?.revision === modRevision ? known : this.format.decode(key, value, modRevision)
@@ -86,14 +92,17 @@ export class Cacher {
     return this.#entries.size
   }
 
-  /** In order of their keys, from `from` on, those that start with `prefix`; until `visit` returns false. */
+  /** Visits the entries under `prefix` in key order, starting at `from`, until the callback returns false. */
   visit(prefix: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
     this.#entries.forRange(from > prefix ? from : prefix, prefixEnd(prefix), false, (_key, entry) =>
       visit(entry) === false ? { break: true } : undefined
     )
   }
 
-  /** As `visit`, but only those that have that value of a label or field. The first call for a label or field looks at all under the prefix. */
+  /**
+   * Like `visit`, but only for entries whose label or field has the given value. The first call for a label or field
+   * scans the whole prefix to build an index.
+   */
   visitWith(by: Indexed, value: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
     const known = this.#indexes.find(index => index.isBy(by))
     const index = known ?? new EntryIndex(by)
@@ -104,7 +113,7 @@ export class Cacher {
     index.visit(value, from, visit)
   }
 
-  /** Whether `visitWith` need not look at all. */
+  /** Returns whether `visitWith` can run without a full scan. */
   hasIndex(by: Indexed): boolean {
     return this.#indexes.some(index => index.isBy(by))
   }
@@ -113,7 +122,7 @@ export class Cacher {
     return this.#entries.forRange(from > prefix ? from : prefix, prefixEnd(prefix), false)
   }
 
-  /** Events after that revision; undefined if some of them are forgotten. */
+  /** Returns the events after the revision, or undefined if some of them are no longer in the history. */
   eventsSince(revision: number): readonly CacheEvent[] | undefined {
     if (revision < this.since) return undefined
     const history = this.#history
@@ -127,7 +136,7 @@ export class Cacher {
     return history.slice(low) as CacheEvent[]
   }
 
-  /** A copy with the objects as they were at a revision that the history still has. */
+  /** Returns a snapshot of the objects at an older revision, which must still be covered by the history. */
   asOf(revision: number): Cacher {
     const older = new Cacher(this.format.kind, this.format)
     older.frozenAt = revision
@@ -145,7 +154,7 @@ export class Cacher {
     if (entry !== undefined) this.#put(entry.key, entry)
   }
 
-  /** Forgets everything: what follows is as of that revision. */
+  /** Clears the cacher, so that it can be loaded at the given revision. */
   reset(revision: number): void {
     this.#entries = emptyTree()
     this.bytes = 0
@@ -160,7 +169,7 @@ export class Cacher {
   apply({ type, kv }: StoreEvent): CacheEvent | undefined {
     const { key, modRevision: revision } = kv
     const prev = this.#entries.get(key)
-    // What is written over by something that is no object of this kind is gone, too.
+    // An object also counts as deleted if it is overwritten with a value that is not of this kind.
     const entry = type === 'delete' ? undefined : this.format.decode(key, kv.value, revision)?.settle()
     if (entry === undefined) {
       if (prev === undefined) return undefined
@@ -185,7 +194,7 @@ export class Cacher {
     return event
   }
 
-  /** Forgets the oldest events, but never the newest one. */
+  /** Drops the oldest events until the history is within its limits. The newest event is always kept. */
   trimHistory(bytesMax: number): void {
     for (let count = this.#history.length - this.#first; count > 1; count--) {
       if (count <= historyEventsMax && this.#historyBytes <= bytesMax) break
@@ -203,13 +212,13 @@ export class Cacher {
 }
 
 type StoredObject = Pick<StoreKeyValue, 'key' | 'value' | 'modRevision'>
-/** An object in the form in which the cache keeps it: an entry if a kind claims it. */
+/** An object in its cached form. It is an entry if it belongs to a served kind, and otherwise the stored value. */
 export type Kept = Entry | StoredObject
 
 export class WatchCache {
-  /** 0 until it was filled. */
+  /** This is 0 until the cache has been loaded. */
   revision = 0
-  /** Keys under `/registry/ranges/`: addresses and ports that are taken. */
+  /** The keys under `/registry/ranges/`, which represent allocated IP addresses and ports. */
   readonly taken = new Set<string>()
   readonly #byName = new Map<string, Cacher>()
   readonly #unclaimed = new Map<string, Kept>()
@@ -236,8 +245,8 @@ export class WatchCache {
   }
 
   /**
-   * Whenever objects of that kind have changed, and once they are known: for what the server itself makes of them. It is told after those who
-   * watch, and may change the catalogue.
+   * Registers an internal listener, which is called when the kind's objects are loaded or changed. It runs after the
+   * API watchers have been notified, and may modify the catalogue.
    */
   follow(kind: Kind, follower: (cacher: Cacher) => void): void {
     this.#followers.set(kind.storedUnder, [...(this.#followers.get(kind.storedUnder) ?? []), follower])
@@ -254,7 +263,7 @@ export class WatchCache {
       if (known?.format.kind === stored) continue
       const cacher = new Cacher(stored, new EntryFormat(stored, this.#schemas))
       cacher.reset(this.revision)
-      // Another version of the kind, or another schema: who watched it begins anew, from a state that is read anew.
+      // The kind's version or schema has changed. Its objects are loaded into the new cacher, and its watches must restart.
       for (const entry of known?.entries ?? []) cacher.load(entry)
       for (const [key, one] of this.#unclaimed) {
         if (!key.startsWith(cacher.prefix)) continue
@@ -270,7 +279,7 @@ export class WatchCache {
     this.#byName.delete(kind.storedUnder)
   }
 
-  /** Prepares an object for `reset`, and changes nothing. */
+  /** Converts a stored object for `reset`, without modifying the cache. */
   kept(kv: StoredObject): Kept {
     return this.#cacherOfKey(kv.key)?.entryOf(kv)?.settle() ?? copyOf(kv)
   }
@@ -290,7 +299,7 @@ export class WatchCache {
     this.revision = revision
   }
 
-  /** Events this cache has already seen are passed over: a stream may be opened again from an earlier revision. */
+  /** Applies a batch of store events. It skips those already applied, because a stream may be reopened at an earlier revision. */
   apply(batch: StoreWatchBatch, changed: (cacher: Cacher, event: CacheEvent) => void): void {
     const known = this.revision
     for (const stored of batch.events) {
@@ -315,7 +324,7 @@ export class WatchCache {
     if (batch.revision > known) this.revision = batch.revision
   }
 
-  /** The largest history makes room, so kinds with small objects keep theirs. */
+  /** Trims the largest histories first, so that kinds with small objects keep theirs. */
   #boundHistories(): void {
     this.#uncheckedBytes = 0
     const cachers = [...this.cachers].sort((a, b) => b.historyBytes - a.historyBytes)
@@ -340,10 +349,10 @@ export class WatchCache {
   }
 }
 
-/** A view would keep alive all that came in the same message. */
+/** Copies the value, because a view would keep the whole message buffer alive. */
 const copyOf = ({ key, value, modRevision }: StoredObject): StoredObject => ({ key, value: new Uint8Array(value), modRevision })
 
-/** The first key after all that start with `prefix`, which ends with '/'. */
+/** Returns the exclusive upper bound of the keys that start with `prefix`, which must end with '/'. */
 export const prefixEnd = (prefix: string): string => `${prefix.slice(0, -1)}0`
 
 const emptyTree = (): Tree => new BTree<string, Entry>(undefined, (a, b) => (a < b ? -1 : a > b ? 1 : 0))

@@ -1,4 +1,4 @@
-// Asking: one request about actors or faults, and how it gets to the main thread, which holds them.
+// Represents an API request for actors or faults, and forwards it to the main thread, which holds these objects.
 
 import { controlPort } from '../../../../io/control/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
@@ -25,7 +25,7 @@ import type { OwnAnswer, OwnObject, OwnRefusal, OwnRequest } from './protocol.js
 
 export interface OwnContext {
   readonly ctx: ServerContext
-  /** Undefined: there is no main thread to ask, as in the simulator, and the group is not served. */
+  /** This is undefined if there is no main thread, as in the simulator. The API group is then not served. */
   readonly controlSocket: string | undefined
   readonly keyedQueue: KeyedQueue
   readonly schemas: Schemas
@@ -56,7 +56,10 @@ export const named = (plural: OwnPlural, object: OwnObject): OwnObject & ApiObje
   ...object
 })
 
-/** Reads take turns, and so do writes: the control socket has few connections, and `kabuki chaos heal` needs one. */
+/**
+ * Sends a request to the main thread. At most one read and one write are in flight, because the control socket allows
+ * few connections and `kabuki chaos heal` needs one of them.
+ */
 export function* askMain({ ctx, controlSocket = '', keyedQueue }: OwnContext, params: OwnRequest): Flow<OwnAnswer> {
   const ticket = yield* keyedQueue.take('object' in params ? 'own writes' : 'own reads')
   try {
@@ -92,7 +95,7 @@ function errorOf(request: OwnRequest, { reason, message, path = [] }: OwnRefusal
   }
 }
 
-/** Which objects a list or a watch is about. */
+/** Returns a predicate that tests an object against the name and the selectors of a list or watch request. */
 export function selectorOf({ query, target }: OwnCall): (object: OwnObject) => boolean {
   const labels = parseLabelSelector(query.get('labelSelector') ?? '')
   if (!labels.ok) throw errors.badRequest(labels.fault)

@@ -1,4 +1,4 @@
-// Columns: what `kubectl get` prints of actors and faults.
+// Defines the table columns that `kubectl get` prints for actors and faults.
 
 import type { OwnPlural } from '../../../names/index.js'
 import { type ApiObject, age, ageColumn, column, nameColumn, type TableCell, type TableSource, wideColumn } from '../../../object/index.js'

@@ -1,4 +1,4 @@
-// Protocol: what an apiserver asks the main thread about actors and faults, by the control method `objects`.
+// Defines the messages of the control method `objects`, which an API server calls on the main thread to access actors and faults.
 
 import type { OwnPlural } from '../../../names/index.js'
 import type { ObjectMeta } from '../../../object/index.js'
@@ -9,7 +9,10 @@ export interface OwnObject {
   readonly status?: Readonly<Record<string, unknown>>
 }
 
-/** `through`: the address of the apiserver that asks. A fault that hits it begins only after its answer. */
+/**
+ * `through` is the address of the API server that sends the request. A fault that targets this server starts only after
+ * the server has responded.
+ */
 export type OwnRequest = { readonly plural: OwnPlural } & (
   | { readonly verb: 'list'; readonly name?: string }
   | { readonly verb: 'watch'; readonly since: number }
@@ -17,9 +20,9 @@ export type OwnRequest = { readonly plural: OwnPlural } & (
 )
 
 export interface OwnChange {
-  /** Absent: it is new. */
+  /** This is absent if the object was created. */
   readonly before?: OwnObject
-  /** Absent: it is gone. */
+  /** This is absent if the object was deleted. */
   readonly after?: OwnObject
   readonly revision: number
 }

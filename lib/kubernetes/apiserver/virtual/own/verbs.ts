@@ -1,4 +1,4 @@
-// Verbs: every request about actors and faults but a watch. They pass no admission, and have no managed fields.
+// Serves all requests for actors and faults except watches. These objects do not go through admission and have no managed fields.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { ownGroup, ownNames } from '../../../names/index.js'
@@ -29,7 +29,7 @@ import { apiVersion, askMain, named, type OwnCall, selectorOf } from './asking.j
 import { tableOf } from './columns.js'
 import type { OwnObject } from './protocol.js'
 
-/** The main thread keeps faults in its memory. */
+/** The size of a fault is limited because the main thread keeps all faults in memory. */
 const faultBytesMax = 32 << 10
 const encoder = new TextEncoder()
 
@@ -95,7 +95,7 @@ function* remove({ context, plural, query, incoming, target }: OwnCall, name: st
     .items?.[0] as OwnObject
 }
 
-/** A fault of a command is gone once it has ended. */
+/** Ignores NotFound, because a fault that a command created disappears as soon as it ends. */
 function* removeIfThere(call: OwnCall, name: string): Flow<void> {
   try {
     yield* remove(call, name)
@@ -104,7 +104,10 @@ function* removeIfThere(call: OwnCall, name: string): Flow<void> {
   }
 }
 
-/** Answers the object and the status. An apply counts as a merge, and makes what is not there. */
+/**
+ * Returns the patched object and the HTTP status code. A server-side apply is treated as a merge patch, and creates the
+ * object if it does not exist.
+ */
 function* patch(call: OwnCall, warnings: string[]): Flow<[OwnObject, number]> {
   const { context, plural, target, incoming } = call
   const type = bodyType(incoming.contentType, [patchTypes.json, patchTypes.merge, patchTypes.apply])
@@ -114,7 +117,7 @@ function* patch(call: OwnCall, warnings: string[]): Flow<[OwnObject, number]> {
     yield* requireAllowed(context.authorization, incoming.user as User, { ...target, verb: 'create' })
     return [yield* write(call, 'create', decoded(call, incoming.body, yamlType, warnings)), 201]
   }
-  // Its status changes by itself, so only a version that the patch names is a precondition.
+  // A fault's status can change at any time, so the `resourceVersion` is a precondition only if the patch specifies it.
   const { resourceVersion: _, ...metadata } = required(call, found).metadata
   const before = named(plural, { ...found, metadata, ...(isApply && { spec: {} }) }) as unknown as Json
   const { value } = parseBody(incoming.body, isApply ? yamlType : jsonType, ownNames[plural].kind)
@@ -126,7 +129,7 @@ function* patch(call: OwnCall, warnings: string[]): Flow<[OwnObject, number]> {
 }
 
 const anything: Schema = { type: 'object', preserveUnknownFields: true }
-/** The spec is judged by the catalogue of faults, in the main thread. */
+/** This schema accepts any spec. The main thread validates the spec against the fault catalogue. */
 const faultSchema: Schema = {
   type: 'object',
   properties: {
@@ -154,7 +157,7 @@ function decoded(
   if (!metadata.name && metadata.generateName) metadata.name = generateName(metadata.generateName, () => context.ctx.random())
   if (target.name !== '' && metadata.name !== target.name)
     throw errors.badRequest(`the name of the object (${metadata.name ?? ''}) does not match the name on the URL (${target.name})`)
-  delete metadata.namespace // As of every kind without namespaces.
+  delete metadata.namespace // The namespace is ignored, as for every cluster-scoped kind.
   const ties = (['finalizers', 'ownerReferences'] as const).filter(name => metadata[name]?.length)
   const faults = [
     ...validateMetadata(metadata, { namespaced: false, nameFaults: subdomainName }),

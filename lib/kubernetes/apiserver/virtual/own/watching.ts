@@ -1,4 +1,5 @@
-// Watching: a watch of actors or faults. It asks the main thread for changes a few times a second, so a state that lasts less may be missed.
+// Serves watches of actors and faults. A watch polls the main thread a few times per second, so it can miss a state
+// that lasts less than the poll interval.
 
 import { type Flow, sleep } from '../../../../runtime/actor/index.js'
 import { concatBytes } from '../../../../runtime/std/index.js'
@@ -14,12 +15,12 @@ import { tableOf } from './columns.js'
 import type { OwnChange, OwnObject } from './protocol.js'
 
 const lookEveryMs = 250
-/** Per API server. Each watch costs the main thread four requests a second. */
+/** The limit on open watches per API server. Each watch costs the main thread four requests per second. */
 const watchesMax = 64
 const encoder = new TextEncoder()
 const endsState = { 'k8s.io/initial-events-end': 'true' }
 
-/** Throws a StatusError only before `begin`. */
+/** Throws a `StatusError` only before the response has started. Later errors are sent as ERROR events. */
 export function* watchOwn(call: OwnCall, channel: Channel): Flow<void> {
   const { context, plural, query, incoming } = call
   const { ctx, ownWatches } = context

@@ -1,7 +1,7 @@
-// Custom kind: the kinds that a definition makes, one for each version that is served.
+// Builds the kinds that a CRD defines, one for each served version.
 //
-// Two hundred definitions of a megabyte may come at once, and most are hardly used. So nothing is done with a schema until somebody needs it,
-// and then it is read once, without its descriptions.
+// Two hundred CRDs of a megabyte each may be installed at once, and most are hardly used. A schema is therefore
+// compiled only on first use, and is kept without its descriptions.
 
 import { defaultGates, type Gates } from '../../../gates/index.js'
 import {
@@ -28,7 +28,7 @@ import { scaleAt } from './scaling.js'
 
 type CustomObject = ApiObject & { status?: unknown }
 
-/** `read`: the definition once more, whole: it is large, and not kept. */
+/** `read` reloads the full CRD on demand, because it is too large to retain. */
 export function customKinds(
   definition: CustomResourceDefinition,
   read: () => CustomResourceDefinition,
@@ -39,13 +39,13 @@ export function customKinds(
   if (storage === undefined) return []
   const served = servedVersions(definition)
   const stored = kindOf(definition, storage, read, gates)
-  // All that is stored was written by this very schema: it is served as it is.
+  // Every stored object was written with this exact schema, so it can be served without conversion.
   if (definition.metadata.generation === 1 && versions.length === 1) return served.length === 0 ? [] : [stored.kind]
   const webhook = conversion?.strategy === 'Webhook' ? (conversion.webhook ?? {}) : undefined
   return served.map(version => viewOf(stored, version === storage ? stored : kindOf(definition, version, read, gates), webhook))
 }
 
-/** On its own, since a function that is kept holds on to all that is known where it was made: the definition, above. */
+/** This is a separate function because a closure retains its enclosing scope, which in the caller includes the large CRD. */
 function viewOf(stored: Made, { kind, schema }: Made, webhook: ConversionWebhook | undefined): Kind {
   const apiVersion = `${kind.group}/${kind.version}`
   const storedAs = `${kind.group}/${stored.kind.version}`
@@ -55,7 +55,7 @@ function viewOf(stored: Made, { kind, schema }: Made, webhook: ConversionWebhook
       kind: stored.kind,
       toStored: object => (apiVersion === storedAs ? object : readBy(stored.schema(), storedAs, object, 'as it is')),
       fromStored: object => {
-        // What its own version fills in is part of what another one is made of.
+        // Apply the defaults of the storage version first, because they carry over into the converted object.
         if (object.apiVersion === storedAs && apiVersion !== storedAs) fillIn(object, stored.schema())
         return readBy(schema(), apiVersion, object, 'filled in')
       },
@@ -78,7 +78,7 @@ function kindOf(
   const { spec, status, metadata } = definition
   const { plural = '', singular = '', kind = '', listKind = '', shortNames = [], categories = [] } = status?.acceptedNames ?? {}
   const { group = '' } = spec
-  // Functions that are kept with the kind hold on to what they name: the version is not among that, since its schema is large.
+  // The closures below live as long as the kind. They must not capture `version`, because its schema is large.
   const { name: versionName } = version
   const stated = (): JsonSchema | undefined => read().spec.versions?.find(({ name }) => name === versionName)?.schema?.openAPIV3Schema
   const hasStatus = version.subresources?.status !== undefined
@@ -102,7 +102,7 @@ function kindOf(
     edition: `${metadata.uid} ${metadata.generation}`,
     decoder: ofMetadata => object => decodeBy(schema(), ofMetadata, object),
     storedUnder: `${group}/${plural}`,
-    verbs: ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'], // In upstream's order.
+    verbs: ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'], // The verbs are in upstream's order.
     subresources: [...(hasStatus ? [statusSubresource(kind)] : []), ...(scale === undefined ? [] : [scaleSubresource])],
     defaults: object => fillInSent(object, schema()),
     prepareForCreate: object => {
@@ -126,7 +126,7 @@ function kindOf(
   return { kind: made, schema }
 }
 
-/** Unlike kinds that are built in, nothing of the metadata can be written this way either. */
+/** Unlike with built-in kinds, a status update of a custom resource cannot change any metadata. */
 function keepAllButTheStatus(object: CustomObject, old: CustomObject): void {
   const { status, metadata } = object
   const { resourceVersion, managedFields } = metadata
@@ -135,7 +135,7 @@ function keepAllButTheStatus(object: CustomObject, old: CustomObject): void {
   if (resourceVersion !== undefined) object.metadata.resourceVersion = resourceVersion
   if (managedFields === undefined) delete object.metadata.managedFields
   else object.metadata.managedFields = managedFields
-  // An applied null in place of no status is no change, and so passes validation upstream.
+  // Applying a null status to an object without a status changes nothing, so it passes validation upstream.
   if (status === undefined || (status === null && old.status === undefined)) delete object.status
   else object.status = status
 }
@@ -148,7 +148,7 @@ function selectable({ selectableFields = [] }: DefinitionVersion): Pick<Kind, 's
   }
 }
 
-/** Newer versions that are not deprecated are named (defaultDeprecationWarning). */
+/** The warning recommends the newest served version that is not deprecated (upstream's `defaultDeprecationWarning`). */
 function deprecationOf({ spec: { group, names, versions = [] } }: CustomResourceDefinition, version: string): string {
   const newer = versions.filter(one => one.served === true && one.deprecated !== true && byAge(one.name, version) > 0)
   const [best] = newer.map(({ name }) => name).sort((a, b) => byAge(b, a))
@@ -192,7 +192,7 @@ function printed(given: readonly DefinitionColumn[]): Pick<Kind, 'columns' | 'ce
   }
 }
 
-/** As upstream's table convertor: what is of another type than its column is left out. */
+/** As in upstream's table convertor, the cell is empty if the value does not have the column's type. */
 function cellOf(type: TableColumn['type'], value: Json | undefined, nowMs: number): string | number | boolean | null {
   if (value === undefined || value === null) return null
   switch (type) {

@@ -1,8 +1,8 @@
-// Decoding: what becomes of an object between the bytes of a request and its validation: what its schema does not know goes, and nulls that
-// mean nothing; metadata is checked as that of every object.
+// Prepares a parsed custom resource for validation. It prunes unknown fields and meaningless nulls, and decodes the
+// metadata as for any other object.
 //
-// As upstream (apiextensions-apiserver, pkg/apiserver/schema/pruning and objectmeta). It changes the object it is given. Types are not looked at
-// here: that is the validation's.
+// This follows upstream (apiextensions-apiserver, pkg/apiserver/schema/pruning and objectmeta). The object is modified
+// in place. Types are checked later, by validation.
 
 import {
   type ApiObject,
@@ -20,9 +20,9 @@ import type { ObjectSchema } from './object-schema.js'
 type Fields = Record<string, unknown>
 
 const header: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata'])
-const unknownMax = 100 // Paths that are told of.
+const unknownMax = 100
 
-/** `ofMetadata`: how metadata is decoded. */
+/** `ofMetadata` is the standard decoder for object metadata. */
 export function decodeBy(schema: ObjectSchema, ofMetadata: Validate, object: unknown): Validation {
   const unknown: string[] = []
   if (!isMap(object)) return { object, unknown }
@@ -48,7 +48,7 @@ class Pruning {
     this.#unknown = unknown
   }
 
-  /** `keeps`: fields that nobody knows stay, as it is an item of a list that is to be kept so. */
+  /** `keeps` is true for the items of a list that preserves unknown fields. */
   fields(fields: Fields, schema: ObjectSchema, keeps: boolean): void {
     const isObject = this.#steps.length === 0 || schema.isEmbedded === true
     const keepsUnknown = keeps || schema.preserveUnknownFields === true
@@ -101,10 +101,10 @@ class Pruning {
   }
 }
 
-/** What defaults may add to an object that a client sends: more than the store takes. */
+/** The limit on the bytes that defaults may add to a client's object. It is more than the store accepts. */
 const defaultsBytesMax = 3 << 20
 
-/** As `fillIn`, for what a client sends. Throws before a list of empty maps has become gigabytes. */
+/** Like `fillIn`, but for objects from clients. It throws before defaults can expand a list of empty maps to gigabytes. */
 export function fillInSent(object: unknown, schema: ObjectSchema): void {
   let bytes = 0
   fillIn(object, schema, (given, name) => {
@@ -114,7 +114,7 @@ export function fillInSent(object: unknown, schema: ObjectSchema): void {
   })
 }
 
-/** Fills in what is absent and has a default, and what is null and may not be. */
+/** Applies the default of each field that is absent, or that is null but not nullable. */
 export function fillIn(value: unknown, schema: ObjectSchema, copy: (given: unknown, name: string) => unknown = cloneJson): void {
   if (schema.hasDefaults !== true) return
   if (Array.isArray(value)) {
@@ -138,9 +138,12 @@ export function fillIn(value: unknown, schema: ObjectSchema, copy: (given: unkno
   for (const name of Object.keys(value)) if (!Object.hasOwn(properties, name)) fillIn(value[name], additionalProperties, copy)
 }
 
-/** The object as another version of its kind has it: its apiVersion changes, and what that version does not know goes. The one given is changed. */
+/**
+ * Converts an object to another version by setting its `apiVersion` and pruning the fields that the version does not
+ * declare. The mode 'filled in' also applies defaults, and modifies the input.
+ */
 export function readBy(schema: ObjectSchema, apiVersion: string, given: ApiObject, how: 'as it is' | 'filled in'): ApiObject {
-  // What is to be stored is still in use.
+  // An object that is about to be stored is cloned, because the caller still uses it.
   const object = how === 'filled in' ? given : cloneJson(given)
   object.apiVersion = apiVersion
   new Pruning(known => ({ object: known, unknown: [] }), []).fields(object as unknown as Fields, schema, false)

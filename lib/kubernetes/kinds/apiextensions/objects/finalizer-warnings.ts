@@ -1,4 +1,5 @@
-// Finalizer warnings: finalizers that others may take for theirs. Custom objects may have them all the same (customresource/validator.go).
+// Warns about finalizer names that could conflict with those of other controllers. Custom resources may still use them
+// (customresource/validator.go).
 
 import { type ApiObject, field, qualifiedNameFaults } from '../../../object/index.js'
 

@@ -1,4 +1,5 @@
-// Formats: those of strings that upstream checks (apiextensions-apiserver, pkg/apiserver/validation/formats.go). Any other is ignored.
+// Checks the string formats that upstream validates (apiextensions-apiserver, pkg/apiserver/validation/formats.go).
+// Other formats are ignored.
 
 import { parseGoDuration } from '../../../../runtime/std/index.js'
 import { byteLength, dns1123LabelFaults, dns1123SubdomainFaults, parseTime } from '../../../object/index.js'
@@ -11,15 +12,15 @@ const matching =
   text =>
     form.test(text)
 
-/** `nibble`: the first of the third part says which version it is. */
+/** `version` and `variant` match the first hex digit of the third and fourth group. */
 const uuid = (version = '[0-9a-f]', variant = '[0-9a-f]'): Check =>
   matching(new RegExp(`^[0-9a-f]{8}-?[0-9a-f]{4}-?${version}[0-9a-f]{3}-?${variant}[0-9a-f]{3}-?[0-9a-f]{12}$`, 'i'))
 
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 const time = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[+-]\d\d:?\d\d)$/
-// Upstream looks for one anywhere in the text.
+// The pattern is not anchored, because upstream accepts a duration anywhere in the string.
 const wordyDuration = /\d\s*(?:(?:ns|us|µs|ms|s|m|h|hr|d|w|wk)(?![A-Za-zµ])|nano|micro|milli|sec|min|hour|day|week)/i
-// A label alone has a dash at its second place or none: upstream's expression says so.
+// As in upstream's pattern, a hostname with a single label may have a dash only as its second character.
 const hostName =
   /^(?:[\p{L}\p{S}0-9](?:-?[\p{L}\p{S}0-9]{0,62})?|(?:[\p{L}\p{S}0-9](?:[\p{L}\p{S}0-9-]{0,61}[\p{L}\p{S}0-9])?\.)+\p{L}{2,63})$/u
 const creditCard =
@@ -43,7 +44,7 @@ function isIsbn(text: string, length: 10 | 13): boolean {
 const isUri = (text: string): boolean =>
   text === '*' || ((text.startsWith('/') || /^[A-Za-z][A-Za-z0-9+.-]*:/.test(text)) && !/[\s\p{Cc}]|%(?![0-9A-Fa-f]{2})/u.test(text))
 
-/** Their names without dashes. */
+/** The keys are the format names with dashes removed. */
 const checks: Readonly<Record<string, Check>> = {
   bsonobjectid: matching(/^[0-9a-f]{24}$/i),
   byte: text => text !== '' && base64.test(text),
@@ -80,7 +81,7 @@ const checkOf = (format: string): Check | undefined => {
   return Object.hasOwn(checks, name) ? checks[name] : undefined
 }
 
-/** Whether upstream looks at that format of that type. */
+/** Returns whether upstream recognizes the format for this type. */
 export function isKnownFormat(format: string, type = ''): boolean {
   if (type === '' || type === 'string') return checkOf(format) !== undefined
   return Object.hasOwn(ofNumbers, type) && (ofNumbers[type] as readonly string[]).includes(format)
@@ -88,7 +89,7 @@ export function isKnownFormat(format: string, type = ''): boolean {
 
 export const isOfFormat = (text: string, format: string): boolean => checkOf(format)?.(text) ?? true
 
-/** Whether Go's type of that format can hold the number. */
+/** Returns whether the number fits into the Go type for this format. */
 export function isInRange(value: number | bigint, type: string | undefined, format: string): boolean {
   if (type !== 'integer') return type !== 'number' || format !== 'float' || Number.isFinite(Math.fround(Number(value)))
   const limit = format === 'int32' ? 2 ** 31 : 2 ** 63

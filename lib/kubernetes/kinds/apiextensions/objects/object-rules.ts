@@ -1,4 +1,4 @@
-// Object rules: all that is checked of a custom object when it is written, in upstream's order (registry/customresource/strategy.go).
+// Runs all validation of a custom resource on a write, in upstream's order (registry/customresource/strategy.go).
 
 import { type ObjectRules as Expressions, objectCostMax, rulesOf } from '../../../cel/index.js'
 import type { Gates } from '../../../gates/index.js'
@@ -11,14 +11,13 @@ import { unrelated, valueFaults } from './value-validation.js'
 
 type WithStatus = ApiObject & { readonly status?: unknown }
 
-/** What a schema is compiled to. */
 interface Compiled {
   readonly schema: ObjectSchema
-  /** Absent: it has no rules. */
+  /** The CEL rules, or undefined if the schema has none. */
   readonly expressions: Expressions | undefined
 }
 
-/** Faults that leave nothing for rules to say, since they may ask for what is missing. */
+/** CEL rules are skipped after these errors, because the rules may depend on values that are missing or invalid. */
 const blocking: readonly FieldError['reason'][] = [
   'FieldValueNotSupported',
   'FieldValueRequired',
@@ -32,11 +31,11 @@ export class ObjectRules {
   readonly #read: () => JsonSchema | undefined
   readonly #gates: Gates
   readonly #scale: CustomScale | undefined
-  /** What is wrong with an object as it was before, which refuses nothing. */
+  /** Rule violations on values that an update did not change. They are reported as warnings and do not reject the write. */
   readonly #tolerated = new WeakMap<ApiObject, readonly string[]>()
   #compiled: Compiled | undefined
 
-  /** `read`: the schema as it is stated; asked for once, when it is needed. */
+  /** `read` returns the schema from the CRD. It is called once, on first use. */
   constructor(read: () => JsonSchema | undefined, scale: CustomScale | undefined, gates: Gates) {
     this.#gates = gates
     this.#read = read
@@ -68,7 +67,7 @@ export class ObjectRules {
     return this.#withRules(faults, object, undefined)
   }
 
-  /** What did not change since it was found right is not looked at again. */
+  /** Values that the update did not change are not validated against the schema again (validation ratcheting). */
   updateFaults(object: ApiObject, old: ApiObject): readonly FieldError[] {
     const { schema } = this
     const faults = [
@@ -111,7 +110,7 @@ export class ObjectRules {
 
 const none: readonly string[] = []
 
-/** Rules hold on to what they stand at. */
+/** CEL rules retain their schema, so descriptions are removed to save memory. */
 function forgetTexts(schema: JsonSchema): void {
   delete schema.description
   for (const [, part] of partsOf(schema)) forgetTexts(part)

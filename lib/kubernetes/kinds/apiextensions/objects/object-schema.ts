@@ -1,5 +1,5 @@
-// Object schema: what a definition says of its objects, as the server works with it: without descriptions, and one for all uses. Server-side
-// apply reads it as it reads the schemas of kinds that are built in.
+// Compiles a CRD's schema into the internal form that the server uses for all purposes. It has no descriptions, and
+// server-side apply reads it just like the schemas of built-in kinds.
 
 import type { Schema } from '../../../object/index.js'
 import { itemsOf, type JsonSchema, valuesOf } from '../json-schema.js'
@@ -8,21 +8,21 @@ export interface ObjectSchema extends Schema {
   readonly properties?: Readonly<Record<string, ObjectSchema>>
   readonly additionalProperties?: ObjectSchema
   readonly items?: ObjectSchema
-  /** It may be null. */
+  /** The value may be null. */
   readonly nullable?: true
-  /** An object of the API, with metadata of its own. */
+  /** The value is an embedded API object with its own metadata. */
   readonly isEmbedded?: true
-  /** There are no others than its properties. */
+  /** Only the declared properties are allowed (`additionalProperties: false`). */
   readonly isClosed?: true
-  /** Something in it has a default. */
+  /** A nested schema has a default. */
   readonly hasDefaults?: true
-  /** There is a list in it whose items have an identity. */
+  /** This schema or a nested one is a list of type `set` or `map`, whose items must be unique. */
   readonly hasIdentities?: true
-  /** There is an embedded object in it. */
+  /** This schema or a nested one is an embedded object. */
   readonly hasEmbedded?: true
   /** For a root or embedded object: the CRD's constraints on names. The rest of the metadata follows the standard schema. */
   readonly ofMetadata?: ObjectSchema
-  /** What a value must be beyond its type, and beyond what its parts must be. */
+  /** The constraints on the value itself, other than its type and the schemas of its children. */
   readonly rules?: ValueRules
 }
 
@@ -66,7 +66,7 @@ const ruleNames = [
 const objectMeta: ObjectSchema = { ref: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' }
 const text: ObjectSchema = { type: 'string' }
 const header = { apiVersion: text, kind: text, metadata: objectMeta }
-/** `additionalProperties: true` */
+/** The schema for `additionalProperties: true`. */
 const anything: ObjectSchema = { nullable: true }
 
 /** Builds the root schema. apiVersion, kind and metadata are standard, whatever the CRD says about them. */
@@ -137,7 +137,7 @@ function rulesOf(json: JsonSchema): ValueRules | undefined {
   return Object.keys(rules).length === 0 ? undefined : (rules as ValueRules)
 }
 
-/** What there is somewhere in it, so that nobody looks where nothing is. */
+/** Computes flags that summarize the subtree, so that traversals can skip subtrees with nothing to do. */
 function summaryOf(schema: ObjectSchema): ObjectSchema {
   const parts = [...Object.values(schema.properties ?? {}), schema.additionalProperties, schema.items].filter(part => part !== undefined)
   const has = (name: 'hasDefaults' | 'hasIdentities' | 'hasEmbedded'): boolean => parts.some(part => part[name] === true)

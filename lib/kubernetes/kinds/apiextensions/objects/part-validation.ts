@@ -1,5 +1,5 @@
-// Part validation: what holds of an object beyond the types and ranges that its schema demands: items of lists are distinct, and objects
-// within the object are such (apiextensions-apiserver, pkg/apiserver/schema/listtype and objectmeta).
+// Checks that the items of set and map lists are unique, and that embedded resources are valid API objects
+// (apiextensions-apiserver, pkg/apiserver/schema/listtype and objectmeta).
 
 import type { Gates } from '../../../gates/index.js'
 import {
@@ -17,7 +17,7 @@ import type { ObjectSchema } from './object-schema.js'
 type Visit = (value: unknown, schema: ObjectSchema, path: string) => void
 type Summary = 'hasIdentities' | 'hasEmbedded'
 
-/** Visits every part in which there is what is looked for. */
+/** Visits every object and array whose schema has the given subtree flag. */
 function visit(value: unknown, schema: ObjectSchema | undefined, path: string, what: Summary, see: Visit): void {
   if (schema?.[what] !== true || typeof value !== 'object' || value === null) return
   see(value, schema, path)
@@ -32,7 +32,7 @@ function visit(value: unknown, schema: ObjectSchema | undefined, path: string, w
   }
 }
 
-/** Items of sets, and keys of maps in the form of lists, that are there twice. */
+/** Reports duplicate items in lists of type `set`, and duplicate keys in lists of type `map`. */
 export function identityFaults(object: unknown, schema: ObjectSchema): readonly FieldError[] {
   const faults: FieldError[] = []
   visit(object, schema, '', 'hasIdentities', (value, { listType, listMapKeys = [] }, path) => {
@@ -57,7 +57,7 @@ export function identityFaults(object: unknown, schema: ObjectSchema): readonly 
 const keysOf = (item: unknown, names: readonly string[]): Readonly<Record<string, unknown>> =>
   isMap(item) ? Object.fromEntries(names.filter(name => Object.hasOwn(item, name)).map(name => [name, item[name]])) : {}
 
-/** An object within the object says what it is, and its metadata is right. */
+/** Checks that each embedded resource has an `apiVersion`, a `kind` and valid metadata. */
 export function embeddedFaults(object: unknown, schema: ObjectSchema, gates?: Gates): readonly FieldError[] {
   const faults: FieldError[] = []
   visit(object, schema, '', 'hasEmbedded', (value, { isEmbedded }, path) => {
@@ -86,7 +86,10 @@ export function embeddedFaults(object: unknown, schema: ObjectSchema, gates?: Ga
 
 const texts = new Set(['name', 'generateName', 'namespace', 'selfLink', 'uid', 'resourceVersion'])
 
-/** Why it cannot be read as metadata, in Go's words: defaults of a schema may be anything, where what clients send has been read before. */
+/**
+ * Returns Go's error if the value cannot be decoded as ObjectMeta. This matters for schema defaults, which unlike
+ * client input have not been decoded yet.
+ */
 function misfitOf(metadata: unknown): string | undefined {
   if (!isMap(metadata)) return `${wordOf(metadata)} into Go value of type v1.ObjectMeta`
   for (const [name, value] of Object.entries(metadata)) {
@@ -106,7 +109,7 @@ const wordOf = (value: unknown): string => {
   return typeof value === 'boolean' ? 'bool' : typeof value === 'bigint' ? 'number' : typeof value
 }
 
-/** Names of kinds are labels but for their capitals. */
+/** A kind name must be a DNS-1035 label, except that it may contain capital letters. */
 export function kindFaults(path: string, kind: string): readonly FieldError[] {
   const faults = dns1035LabelFaults(kind.toLowerCase())
   if (faults.length === 0) return []

@@ -1,16 +1,23 @@
-// Patterns: regular expressions as Go has them. They are anybody's, so a match takes time that is linear in the text, whatever they say.
+// Evaluates the `pattern` keyword with Go's regular expression semantics. Patterns come from users, so matching must
+// take linear time for any pattern.
 
 import { compileProgram, Programs } from '../../../cel/index.js'
 
 const programs = new Programs(32 << 20)
 
-/** Why it is none, in Go's words. What is only checked is not kept: a definition may have thousands, and no object. */
+/**
+ * Returns Go's error message if the pattern is invalid. The compiled pattern is not cached, because a CRD may have
+ * thousands of patterns and no objects.
+ */
 export function patternFault(text: string): string | undefined {
   const program = compileProgram(text)
   return typeof program === 'string' ? program : undefined
 }
 
-/** Whether the text has a match anywhere. What is no expression was refused, and matches all. */
+/**
+ * Returns whether the pattern matches anywhere in the text. An invalid pattern matches everything, since CRD validation
+ * already rejects it.
+ */
 export function matchesPattern(text: string, pattern: string): boolean {
   const program = programs.get(pattern)
   return typeof program === 'string' || program.test(text)

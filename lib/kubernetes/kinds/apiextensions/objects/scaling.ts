@@ -1,4 +1,4 @@
-// Scaling: a custom object seen as a Scale, by the paths its definition names.
+// Maps a custom resource to the Scale subresource, using the paths that its CRD specifies.
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import { type ApiObject, type FieldError, field, goType, isMap, setOwn } from '../../../object/index.js'
@@ -7,7 +7,7 @@ import type { DefinitionScale } from '../definition.js'
 
 export interface CustomScale extends ScaleMapping {
   readonly path: readonly string[]
-  /** Numbers of replicas that are none; those of the spec only if it was written. */
+  /** Validates the replica counts and the selector. The count in the spec is checked only if `ofSpec` is true. */
   faults(object: ApiObject, ofSpec: boolean): readonly FieldError[]
 }
 

@@ -10,10 +10,10 @@ import { isInRange, isKnownFormat, isOfFormat } from './formats.js'
 import type { ObjectSchema, ValueRules } from './object-schema.js'
 import { matchesPattern } from './patterns.js'
 
-/** There was none, or nobody can tell which it was. */
+/** Passed as the old value if there was none, or if the new value cannot be matched to one. */
 export const unrelated = Symbol('unrelated')
 
-/** `prefix`: the path of the value, which faults begin with. */
+/** `prefix` is the path of the value, with which all error paths start. */
 export function valueFaults(
   value: unknown,
   schema: ObjectSchema,
@@ -38,7 +38,7 @@ class Check {
     this.#prefix = prefix
   }
 
-  /** How much of it holds. */
+  /** Validates the value, and returns a score for how closely it matches the schema. */
   value(value: unknown, schema: ObjectSchema, old: unknown): number {
     const before = this.faults.length
     const matches = this.#alone(value, schema, old)
@@ -78,7 +78,7 @@ class Check {
     const isNumeric = types.includes('number') || types.includes('integer')
     const holds = types.includes(found) || (found === 'integer' && types.includes('number'))
     const isText = typeof value === 'string' || Array.isArray(value)
-    // As upstream: who has a format that it knows is looked at by that. Before 1.36 it knows none of numbers.
+    // As in upstream, a known format is checked in place of the type. Number formats are known only since 1.36.
     const isFormatted = format !== undefined && (!isNumeric || (this.#hasNumberFormats && !isText)) && isKnownFormat(format, wanted)
     if ((isText && isFormatted) || holds) return 2
     if (!isText && isFormatted) this.#wrongType(format, found === 'integer' ? 'int64' : found === 'number' ? 'float64' : '')
@@ -105,7 +105,7 @@ class Check {
     }
   }
 
-  /** As upstream, a limit that does not fit the type refuses every value. */
+  /** As in upstream, a bound that does not fit the number format causes every value to be rejected. */
   #ranges(value: number | bigint, { type, format = '', rules }: ObjectSchema): void {
     const check = (what: string, number: number | bigint | undefined): void => {
       if (number === undefined || isInRange(number, type, format)) return
@@ -205,7 +205,7 @@ class Check {
     return matches
   }
 
-  /** The best is the first that holds, or of those that do not the one of which most does. */
+  /** Counts the valid alternatives. `best` is the first valid one, or the one with the highest score if none is valid. */
   #attempts(value: unknown, schemas: readonly ObjectSchema[], old: unknown, one: boolean): { holding: number; best: Attempt | undefined } {
     let holding = 0
     let best: Attempt | undefined
@@ -250,7 +250,7 @@ class Check {
     field.addFault(this.faults, () => field.typeInvalid(this.#path(), found, detail()))
   }
 
-  /** As messages name it: from where the schema begins. */
+  /** Returns the current path relative to the root of the schema, as it appears inside messages. */
   #name(): string {
     return field.pathText(this.#steps)
   }
@@ -280,7 +280,10 @@ function typeOf(value: unknown): string {
   return Array.isArray(value) ? 'array' : typeof value
 }
 
-/** As Go's libraries have it: 0.07 is seven hundredths, though binary fractions make it a little more. */
+/**
+ * Tolerates rounding errors as Go's libraries do, so that 0.07 is a multiple of 0.01 although the floating-point
+ * quotient is slightly above 7.
+ */
 function isMultiple(value: number, factor: number): boolean {
   if (factor <= 0) return false
   const times = factor < 1 ? (1 / factor) * value : value / factor

@@ -1,4 +1,4 @@
-// Annotations: those of a pod that mean something to Kubernetes. Most are older ways to say what fields say today.
+// Validates the pod annotations that Kubernetes interprets. Most of them are deprecated equivalents of fields.
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { ObjectMeta } from '../../../object/index.js'
@@ -16,7 +16,7 @@ export const seccompPrefix = 'container.seccomp.security.alpha.kubernetes.io/'
 const deletionCost = 'controller.kubernetes.io/pod-deletion-cost'
 const costForm = /^(?:0|-?[1-9][0-9]*)$/
 
-/** The walk is at the metadata. */
+/** The validator must already be positioned at the metadata. */
 export function checkPodAnnotations(faults: Faults, annotations: Annotations | undefined, spec: PodSpec): void {
   let names: ReadonlySet<string> | undefined
   for (const name in annotations) {
@@ -55,7 +55,10 @@ export const allContainers = (spec: PodSpec): readonly Container[] => [
   ...(spec.ephemeralContainers ?? [])
 ]
 
-/** Both an annotation and a field may say what profile a container has: then they must say the same. The walk is at the spec. */
+/**
+ * If both an annotation and a field specify a security profile, they must agree. The validator must already be
+ * positioned at the spec.
+ */
 export function checkProfilesAgree(faults: Faults, annotations: Annotations | undefined, spec: PodSpec): void {
   if (annotations === undefined) return
   const own = annotations[seccompPod]

@@ -1,4 +1,4 @@
-// Certificate sources: the rules for `clusterTrustBundle` and `podCertificate` in a projected volume.
+// Validates the `clusterTrustBundle` and `podCertificate` sources of a projected volume.
 
 import type { LabelSelector } from '../../../object/index.js'
 import { bundleNameFaults, checkSigner, checkUserAnnotations, lifeSecondsMaxOf, lifeSecondsMin } from '../../certificates/signer.js'
@@ -12,7 +12,7 @@ export function checkTrustBundle(faults: Faults, bundle: Sources['clusterTrustBu
   const { name, signerName, labelSelector, optional = null, path = '' } = bundle
   const shown = labelSelector === undefined ? null : inGoOrder(labelSelector)
   if (name !== undefined && signerName !== undefined) {
-    // Upstream shows its internal type, whose fields are named in Go's way.
+    // Upstream's error message prints its internal type, with Go field names.
     const internal = { Name: name, SignerName: signerName, LabelSelector: shown, Optional: optional, Path: path, User: null }
     faults.invalid('', internal, 'only one of name and signerName may be used')
   } else if (name !== undefined) {

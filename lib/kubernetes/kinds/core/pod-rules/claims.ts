@@ -1,4 +1,5 @@
-// Claims: what a pod claims: volumes made for it alone, and devices by dynamic resource allocation.
+// Validates the claims of a pod, which are the volume claims of ephemeral volumes and the resource claims of Dynamic
+// Resource Allocation.
 
 import {
   dns1123LabelFaults,
@@ -33,7 +34,7 @@ export interface DataSource {
   readonly namespace?: string
 }
 
-/** The spec of a PersistentVolumeClaim. */
+/** Validates the spec of a PersistentVolumeClaim. */
 export function checkClaimSpec(faults: Faults, given: object): void {
   const spec = given as ClaimSpec
   const modes = spec.accessModes ?? []
@@ -64,7 +65,10 @@ export function checkAccessModes(faults: Faults, modes: readonly string[]): void
   }
 }
 
-/** Two fields for one thing, of which the newer can say more. Upstream shows a path in place of a value. */
+/**
+ * `dataSource` and its more general successor `dataSourceRef` must agree. Upstream passes a path as the invalid value,
+ * which prints as `{}`.
+ */
 function checkSameSource(faults: Faults, source: DataSource, reference: DataSource): void {
   if (reference.namespace) return faults.invalid('', {}, 'may not be specified when dataSourceRef.namespace is specified')
   const isSame = source.apiGroup === reference.apiGroup && source.kind === reference.kind && source.name === reference.name
@@ -81,7 +85,7 @@ function checkDataSource(faults: Faults, { name, kind, apiGroup = '', namespace 
   if (namespace) for (const fault of labelName(namespace, false)) faults.invalid('namespace', namespace, fault)
 }
 
-/** Devices by name: a claim there is, or a template of one. Returns the names. */
+/** Each entry must refer to either an existing ResourceClaim or a template. Returns the names of the entries. */
 export function checkResourceClaims(faults: Faults, claims: PodSpec['resourceClaims']): ReadonlySet<string> | undefined {
   if (claims === undefined) return undefined
   const names = new Set<string>()
@@ -91,7 +95,7 @@ export function checkResourceClaims(faults: Faults, claims: PodSpec['resourceCla
     else if (names.has(name)) faults.duplicate('name', name)
     else faults.match('name', name, dns1123LabelFaults)
     if (name !== '') names.add(name)
-    // Upstream shows its internal type, whose fields are named in Go's way.
+    // Upstream's error messages print its internal type, with Go field names.
     const shown = {
       Name: name,
       ResourceClaimName: resourceClaimName ?? null,

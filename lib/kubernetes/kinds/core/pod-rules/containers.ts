@@ -1,4 +1,4 @@
-// Containers: regular, init and ephemeral ones.
+// Validates regular, init and ephemeral containers.
 
 import { dns1123LabelFaults, portNameFaults } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
@@ -72,7 +72,7 @@ export function checkInitContainers(faults: Faults, context: ContainerContext): 
     if (taken.has(container.name)) faults.duplicate('name', container.name)
     if (container.name) taken.add(container.name)
   })
-  // They run one after the other: only the ports of one container can be in each other's way.
+  // Init containers run one after another, so host ports can conflict only within one container.
   for (const container of initContainers) checkHostPorts(faults, 'initContainers', [container])
 }
 
@@ -99,7 +99,7 @@ function checkInit(faults: Faults, container: Container, context: ContainerConte
   })
 }
 
-// What a container that somebody looks around with cannot have: nothing may come to rest on it.
+// Ephemeral containers are for debugging, so they may not have fields that would make the pod depend on them.
 const notOfEphemeral = [
   'lifecycle',
   'livenessProbe',

@@ -1,4 +1,4 @@
-// Environment: the variables of a container, and where their values come from.
+// Validates the environment variables of a container and their sources.
 
 import { dns1123LabelFaults, dns1123SubdomainFaults, envNameFaults, subdomainName } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
@@ -41,7 +41,7 @@ function checkFileKey(faults: Faults, { key, volumeName, path = '' }: { key?: st
   checkNoBacksteps(faults, 'path', path)
 }
 
-/** Files of variables are in emptyDirs of the pod. */
+/** A `fileKeyRef` must refer to an emptyDir volume of the pod. */
 export function checkEnvFiles(faults: Faults, spec: PodSpec): void {
   let isEmptyDir: ReadonlyMap<string, boolean> | undefined
   const check = (_faults: Faults, { valueFrom }: EnvVar): void => {
@@ -58,7 +58,7 @@ export function checkEnvFiles(faults: Faults, spec: PodSpec): void {
 
 const given = (part: unknown): number => (part === undefined ? 0 : 1)
 
-// Upstream tells of a wrong number of sources at the list, not at its element.
+// Upstream reports a wrong number of sources on the list, not on the element.
 function checkSource(faults: Faults, source: EnvFromSource, index: number): void {
   faults.enter(index)
   faults.matchGiven('prefix', source.prefix, envNameFaults)
@@ -74,5 +74,5 @@ function checkSourceName(faults: Faults, { name }: { name?: string }): void {
   faults.matchNeeded('name', name, maskedName)
 }
 
-/** Upstream checks it as a prefix: a dash at its end is forgiven. */
+/** Upstream validates this name as a prefix, so a trailing dash is allowed. */
 const maskedName = (name: string): readonly string[] => (name.endsWith('-') ? subdomainName(name, true) : dns1123SubdomainFaults(name))

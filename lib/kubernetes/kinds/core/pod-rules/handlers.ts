@@ -1,11 +1,11 @@
-// Handlers: what a kubelet does to ask a container how it is, or to tell it something: probes and lifecycle hooks.
+// Validates the probes and lifecycle hooks of a container.
 
 import { httpHeaderFaults } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
 import { checkPort, checkPortOrName } from '../../validation.js'
 import type { Container, Handler, Lifecycle, PodSpec, Probe } from '../pod-spec.js'
 
-/** A hook that sleeps must be over by the time that the pod has to end. */
+/** `spec` is needed because a sleep hook must not be longer than the pod's termination grace period. */
 export function checkHandlers(faults: Faults, container: Container, spec: PodSpec): void {
   faults.within('lifecycle', container.lifecycle, checkLifecycle, spec)
   faults.within('livenessProbe', container.livenessProbe, checkOnceProbe)
@@ -33,7 +33,7 @@ const stopSignals: readonly string[] = [
   .map(name => `SIG${name}`)
   .sort()
 
-/** A container is alive, or has started, at the first success. */
+/** Liveness and startup probes pass on their first success, so `successThreshold` must be 1. */
 function checkOnceProbe(faults: Faults, probe: Probe): void {
   checkProbe(faults, probe)
   if (probe.successThreshold !== 1) faults.invalid('successThreshold', probe.successThreshold ?? 0, 'must be 1')
@@ -56,7 +56,7 @@ function checkProbe(faults: Faults, probe: Probe): void {
   if (seconds !== undefined && seconds <= 0) faults.invalid('terminationGracePeriodSeconds', seconds, 'must be greater than 0')
 }
 
-// In upstream's order: the first is checked, every other is one too many.
+// The order is upstream's. The first handler that is set is validated, and any others are forbidden.
 const handlerTypes = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const
 
 function checkHandler(faults: Faults, handler: Probe & Handler, graceSeconds: number | undefined): void {

@@ -1,10 +1,10 @@
-// Mounts: the volumes in a container's file system, and those it has as devices.
+// Validates the volume mounts and volume devices of a container.
 
 import type { Faults } from '../../faults.js'
 import type { Container, Volume, VolumeMount } from '../pod-spec.js'
 import { checkDescending, checkNoBacksteps } from './paths.js'
 
-/** The pod's volumes that are right, by name. */
+/** The pod's volumes that passed validation, by name. */
 export type KnownVolumes = ReadonlyMap<string, Volume>
 
 export function checkMounts(faults: Faults, container: Container, volumes: KnownVolumes): void {
@@ -52,7 +52,7 @@ function checkMount(faults: Faults, mount: VolumeMount, devices: Used | undefine
 const propagations = ['Bidirectional', 'HostToContainer', 'None']
 const recursions = ['Disabled', 'Enabled', 'IfPossible']
 
-// Upstream tells of these at the list, not at its element.
+// Upstream reports these errors on the list, not on the element.
 function checkOptions(faults: Faults, mount: VolumeMount, container: Container): void {
   const { subPath, subPathExpr, mountPropagation, recursiveReadOnly } = mount
   if (subPath) checkDescending(faults, 'subPath', subPath)

@@ -1,19 +1,19 @@
-// Paths: those within a volume, which must not lead out of it.
+// Checks that a path inside a volume cannot escape from the volume.
 
 import type { Faults } from '../../faults.js'
 
-/** No part of it goes up. */
+/** The path must not have a `..` segment. */
 export function checkNoBacksteps(faults: Faults, name: string, path: string): void {
   if (path.includes('..') && path.split('/').includes('..')) faults.invalid(name, path, "must not contain '..'")
 }
 
-/** Relative, and no part of it goes up. */
+/** The path must be relative and must not have a `..` segment. */
 export function checkDescending(faults: Faults, name: string, path: string): void {
   if (path.startsWith('/')) faults.invalid(name, path, 'must be a relative path')
   checkNoBacksteps(faults, name, path)
 }
 
-/** The same of a file that a kubelet writes: names that begin with two dots are the kubelet's own. */
+/** Like `checkDescending`, but for a file that the kubelet writes. Names that start with two dots are reserved for the kubelet. */
 export function checkLocalFile(faults: Faults, name: string, path: string): void {
   checkDescending(faults, name, path)
   if (path.startsWith('..') && path !== '..' && !path.startsWith('../')) faults.invalid(name, path, "must not start with '..'")

@@ -1,11 +1,11 @@
-// Port warnings: ports that several containers of one pod say they have, by number or by name.
+// Warns about port numbers and port names that are declared more than once in a pod.
 
 import { field } from '../../../object/index.js'
 import type { Warnings } from '../../warnings.js'
 import type { Container, ContainerPort, PodSpec } from '../pod-spec.js'
 
 const { quote } = field
-const othersMax = 32 // Whom one port is compared with. A response tells no more warnings.
+const othersMax = 32 // The number of earlier ports that each port is compared with. A response could not carry more warnings anyway.
 
 interface Place {
   readonly list: string
@@ -63,6 +63,5 @@ function likeness(a: ContainerPort, b: ContainerPort): string | undefined {
   return a.hostPort === b.hostPort && (aIP === '') !== (bIP === '') ? 'dangerously ambiguous' : undefined
 }
 
-/** As Go prints its struct. */
 const goText = ({ name = '', hostPort = 0, containerPort, protocol = '', hostIP = '' }: ContainerPort): string =>
   `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`

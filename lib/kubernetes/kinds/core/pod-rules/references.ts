@@ -1,5 +1,5 @@
-// References: what a container's environment and the files of a volume may be filled with: fields of the pod, its resources, keys of
-// ConfigMaps and Secrets.
+// Validates the references from which environment variables and volume files get their values. They can refer to pod
+// fields, container resources, and keys of ConfigMaps and Secrets.
 
 import { configKeyFaults, dns1123SubdomainFaults, formatQuantity, parseQuantity, qualifiedNameFaults } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
@@ -20,7 +20,7 @@ interface KeyReference {
   readonly name?: string
 }
 
-// What the API can convert at all; environment and volumes each take a part of it.
+// All field paths that the API recognizes. Environment variables and volumes each support a subset.
 const knownFields: ReadonlySet<string> = new Set([
   'metadata.annotations',
   'metadata.labels',
@@ -52,7 +52,7 @@ export const environmentFields = [
 
 export const volumeFields = ['metadata.annotations', 'metadata.labels', 'metadata.name', 'metadata.namespace', 'metadata.uid']
 
-/** `metadata.labels['app']` */
+/** Matches a path such as `metadata.labels['app']`. */
 const subscripted = /^(.+?)\['(.*)'\]$/s
 
 export function checkFieldReference(faults: Faults, { apiVersion, fieldPath }: FieldReference, supported: readonly string[]): void {
@@ -68,7 +68,7 @@ export function checkFieldReference(faults: Faults, { apiVersion, fieldPath }: F
     else refuse(`field label does not support subscript: ${fieldPath}`)
     return
   }
-  // The name that the first clients used.
+  // `spec.host` is a legacy alias of `spec.nodeName`.
   const known = fieldPath === 'spec.host' ? 'spec.nodeName' : fieldPath
   if (!knownFields.has(known)) refuse(`field label not supported: ${fieldPath}`)
   else if (!supported.includes(known)) faults.notSupported('fieldPath', known, supported)
@@ -84,7 +84,7 @@ const resources = [
 ]
 const hugePages = /^(?:limits|requests)\.hugepages-/
 
-/** `inVolume`: a file belongs to no container, and must name the one it tells of. */
+/** If `inVolume` is true, `containerName` is required, because a volume does not belong to one container. */
 export function checkResourceReference(faults: Faults, reference: ResourceReference, inVolume: boolean): void {
   const { containerName, resource = '', divisor } = reference
   if (inVolume && !containerName) faults.required('containerName')

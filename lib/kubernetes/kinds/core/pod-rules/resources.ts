@@ -1,4 +1,4 @@
-// Resources: what containers and pods may ask for, by name and amount.
+// Validates the resource names and quantities in the requests and limits of containers and pods.
 
 import {
   compareQuantities,
@@ -13,7 +13,7 @@ import { type Faults, negativeFault } from '../../faults.js'
 import type { PodSpec, ResourceList, ResourceRequirements } from '../pod-spec.js'
 
 const ofContainers = ['cpu', 'memory', 'ephemeral-storage']
-// Known to the API, though containers have none of them (IsStandardResourceName).
+// Standard resource names that containers cannot request (upstream's `IsStandardResourceName`).
 const countable = new Set([
   ...['pods', 'resourcequotas', 'services', 'replicationcontrollers', 'secrets', 'configmaps', 'persistentvolumeclaims', 'storage'],
   ...['services.nodeports', 'services.loadbalancers', 'requests.storage'],
@@ -25,7 +25,7 @@ type NameRule = (faults: Faults, name: string) => void
 
 export const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/')
 export const isHugePages = (name: string): boolean => name.startsWith(hugePagesPrefix)
-/** Whether pods may together be promised more than there is: not of GPUs and huge pages. */
+/** Returns whether the resource may be overcommitted. Huge pages and extended resources such as GPUs may not. */
 export const canOvercommit = (name: string): boolean => isNative(name) && !isHugePages(name)
 
 export function checkContainerResources(faults: Faults, resources: ResourceRequirements, claims: ReadonlySet<string> | undefined): void {
@@ -33,7 +33,7 @@ export function checkContainerResources(faults: Faults, resources: ResourceRequi
   if (resources.claims !== undefined) checkClaims(faults, resources.claims, claims ?? new Set())
 }
 
-/** `spec.overhead` is checked as limits are. */
+/** `spec.overhead` is validated like a list of limits. */
 export function checkOverhead(faults: Faults, overhead: ResourceList): void {
   checkRequirements(faults, { limits: overhead }, checkContainerResourceName)
 }
@@ -48,7 +48,7 @@ export function checkPodResources(faults: Faults, resources: ResourceRequirement
     const detail = `must be greater than or equal to aggregate container requests of ${formatQuantity(sum)}`
     faults.invalid(`requests[${name}]`, formatQuantity(own), detail)
   }
-  // Nobody can be promised the same huge page twice.
+  // Huge pages cannot be overcommitted, so the pod's limit must cover the sum of its containers' limits.
   for (const [name, sum] of podLimits(spec)) {
     const own = isHugePages(name) ? amountOf(resources.limits, name) : undefined
     if (own === undefined || compareQuantities(sum, own) <= 0) continue
@@ -114,7 +114,7 @@ function checkRequirements(faults: Faults, { limits, requests }: ResourceRequire
   if (hugePages && !compute) faults.forbidden('', 'HugePages require cpu or memory')
 }
 
-/** Short amounts, not negative: most of them. */
+/** Matches short non-negative quantities. These are the common case and need no parsing. */
 const plainAmount = /^[0-9]{1,15}(?:m|k|Ki|[MGT]i?)?$/
 
 function checkAmount(faults: Faults, list: string, name: string, text: string, nameRule: NameRule): void {
@@ -164,7 +164,7 @@ function amountOf(list: ResourceList | undefined, name: string): Quantity | unde
 
 function checkClaims(faults: Faults, claims: readonly { name: string; request?: string }[], known: ReadonlySet<string>): void {
   const names = new Set<string>()
-  const partial = new Set<string>() // Those of which a single request was named.
+  const partial = new Set<string>() // The claims that were referenced with a specific request.
   faults.each('claims', claims, (_faults, { name = '', request = '' }) => {
     if (name === '') {
       faults.required('')

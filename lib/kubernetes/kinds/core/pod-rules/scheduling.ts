@@ -1,4 +1,4 @@
-// Scheduling: where a pod may, should and must not run.
+// Validates the tolerations, affinity rules and topology spread constraints of a pod.
 
 import { dns1123SubdomainFaults, type LabelSelector, labelName, labelValueFaults, qualifiedNameFaults } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
@@ -29,7 +29,8 @@ export function checkToleration(faults: Faults, toleration: Toleration): void {
     const wrong = labelValueFaults(value)
     if (wrong.length > 0) faults.invalid('operator', value, wrong.join(';'))
   } else if ((operator === 'Lt' || operator === 'Gt') && faults.gates.has('TolerationComparisonsKnown')) {
-    faults.notSupported('operator', operator, ['Equal', 'Exists', 'Lt', 'Gt']) // As upstream says it while their gate is off.
+    // Upstream lists Lt and Gt as supported even while their feature gate is off.
+    faults.notSupported('operator', operator, ['Equal', 'Exists', 'Lt', 'Gt'])
   } else if (operator !== 'Exists') faults.notSupported('operator', operator, ['Equal', 'Exists'])
   else if (value !== '') faults.invalid('operator', value, "value must be empty when `operator` is 'Exists'")
   if (effect !== '' && !taintEffects.includes(effect)) faults.notSupported('effect', effect, taintEffects)
@@ -65,7 +66,7 @@ function checkWeight(faults: Faults, weight = 0): void {
   if (weight <= 0 || weight > 100) faults.invalid('weight', weight, 'must be in the range 1-100')
 }
 
-/** `strict`: values must be such that a label can have them. Upstream lets others pass where a term is only preferred. */
+/** If `strict` is true, the values must be valid label values. Upstream does not require this for preferred terms. */
 function checkNodeTerm(faults: Faults, term: NodeSelectorTerm, strict: boolean): void {
   faults.each('matchExpressions', term.matchExpressions, checkNodeRequirement, strict)
   faults.each('matchFields', term.matchFields, checkNodeField)
@@ -129,7 +130,7 @@ function checkPodTerm(faults: Faults, term: PodAffinityTerm): void {
   faults.match('topologyKey', topologyKey, qualifiedNameFaults)
 }
 
-/** Keys whose values come from the pod's own labels. The selector has them already when a pod is checked. */
+/** Validates `matchLabelKeys` and `mismatchLabelKeys`. For a pod, these keys have already been merged into the selector. */
 function checkLabelKeys(
   faults: Faults,
   matching: readonly string[] | undefined,

@@ -1,4 +1,4 @@
-// Security: who a container runs as, and what it may do.
+// Validates the security contexts of pods and containers.
 
 import { rangeFault } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
@@ -9,7 +9,7 @@ import { checkWindowsOptions } from './windows.js'
 
 const procMounts = ['Default', 'Unmasked']
 
-/** `hostUsers`: whether the pod shares the users of its host. */
+/** `hostUsers` is true if the pod shares the user namespace of its host. */
 export function checkSecurityContext(faults: Faults, context: SecurityContext, hostUsers: boolean): void {
   checkId(faults, 'runAsUser', context.runAsUser)
   checkId(faults, 'runAsGroup', context.runAsGroup)
@@ -71,13 +71,13 @@ function checkSeccompProfile(faults: Faults, profile: SecurityProfile): void {
     if (localhostProfile === undefined) faults.required('localhostProfile', 'must be set when seccomp type is Localhost')
     else checkDescending(faults, 'localhostProfile', localhostProfile)
   } else if (localhostProfile !== undefined) {
-    // Upstream shows its internal type, whose fields are named in Go's way.
+    // Upstream's error message prints its internal type, with Go field names.
     const shown = { Type: type, LocalhostProfile: localhostProfile }
     faults.invalid('localhostProfile', shown, 'can only be set when seccomp type is Localhost')
   }
 }
 
-const profilePathMax = 4095 // PATH_MAX less one, as upstream.
+const profilePathMax = 4095 // PATH_MAX minus one, as in upstream.
 
 function checkAppArmorProfile(faults: Faults, { type = '', localhostProfile }: SecurityProfile): void {
   if (type === '') return faults.required('type', 'type is required when appArmorProfile is set')
@@ -95,7 +95,7 @@ function checkAppArmorProfile(faults: Faults, { type = '', localhostProfile }: S
 const sysctlLengthMax = 253
 const sysctlSegment = /^[a-z0-9](?:[-_a-z0-9]*[a-z0-9])?$/
 const sysctlFormat = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$'
-// The kernel's settings that belong to a namespace, which a pod may share with its host.
+// These sysctls belong to the network or IPC namespace, so a pod that shares that namespace with its host may not set them.
 const networkSysctl = /^net[./]/
 const ipcSysctl = /^(?:kernel[./](?:sem$|shm|msg)|fs[./]mqueue[./])/
 

@@ -1,4 +1,5 @@
-// Volume sources: what each kind of volume cannot do without, as a table. `volumes.ts` has those a kubelet here mounts.
+// A table of checks for the less common volume sources, mostly for their required fields. The sources that kabuki's
+// kubelet mounts itself are validated in `volumes.ts`.
 
 import { byteLength, dns1123LabelFaults, dns1123SubdomainFaults, rangeFault } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
@@ -13,7 +14,7 @@ export const text = (source: Source, name: string): string => {
   return typeof value === 'string' ? value : ''
 }
 
-/** These texts and lists must be there and hold something. */
+/** Returns a check that the named strings and lists are present and not empty. */
 const needs =
   (...names: readonly string[]): SourceCheck =>
   (faults, source) => {
@@ -29,13 +30,13 @@ const both =
     for (const check of checks) check(faults, source)
   }
 
-/** A secret that is referred to has a name. */
+/** A secret reference must have a name. */
 const secretName: SourceCheck = (faults, source) => {
   const reference = source.secretRef as Source | undefined
   if (reference !== undefined && text(reference, 'name') === '') faults.required('secretRef.name')
 }
 
-// Upstream's text says 1, its check 0.
+// Upstream's message gives 1 as the minimum, although its check allows 0.
 const partition: SourceCheck = (faults, source) => {
   const value = (source.partition as number | undefined) ?? 0
   if (value < 0 || value > 255) faults.invalid('partition', value, rangeFault(1, 255))
@@ -82,7 +83,7 @@ function checkCsi(faults: Faults, source: Source): void {
   else faults.match('name', name, dns1123SubdomainFaults)
 }
 
-/** A CSI driver by its name. */
+/** Validates the name of a CSI driver. */
 export function checkDriverName(faults: Faults, name: string, driver = ''): void {
   if (driver === '') faults.required(name)
   if (driver === '' && faults.gates.has('EmptyDriverNameOnlyRequired')) return

@@ -1,4 +1,4 @@
-// Volume warnings: kinds of volume that are no more, and files of one volume that lie in each other's place.
+// Warns about deprecated volume types, and about files with overlapping paths in one volume.
 
 import { field } from '../../../object/index.js'
 import type { Warnings } from '../../warnings.js'
@@ -67,7 +67,7 @@ const projectedFiles = ({
   ...fileAt(podCertificate?.credentialBundlePath, 'PodCertificate credential bundle')
 ]
 
-const filesMax = 256 // That are compared with each other.
+const filesMax = 256 // The maximum number of files that are compared with each other.
 
 function warnOfOverlaps(warnings: Warnings, volume: string, what: string, files: readonly File[]): void {
   const text = ({ path, source }: File): string => (source === '' ? quote(path) : `${quote(path)} (${source})`)

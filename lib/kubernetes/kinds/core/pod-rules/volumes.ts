@@ -1,4 +1,5 @@
-// Volumes: those of a pod, and the files that ConfigMaps, Secrets, tokens and the pod itself put into them.
+// Validates the volumes of a pod, including the files that are projected into them from ConfigMaps, Secrets, tokens and
+// the downward API.
 
 import { dns1123LabelFaults, dns1123SubdomainFaults, type Json, type ObjectMeta, parseQuantity } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
@@ -14,11 +15,11 @@ import { rareSources, type Source, type SourceCheck, text } from './volume-sourc
 
 const noVolumes: KnownVolumes = new Map()
 
-/** Checks the volumes and returns those that are right. `podName`: '' in a template. */
+/** Validates the volumes and returns the valid ones. `podName` is '' for a template. */
 export function checkVolumes(faults: Faults, volumes: readonly Volume[] | undefined, podName: string): KnownVolumes {
   if (volumes === undefined || volumes.length === 0) return noVolumes
   const known = new Map<string, Volume>()
-  let made: ReadonlySet<string> | undefined // The claims of its ephemeral volumes.
+  let made: ReadonlySet<string> | undefined // The names of the pod's ephemeral volumes.
   faults.enter('volumes')
   for (let index = 0; index < volumes.length; index++) {
     const volume = volumes[index] as Volume
@@ -55,14 +56,14 @@ const checks: Readonly<Record<string, SourceCheck>> = {
   projected: checkProjected,
   secret: (faults, source) => checkFiles(faults, source, 'secretName')
 }
-// Upstream's order: the first source is checked, every other is one too many.
+// The order is upstream's. The first source that is set is validated, and any others are forbidden.
 const order = [
   ...['emptyDir', 'hostPath', 'gitRepo', 'gcePersistentDisk', 'awsElasticBlockStore', 'secret', 'nfs', 'iscsi', 'glusterfs', 'flocker'],
   ...['persistentVolumeClaim', 'rbd', 'cinder', 'cephfs', 'quobyte', 'downwardAPI', 'fc', 'flexVolume', 'configMap', 'azureFile'],
   ...['vsphereVolume', 'photonPersistentDisk', 'portworxVolume', 'azureDisk', 'storageos', 'projected', 'scaleIO', 'csi', 'ephemeral'],
   'image'
 ]
-// Where upstream's paths are not the names of the fields.
+// For these sources, upstream's error path differs from the field name.
 const checkedAt: Readonly<Record<string, string>> = { gcePersistentDisk: 'persistentDisk' }
 const surplusAt: Readonly<Record<string, string>> = { cephfs: 'cephFS', downwardAPI: 'downwarAPI' }
 
@@ -87,7 +88,7 @@ function checkSource(faults: Faults, volume: Volume, podName: string): void {
 
 const iscsiNameMax = 64
 
-/** Names that others are made of. */
+/** Checks the names that are derived from the volume's name, and that an image volume has a reference. */
 function checkNameLength(faults: Faults, volume: Volume, podName: string): void {
   const { name = '', iscsi, ephemeral, image } = volume
   if (iscsi?.initiatorName !== undefined && `${name}:${iscsi.targetPortal ?? ''}`.length > iscsiNameMax) {
@@ -123,7 +124,7 @@ function checkMode(faults: Faults, name: string, mode: number | undefined): void
   faults.invalid(name, mode, 'must be a number between 0 and 0777 (octal), both inclusive')
 }
 
-/** A ConfigMap or a Secret as files. */
+/** Validates a ConfigMap or Secret volume source. */
 function checkFiles(faults: Faults, source: Source, nameField: string): void {
   faults.needs(nameField, text(source, nameField))
   checkMode(faults, 'defaultMode', source.defaultMode as number | undefined)
@@ -137,7 +138,7 @@ function checkItem(faults: Faults, { key, path = '', mode }: KeyToPath): void {
   checkMode(faults, 'mode', mode)
 }
 
-// Upstream tells of all files at the volume, not at the element.
+// Upstream reports errors in these files on the volume source, not on the list element.
 function checkDownwardFile(faults: Faults, { path = '', fieldRef, resourceFieldRef, mode }: DownwardFile): void {
   faults.needs('path', path)
   checkLocalFile(faults, 'path', path)
@@ -154,7 +155,7 @@ function checkDownwardFile(faults: Faults, { path = '', fieldRef, resourceFieldR
 function checkProjected(faults: Faults, source: Source): void {
   checkMode(faults, 'defaultMode', source.defaultMode as number | undefined)
   const paths = new Set<string>()
-  /** Two files in one place: told of at the volume. */
+  /** A duplicate path is reported on the projected volume as a whole. */
   const take = (path: string, shown: string): void => {
     if (path !== '' && paths.has(path)) faults.invalid('', shown, 'conflicting duplicate paths')
     paths.add(path)

@@ -1,4 +1,5 @@
-// Windows: what only pods of Windows may have, and what they may not. No node here runs any; what is stored must still make sense.
+// Validates the fields that only Windows pods may have, and those that they may not have. kabuki's nodes do not run
+// Windows pods, but the API must still validate them.
 
 import { dns1123SubdomainFaults } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
@@ -25,7 +26,7 @@ export function checkWindowsOptions(faults: Faults, options: WindowsOptions): vo
   if (name !== undefined) for (const fault of userNameFaults(name)) faults.invalid('runAsUserName', name, fault)
 }
 
-/** `DOMAIN\user`; the domain may be left out. */
+/** The name has the form `DOMAIN\user`, where the domain is optional. */
 function userNameFaults(name: string): string[] {
   if (name === '') return ['runAsUserName cannot be an empty string']
   if (controlCharacter.test(name)) return ['runAsUserName cannot contain control characters']
@@ -68,7 +69,7 @@ const isForWindows = ({ securityContext, initContainers, containers, ephemeralCo
   initContainers?.some(saysOptions) === true ||
   ephemeralContainers?.some(saysOptions) === true
 
-/** Containers that run as processes of the host: all of a pod's, or none. */
+/** Either all containers of a pod are HostProcess containers, or none is. */
 export function checkHostProcess(faults: Faults, spec: PodSpec): void {
   if (!isForWindows(spec)) return
   const ofPod = spec.securityContext?.windowsOptions?.hostProcess
@@ -100,7 +101,7 @@ const notOfContainers = [
   ...['allowPrivilegeEscalation', 'procMount', 'runAsUser', 'runAsGroup']
 ]
 
-/** What the pod says of its operating system must agree with all else it says. */
+/** Rejects fields that do not apply to the operating system in `spec.os`. */
 export function checkOperatingSystem(faults: Faults, spec: PodSpec): void {
   const os = spec.os?.name ?? ''
   if (os === '') return faults.required('os.name')

@@ -1,8 +1,9 @@
-// CsiDrivers: programs of the host that a kubelet asks to mount volumes (CSI; upstream's pkg/volume/csi). What a driver publishes is a directory, or
-// a link to one, whose files containers see.
+// Calls CSI drivers on the host to mount volumes (upstream's pkg/volume/csi). A driver publishes a directory, or a link
+// to one, and containers see its files.
 //
-// Guarantee: a volume is published before a container of its pod starts, and given back when all have ended; it is staged once for all pods of the
-// node. What was asked for is noted in a file before a driver is asked, so that it is given back by the kubelet's next life, too.
+// A volume is published before any container of its pod starts, and unpublished after all have exited. It is staged
+// once for all pods of the node. Each operation is recorded in a file before the driver is called, so that the volume
+// is also cleaned up after a kubelet restart.
 
 import type { FoldersProtocol } from '../../../../io/folders/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
@@ -37,7 +38,7 @@ export interface CsiDriversOptions {
   readonly node: string
   readonly root: string
   readonly gates: Gates
-  /** The node's status has something new to say. */
+  /** Called when the node's status needs to be updated. */
   readonly changed: () => void
 }
 
@@ -49,30 +50,30 @@ export type PublishedVolume =
       readonly isPublishedAgain: boolean
       readonly canGrow: boolean
     }
-  | { readonly step: 'attach' } // It waits for that.
+  | { readonly step: 'attach' } // The volume is waiting to be attached.
   | { readonly step: 'full' } // The node cannot have more volumes attached.
   | { readonly step: 'MountDevice' | 'SetUp'; readonly name: string; readonly fault: string }
 
-/** As it stands in the file. */
+/** A staged or published volume, as it is stored in `volumes.json`. */
 interface Held {
-  readonly pod: string // Its uid.
-  readonly volume: string // What the pod calls it.
+  readonly pod: string // The pod's UID.
+  readonly volume: string // The volume's name in the pod spec.
   readonly driver: string
   readonly handle: string
-  readonly target: string // '': it is given back, and only staged.
-  readonly staging: string // '': the driver does not stage.
+  readonly target: string // The target path. It is empty if the volume is staged but not published.
+  readonly staging: string // The staging path. It is empty if the driver does not support staging.
   readonly isAttached: boolean
 }
 
-const callTimeoutMs = 120_000 // As upstream's.
+const callTimeoutMs = 120_000 // This matches upstream's timeout for CSI calls.
 const folderTimeoutMs = 10_000
 const statsTimeoutMs = 5_000
 const busyLookMs = 20
-const resourceExhausted = 8 // gRPC's code.
+const resourceExhausted = 8 // The gRPC status code RESOURCE_EXHAUSTED.
 const plugin = 'kubernetes.io/csi'
 const decoder = new TextDecoder()
 
-/** Stops what cannot go on; its message is upstream's. */
+/** Aborts a volume operation with upstream's error message. */
 class Fault extends Error {}
 
 export class CsiDrivers implements PluginHandler {
@@ -81,10 +82,10 @@ export class CsiDrivers implements PluginHandler {
   readonly #calls: PluginCalls
   readonly #entry: CsiNodeEntry
   readonly #limits: VolumeLimits | undefined
-  readonly #endpoints = new Map<string, string>() // By driver.
-  readonly #busy = new Set<string>() // Volumes, by their handle.
-  readonly #staged = new Set<string>() // Where, in this life.
-  #held: readonly Held[] | undefined // Undefined: the file was not read yet.
+  readonly #endpoints = new Map<string, string>() // Keyed by driver name.
+  readonly #busy = new Set<string>() // The handles of the volumes that have an operation in progress.
+  readonly #staged = new Set<string>() // The paths that this kubelet incarnation has staged.
+  #held: readonly Held[] | undefined // This is undefined until the file has been read.
 
   constructor(options: CsiDriversOptions) {
     this.#options = options
@@ -118,7 +119,7 @@ export class CsiDrivers implements PluginHandler {
 
   // Volumes ------------------------------------------------------------------------------------------------
 
-  /** Those that must not be detached, as the Node's status has them. */
+  /** The volumes that must not be detached, named as in the Node's `status.volumesInUse`. */
   get inUse(): readonly string[] {
     const names = (this.#held ?? []).filter(one => one.isAttached).map(({ driver, handle }) => uniqueVolumeName(driver, handle))
     return [...new Set(names)].sort()
@@ -128,7 +129,7 @@ export class CsiDrivers implements PluginHandler {
     return this.#held?.some(one => one.pod === pod) === true
   }
 
-  /** Pods of an earlier life of the kubelet that have volumes. */
+  /** Returns the UIDs of the pods that have volumes, including those recorded before a kubelet restart. */
   *pods(): Flow<ReadonlySet<string>> {
     return new Set((yield* this.#known()).map(({ pod }) => pod))
   }
@@ -138,7 +139,7 @@ export class CsiDrivers implements PluginHandler {
     return yield* this.#alone(order.handle, this.#publish(wanted, order))
   }
 
-  /** Has the driver make a published volume that large. Why it did not work; undefined: it did. */
+  /** Asks the driver to expand a published volume to `bytes`. Returns an error message if that fails. */
   *grow(wanted: WantedVolume, bytes: number): Flow<string | undefined> {
     const order = orderOf(wanted)
     const held = (yield* this.#known()).find(one => one.pod === wanted.pod.metadata.uid && one.volume === wanted.volume.name)
@@ -159,7 +160,10 @@ export class CsiDrivers implements PluginHandler {
     }
   }
 
-  /** What drivers say of the volumes of a pod, by the pod's names for them; of some they say nothing. */
+  /**
+   * Returns the drivers' statistics for a pod's volumes, keyed by their names in the pod spec. Volumes without
+   * statistics are omitted.
+   */
   *stats(pod: string): Flow<ReadonlyMap<string, VolumeStats>> {
     const found = new Map<string, VolumeStats>()
     for (const { pod: of, volume, driver, handle, target, staging } of this.#held ?? []) {
@@ -172,7 +176,7 @@ export class CsiDrivers implements PluginHandler {
     return found
   }
 
-  /** False: not all was given back yet. */
+  /** Unpublishes all volumes of a pod. Returns false if some could not be unpublished yet. */
   *unpublish(pod: string): Flow<boolean> {
     let isDone = true
     for (const one of yield* this.#known()) {
@@ -185,7 +189,7 @@ export class CsiDrivers implements PluginHandler {
     return isDone
   }
 
-  /** One call at a time about one volume, as drivers may count on. */
+  /** Allows only one operation per volume at a time, which CSI drivers may rely on. */
   *#alone<T>(handle: string, flow: Flow<T>): Flow<T> {
     while (this.#busy.has(handle)) yield* sleep('real', busyLookMs)
     this.#busy.add(handle)
@@ -219,7 +223,8 @@ export class CsiDrivers implements PluginHandler {
       yield* this.#makeFolder(parentOf(held.target))
       const all = { ...request, secrets, volumeContext: entriesOf(attributes), readonly: order.isReadOnly }
       yield* this.#ask(order.driver, csiMethods.publish, { ...all, stagingTargetPath: staging, targetPath: held.target })
-      if (!order.isBlock) yield* this.#makeFolder(held.target) // Drivers may leave that to whoever runs the containers.
+      // Drivers may leave it to the container orchestrator to create the target directory.
+      if (!order.isBlock) yield* this.#makeFolder(held.target)
       const isPublishedAgain = its?.spec.requiresRepublish === true
       const canGrow = order.isPersistent && can.has(abilities.expand)
       return { step: 'done', folder: held.target, isGivenToGroup: isGivenToGroup(order, its, can), isPublishedAgain, canGrow }
@@ -239,12 +244,13 @@ export class CsiDrivers implements PluginHandler {
     this.#staged.add(held.staging)
   }
 
-  /** Why it did not work; undefined: it did. */
+  /** Unpublishes a volume, and unstages it if no other pod uses it. Returns an error message if that fails. */
   *#giveBack(one: Held): Flow<string | undefined> {
     try {
       if (one.target !== '') {
         yield* this.#ask(one.driver, csiMethods.unpublish, { volumeId: one.handle, targetPath: one.target })
-        yield* this.#removeFolders(one.target, one.target.startsWith(this.#devices) ? 2 : 5) // Up to the pod's own.
+        // This removes empty parents up to the pod's directory.
+        yield* this.#removeFolders(one.target, one.target.startsWith(this.#devices) ? 2 : 5)
       }
       const isShared = (yield* this.#known()).some(other => other !== one && other.staging === one.staging)
       if (one.staging !== '' && !isShared) {
@@ -261,7 +267,7 @@ export class CsiDrivers implements PluginHandler {
     }
   }
 
-  // What drivers are told ----------------------------------------------------------------------------------
+  // Inputs of driver calls ---------------------------------------------------------------------------------
 
   *#driverOf(name: string): Flow<CSIDriver | undefined> {
     const found = yield* this.#options.client.get(resources.csiDrivers, { name })
@@ -269,7 +275,7 @@ export class CsiDrivers implements PluginHandler {
     throw new Fault(found.error.message)
   }
 
-  /** What the attacher says of it, or why it is not attached. */
+  /** Returns the metadata of the volume's VolumeAttachment, or the reason why the volume is not attached. */
   *#attached({ persistent }: WantedVolume, its: CSIDriver | undefined): Flow<Readonly<Record<string, string>> | 'attach' | 'full'> {
     if (persistent === undefined) return {}
     const { client, node } = this.#options
@@ -323,7 +329,7 @@ export class CsiDrivers implements PluginHandler {
     return answer.value
   }
 
-  // Places and notes ---------------------------------------------------------------------------------------
+  // Paths and stored records -------------------------------------------------------------------------------
 
   #stagingOf({ driver, handle, isBlock, name }: VolumeOrder): string {
     if (isBlock) return `${this.#devices}/staging/${name}`
@@ -346,7 +352,7 @@ export class CsiDrivers implements PluginHandler {
     if (!made.ok) throw new Fault(`${plugin}: mounter.SetUpAt failed to create dir "${path}":  ${made.error.detail}`)
   }
 
-  /** It, and those above as long as they are empty. */
+  /** Removes the directory and then its parents while they are empty, at most `count` directories in total. */
   *#removeFolders(path: string, count: number): Flow<void> {
     for (let [at, left] = [path, count]; left > 0; at = parentOf(at), left--) {
       const gone = yield* ask(this.#options.folders, folderTimeoutMs, 'remove', { path: at })

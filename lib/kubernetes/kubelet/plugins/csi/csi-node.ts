@@ -1,4 +1,4 @@
-// CsiNodeEntry: says in the API which drivers of volumes a node has: in its CSINode, and at the Node (upstream's nodeinfomanager).
+// Records a node's CSI drivers in its CSINode and Node objects (upstream's nodeinfomanager).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
@@ -21,7 +21,7 @@ export class CsiNodeEntry {
     this.#node = node
   }
 
-  /** Why that did not work; '': it did. */
+  /** Returns an error message, or an empty string on success. */
   *install(driver: string, { nodeId, maxVolumesPerNode, accessibleTopology }: NodeInfo): Flow<string> {
     if (nodeId === '') return 'error adding CSI driver node info: driverNodeID must not be empty'
     const topology = Object.fromEntries((accessibleTopology?.segments ?? []).map(({ key, value }) => [key, value]))
@@ -58,7 +58,10 @@ export class CsiNodeEntry {
     return patched.ok ? '' : patched.error.message
   }
 
-  /** An entry is immutable, since 1.35 except for its count: one that differs is taken out first. */
+  /**
+   * A driver's entry is immutable, except for its volume count since 1.35. An entry that differs is therefore removed
+   * first and then added again.
+   */
   *#write(driver: string, entry: CSINodeDriver | undefined): Flow<string> {
     let why = ''
     for (let tries = 0; tries < triesMax; tries++) {

@@ -1,10 +1,10 @@
-// CSI messages: what a kubelet says to a CSI driver's node service, and what it hears (csi.v1.Node).
+// The messages that a kubelet exchanges with a CSI driver's node service (csi.v1.Node).
 // https://github.com/container-storage-interface/spec/blob/master/spec.md
 
 import { Codec, type WireField } from '../../../../runtime/protobuf/index.js'
 import { type Messages, part, parts, text } from '../wire-fields.js'
 
-/** A map of protobuf is a list of entries. */
+/** Protobuf encodes a map as a list of entries. */
 export type Entries = readonly { readonly key: string; readonly value: string }[]
 
 export const entriesOf = (map: Readonly<Record<string, string>> = {}): Entries =>
@@ -24,7 +24,7 @@ export interface VolumeStats {
   readonly usage: readonly { readonly available: number; readonly total: number; readonly used: number; readonly unit: number }[]
 }
 
-/** By number, as a driver tells of them. */
+/** The enum values with which a driver reports its node capabilities. */
 export const abilities = { stage: 1, stats: 2, expand: 3, severalWriters: 5, mountGroup: 6 } as const
 
 const size = (number: number, name: string): WireField => [number, name, 'int64', 0]

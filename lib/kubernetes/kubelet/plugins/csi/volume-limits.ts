@@ -1,16 +1,16 @@
-// VolumeLimits: asks CSI drivers again how many volumes the node can have, as often as `nodeAllocatableUpdatePeriodSeconds` of their
-// CSIDriver says (upstream's csi_node_updater.go).
+// Periodically asks CSI drivers how many volumes the node can have. The period is `nodeAllocatableUpdatePeriodSeconds`
+// of each CSIDriver (upstream's csi_node_updater.go).
 
 import { type Flow, type Running, sleep } from '../../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, resources } from '../../../client/index.js'
 
-/** A changed period is noticed after this time at the latest. */
+/** The longest time until a change of the period is noticed. */
 const lookMs = 30_000
 
 export class VolumeLimits {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
-  readonly #running = new Map<string, Running>() // By driver.
+  readonly #running = new Map<string, Running>() // Keyed by driver name.
 
   constructor(ctx: ClientContext, client: ApiClient) {
     this.#ctx = ctx

@@ -1,14 +1,14 @@
-// VolumeOrder: what a driver is asked for when a pod is to have a volume of its. Pure; as upstream's csi_mounter.go and csi_client.go.
+// Pure functions that derive the parameters of CSI calls from a pod's volume, like upstream's csi_mounter.go and csi_client.go.
 
 import type { CSIDriver, PersistentVolume, Pod, SecretReference, Volume } from '../../../kinds/index.js'
 import { hashName } from '../../../volumes/index.js'
 import { abilities } from './messages.js'
 
-/** One volume of a pod that a driver has. */
+/** A volume of a pod that is provided by a CSI driver. */
 export interface WantedVolume {
   readonly pod: Pod
   readonly volume: Volume
-  /** What its claim is bound to. Absent: it is made for the pod, and goes with it. */
+  /** The PersistentVolume that the claim is bound to. It is undefined for an inline ephemeral volume. */
   readonly persistent: PersistentVolume | undefined
 }
 
@@ -18,7 +18,7 @@ export interface VolumeOrder {
   readonly name: string // The name of the PersistentVolume or of the pod's volume.
   readonly isPersistent: boolean
   readonly isReadOnly: boolean
-  readonly isBlock: boolean // A device, not a directory.
+  readonly isBlock: boolean // Whether the volume is a block device instead of a directory.
   readonly fsType: string
   readonly accessModes: readonly string[]
   readonly mountOptions: readonly string[]
@@ -71,7 +71,7 @@ export function orderOf({ pod, volume, persistent }: WantedVolume): VolumeOrder 
   }
 }
 
-/** Why the driver's CSIDriver rules it out; undefined: it does not. */
+/** Returns an error message if the CSIDriver object does not allow the volume's lifecycle mode. */
 export function modeFault({ driver, isPersistent }: VolumeOrder, its: CSIDriver | undefined): string | undefined {
   const mode = isPersistent ? 'Persistent' : 'Ephemeral'
   const refused = (why: string): string => `volume mode "${mode}" not supported by driver ${driver} (${why})`
@@ -96,7 +96,7 @@ export function capabilityOf(
   }
 }
 
-/** What a driver is told of the pod, if its CSIDriver asks for it. */
+/** Returns the pod information that is passed to a driver whose CSIDriver sets `podInfoOnMount`. */
 export function podFacts({ metadata, spec }: Pod, { isPersistent }: VolumeOrder): Record<string, string> {
   const { name = '', namespace = '', uid = '' } = metadata
   const facts = { 'pod.name': name, 'pod.namespace': namespace, 'pod.uid': uid, 'serviceAccount.name': spec.serviceAccountName ?? '' }
@@ -104,7 +104,7 @@ export function podFacts({ metadata, spec }: Pod, { isPersistent }: VolumeOrder)
   return Object.fromEntries(Object.entries(all).map(([key, value]) => [`csi.storage.k8s.io/${key}`, value]))
 }
 
-/** Whether the kubelet gives the files to the pod's group, since the driver does not. */
+/** Returns whether the kubelet, and not the driver, must apply the pod's `fsGroup` to the volume's files. */
 export function isGivenToGroup(order: VolumeOrder, its: CSIDriver | undefined, can: ReadonlySet<number>): boolean {
   const policy = its?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType'
   if (order.isBlock || can.has(abilities.mountGroup) || policy === 'None' || order.isReadOnly) return false

@@ -1,7 +1,7 @@
-// DevicePlugins: programs of the host that bring devices to a node (upstream's cm/devicemanager). They register at `device-plugins/kubelet.sock`, or in
-// `plugins_registry`, and tell of their devices from then on.
+// Manages device plugins, which are programs on the host that add devices to a node (upstream's cm/devicemanager). They
+// register at `device-plugins/kubelet.sock` or in `plugins_registry`, and then stream their device lists.
 //
-// Guarantee: a device is one pod's at a time, also for the kubelet's next life: what was given stands in a file.
+// A device belongs to one pod at a time. Allocations are stored in a file, so this also holds across kubelet restarts.
 
 import type { FoldersProtocol } from '../../../../io/folders/index.js'
 import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../../io/grpc/index.js'
@@ -34,9 +34,9 @@ export interface DevicePluginsOptions {
   readonly folders: Ref<FoldersProtocol>
   readonly files: Ref<TextFilesProtocol>
   readonly root: string
-  /** The node's status has something new to say. */
+  /** Called when the node's status needs to be updated. */
   readonly changed: () => void
-  /** So may the statuses of pods. */
+  /** Called when device health may have changed, which affects the status of pods. */
   readonly healthChanged: () => void
 }
 
@@ -47,19 +47,20 @@ interface Connected {
 }
 
 const version = 'v1beta1'
-const callTimeoutMs = 30_000 // As upstream's PreStartContainer.
+const callTimeoutMs = 30_000 // This matches upstream's timeout for PreStartContainer.
 const portTimeoutMs = 10_000
 const busyLookMs = 10
 const messageBytesMax = 1 << 20
-const forgetMs = 300_000 // As upstream: then a plugin that went is not waited for any more.
+const forgetMs = 300_000 // As in upstream, the devices of a disconnected plugin are removed after this time.
 const resourceName = /^(?!.*kubernetes\.io\/)(?!requests\.)[a-z0-9.-]+\/[A-Za-z0-9][A-Za-z0-9._-]*$/
 
 export class DevicePlugins implements PluginHandler {
   readonly type = 'DevicePlugin'
   readonly #options: DevicePluginsOptions
   readonly #calls: PluginCalls
-  readonly #plugins = new Map<string, Connected>() // By resource.
-  readonly #forgetting = new Map<string, Running>() // By resource whose plugin went, since it last did.
+  readonly #plugins = new Map<string, Connected>() // Keyed by resource name.
+  /** For each resource, the flow that removes its devices `forgetMs` after its plugin last disconnected. */
+  readonly #forgetting = new Map<string, Running>()
   #pool = new DevicePool()
   #isBusy = false
 
@@ -74,7 +75,10 @@ export class DevicePlugins implements PluginHandler {
 
   // Plugins ------------------------------------------------------------------------------------------------
 
-  /** Takes over what the life before gave away, and listens. Plugins that see its socket anew register again. */
+  /**
+   * Loads the allocations of the previous kubelet incarnation and starts listening. Plugins register again when they
+   * see the new socket.
+   */
   *start(): Flow<void> {
     const { folders, local, server, root, ctx } = this.#options
     const text = yield* ask(folders, portTimeoutMs, 'read', { path: this.#file })
@@ -146,7 +150,7 @@ export class DevicePlugins implements PluginHandler {
     }
   }
 
-  /** Its devices are there still, and not well; it may come back. */
+  /** Marks the devices of a disconnected plugin as unhealthy. They are kept for a while, because the plugin may reconnect. */
   #lost(resource: string): void {
     const { ctx } = this.#options
     ctx.log('device plugin gone', { resource })
@@ -177,7 +181,7 @@ export class DevicePlugins implements PluginHandler {
     return this.#pool.devices.get(resource)?.get(device) ?? true
   }
 
-  /** All devices that are well, whoever has them. */
+  /** Returns all healthy devices, including those that are allocated. */
   allocatable(): readonly { readonly resourceName: string; readonly deviceIds: readonly string[] }[] {
     return [...this.#pool.devices].map(([resourceName, devices]) => ({
       resourceName,
@@ -189,7 +193,7 @@ export class DevicePlugins implements PluginHandler {
     return [...(spec.initContainers ?? []), ...spec.containers].some(container => this.#pool.wanted(container).length > 0)
   }
 
-  /** Why the pod cannot have its devices, in upstream's words; undefined: it has them. */
+  /** Allocates the pod's devices. Returns upstream's error message if that fails. */
   *allocate(pod: Pod): Flow<string | undefined> {
     while (this.#isBusy) yield* sleep('real', busyLookMs)
     this.#isBusy = true
@@ -247,7 +251,7 @@ export class DevicePlugins implements PluginHandler {
     return answer.ok ? (answer.value.containerResponses[0]?.deviceIDs ?? []) : answer.error.detail
   }
 
-  /** What a container that starts finds of its devices; a text: why it cannot start. */
+  /** Returns the environment variables for the devices of a starting container, or an error message if it cannot start. */
   *environment(pod: Pod, { name }: Container): Flow<Record<string, string> | string> {
     const env: Record<string, string> = {}
     const cdi: string[] = []
@@ -266,17 +270,17 @@ export class DevicePlugins implements PluginHandler {
     return typeof described === 'string' ? described : { ...env, ...described }
   }
 
-  /** Directories and files of the host that belong to its devices. */
+  /** Returns the host directories and files that must be mounted for the container's devices. */
   mounts(pod: Pod, container: string): DeviceGifts['mounts'] {
     return this.#pool.of(pod, container).flatMap(({ gifts }) => gifts.mounts)
   }
 
-  /** Its containers have ended, or it is not there any more. */
+  /** Releases the devices of a pod that has terminated or was deleted. */
   release(pod: string): void {
     if (this.#pool.release(pod)) this.#save()
   }
 
-  /** Only these pods are left. */
+  /** Releases the devices of all pods that are not in `pods`. */
   keep(pods: ReadonlySet<string>): void {
     for (const { pod } of this.#pool.given) if (!pods.has(pod)) this.release(pod)
   }

@@ -1,4 +1,4 @@
-// DeviceMessages: what kubelets and device plugins say to each other (deviceplugin/v1beta1).
+// The messages that kubelets and device plugins exchange (deviceplugin/v1beta1).
 
 import { Codec } from '../../../../runtime/protobuf/index.js'
 import type { Entries } from '../csi/messages.js'
@@ -11,7 +11,7 @@ export interface PluginOptions {
 
 export interface Registration {
   readonly version: string
-  readonly endpoint: string // The name of its socket, beside the kubelet's.
+  readonly endpoint: string // The name of the plugin's socket, in the same directory as the kubelet's socket.
   readonly resourceName: string
   readonly options?: PluginOptions
 }
@@ -20,7 +20,7 @@ export interface DeviceList {
   readonly devices: readonly { readonly ID: string; readonly health: string }[]
 }
 
-/** What one container finds of its devices. */
+/** The variables, mounts and CDI devices that give one container access to its devices. */
 export interface DeviceGifts {
   readonly envs: Entries
   readonly mounts: readonly { readonly containerPath: string; readonly hostPath: string; readonly readOnly: boolean }[]

@@ -1,12 +1,13 @@
-// DevicePool: the devices of device plugins, and which containers have them. Pure; as upstream's cm/devicemanager, without the topology of memory.
+// Tracks the devices of device plugins and their allocation to containers. It does no I/O, and follows upstream's
+// cm/devicemanager without NUMA topology.
 
 import type { Container, Pod } from '../../../kinds/index.js'
 import { quantity, unitValue } from '../../../object/index.js'
 import type { DeviceGifts } from './messages.js'
 
-/** Devices of one resource that a container has. */
+/** The devices of one resource that are allocated to a container. `gifts` is the plugin's response to the Allocate call. */
 export interface Given {
-  readonly pod: string // Its uid.
+  readonly pod: string // The pod's UID.
   readonly container: string
   readonly resource: string
   readonly devices: readonly string[]
@@ -14,12 +15,12 @@ export interface Given {
 }
 
 export interface PoolState {
-  readonly resources: readonly string[] // That plugins have registered.
+  readonly resources: readonly string[] // The resource names that plugins have registered.
   readonly given: readonly Given[]
 }
 
 export class DevicePool {
-  /** By resource, then by device: whether it is well. */
+  /** Whether each device is healthy, keyed by resource name and then by device ID. */
   readonly devices = new Map<string, ReadonlyMap<string, boolean>>()
   given: readonly Given[] = []
 
@@ -32,14 +33,14 @@ export class DevicePool {
     return { resources: [...this.devices.keys()], given: this.given }
   }
 
-  /** How many there are of each, and how many are well. */
+  /** The total and the healthy number of devices for each resource. */
   get counts(): ReadonlyMap<string, { readonly capacity: number; readonly allocatable: number }> {
     return new Map(
       [...this.devices].map(([name, all]) => [name, { capacity: all.size, allocatable: [...all.values()].filter(Boolean).length }])
     )
   }
 
-  /** What the container asks of plugins, by resource. */
+  /** Returns how many devices of each plugin resource the container requests. */
   wanted({ resources: its }: Container): readonly (readonly [resource: string, count: number])[] {
     return Object.entries(its?.limits ?? {}).flatMap(([name, amount]) => {
       const count = this.devices.has(name) ? unitValue(quantity(amount)) : 0
@@ -51,7 +52,10 @@ export class DevicePool {
     return this.given.filter(one => one.pod === pod.metadata.uid && one.container === container)
   }
 
-  /** Those that could be given, and those that must be among them; a text: why there are not enough. */
+  /**
+   * Returns the free devices and the reusable devices that the allocation must include, or an error message if there
+   * are not enough.
+   */
   choice(
     resource: string,
     count: number,

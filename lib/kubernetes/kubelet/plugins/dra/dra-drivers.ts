@@ -1,7 +1,8 @@
-// DraDrivers: programs of the host that a kubelet asks to prepare devices (upstream's cm/dra). Whatever they are asked they may be asked again: they
-// must know it.
+// Calls DRA drivers on the host to prepare devices (upstream's cm/dra). Any call may be repeated, so drivers must be
+// idempotent.
 //
-// Guarantee: a pod's containers start only when every driver of its claims has prepared them, and its claims are given back when it has ended.
+// A pod's containers start only after every driver of its claims has prepared them. The claims are unprepared after the
+// pod has terminated.
 
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
 import { ask, type Flow, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
@@ -19,19 +20,20 @@ export interface DraDriversOptions extends DriverHealthOptions {
   readonly client: ApiClient
   readonly files: Ref<TextFilesProtocol>
   readonly node: string
-  /** Where its `plugins_registry` is. */
+  /** The kubelet's root directory, which contains `plugins_registry`. */
   readonly root: string
 }
 
 interface Prepared {
   readonly claim: ClaimName
-  readonly pods: Set<string> // By uid.
-  readonly devices: Map<string, readonly PreparedDevice[] | undefined> // By driver; undefined: it was asked, and did not say that they are ready.
+  readonly pods: Set<string> // The UIDs of the pods that use the claim.
+  /** Keyed by driver name. The value is undefined until the driver confirms that its devices are prepared. */
+  readonly devices: Map<string, readonly PreparedDevice[] | undefined>
 }
 
-const callTimeoutMs = 45_000 // As upstream's by default.
+const callTimeoutMs = 45_000 // This matches upstream's default timeout for DRA calls.
 const readTimeoutMs = 10_000
-const wipeMs = 30_000 // Then the devices of a driver that has gone are taken back.
+const wipeMs = 30_000 // The ResourceSlices of a deregistered driver are deleted after this delay.
 const simulatedDevices = 'kabuki.dev/devices'
 
 export class DraDrivers implements PluginHandler {
@@ -39,9 +41,10 @@ export class DraDrivers implements PluginHandler {
   readonly health: DriverHealth
   readonly #options: DraDriversOptions
   readonly #calls: PluginCalls
-  readonly #endpoints = new Map<string, { readonly socket: string; readonly service: string }>() // By driver: the latest that registered.
-  readonly #wipes = new Map<string, Running>() // By driver that has gone.
-  readonly #prepared = new Map<string, Prepared>() // By the claim's uid.
+  /** The most recently registered endpoint of each driver. */
+  readonly #endpoints = new Map<string, { readonly socket: string; readonly service: string }>()
+  readonly #wipes = new Map<string, Running>() // The pending ResourceSlice deletion of each deregistered driver.
+  readonly #prepared = new Map<string, Prepared>() // Keyed by the claim's UID.
 
   constructor(options: DraDriversOptions) {
     this.#options = options
@@ -71,8 +74,8 @@ export class DraDrivers implements PluginHandler {
   }
 
   /**
-   * Why the pod cannot start yet, in upstream's words; undefined: its claims are prepared. `runs`: an earlier life of the kubelet has started it, so that
-   * they are to be given back in any case.
+   * Prepares the pod's claims. Returns upstream's error message if the pod cannot start yet. `runs` means that the pod
+   * was started before a kubelet restart, so its claims must be unprepared later even if this call fails.
    */
   *prepare(pod: Pod, runs = false): Flow<string | undefined> {
     for (const entry of podClaimsOf(pod)) {
@@ -97,7 +100,7 @@ export class DraDrivers implements PluginHandler {
     const missing = drivers.find(driver => !this.#endpoints.has(driver))
     const why = missing === undefined ? undefined : `DRA driver ${missing} is not registered`
     if (why !== undefined && !runs) return why
-    // A pod that was deleted by force may still have it.
+    // A force-deleted pod may still be using an older claim with the same name.
     const old = [...this.#prepared.values()].find(
       one => one.claim.namespace === namespace && one.claim.name === name && one.claim.uid !== uid
     )
@@ -119,7 +122,7 @@ export class DraDrivers implements PluginHandler {
     return undefined
   }
 
-  /** Devices that the node's annotation simulates have no driver. */
+  /** Returns the claim's drivers, except those whose devices are only simulated through the node's annotation. */
   *#realDrivers({ status }: ResourceClaim): Flow<readonly string[]> {
     const named = [...new Set((status?.allocation?.devices?.results ?? []).map(({ driver = '' }) => driver))]
     if (named.every(driver => this.#endpoints.has(driver))) return named
@@ -128,7 +131,7 @@ export class DraDrivers implements PluginHandler {
     return named.filter(driver => !simulated.some(one => one.startsWith(`${driver}=`)))
   }
 
-  /** False: not everything was given back yet. */
+  /** Returns false if some claims could not be unprepared yet. */
   *unprepare(pod: string): Flow<boolean> {
     let isDone = true
     for (const [uid, { claim, pods, devices }] of [...this.#prepared]) {
@@ -149,7 +152,7 @@ export class DraDrivers implements PluginHandler {
     return devices.size === 0
   }
 
-  /** What drivers have prepared of that claim. `request`: of that one alone. */
+  /** Returns the prepared devices of a claim. If `request` is set, only the devices of that request are included. */
   devicesOf(namespace: string, name: string, request?: string): readonly { readonly driver: string; readonly device: PreparedDevice }[] {
     const own = [...this.#prepared.values()].find(({ claim }) => claim.namespace === namespace && claim.name === name)
     return [...(own?.devices ?? [])].flatMap(([driver, devices = []]) =>
@@ -157,7 +160,7 @@ export class DraDrivers implements PluginHandler {
     )
   }
 
-  /** What a container finds of a claim that a driver prepared; undefined: none did. A text says what is wrong. */
+  /** Returns the CDI environment variables of a claim, or an error message. Returns undefined if no driver prepared the claim. */
   *environment(claim: ResourceClaim, request: string | undefined): Flow<Record<string, string> | string | undefined> {
     const prepared = this.#prepared.get(claim.metadata.uid ?? '')
     if (prepared === undefined || prepared.devices.size === 0) return undefined
@@ -168,7 +171,7 @@ export class DraDrivers implements PluginHandler {
     return cdiEnvironment([...new Set(own.flatMap(({ cdiDeviceIds }) => cdiDeviceIds))], specifications)
   }
 
-  /** What a driver says of a claim; a text: why it did not do it. */
+  /** Calls a driver for a single claim, and returns its result or an error message. */
   *#claims(driver: string, method: PluginMethod, claim: ClaimName): Flow<{ readonly devices?: readonly PreparedDevice[] } | string> {
     const endpoint = this.#endpoints.get(driver)
     const verb = method.path.slice(method.path.lastIndexOf('/') + 1)

@@ -1,6 +1,6 @@
-// DriverHealth: what DRA drivers report of the health of their devices (the service DRAResourceHealth).
+// Tracks the device health that DRA drivers report through the DRAResourceHealth service.
 //
-// Guarantee: a report counts until its timeout, or until its stream ends. Then the device's health is unknown.
+// A report is valid until its timeout expires or its stream ends. After that, the device's health is unknown.
 
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import { type Flow, open, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
@@ -21,7 +21,7 @@ interface Health {
   readonly message?: string
 }
 
-/** By `pool/device`. */
+/** The latest health reports, keyed by `pool/device`. */
 type Reports = Map<string, { readonly state: Health; readonly untilMs: number }>
 
 const services = ['v1.DRAResourceHealth', 'v1alpha1.DRAResourceHealth']
@@ -29,7 +29,7 @@ const healths = ['Unknown', 'Healthy', 'Unhealthy']
 const defaultTimeoutSeconds = 30
 const retryMs = 5_000
 const expiryLookMs = 1_000
-const devicesMax = 10_000 // Per driver.
+const devicesMax = 10_000 // This limit applies to each driver.
 const messageBytesMax = 1024
 
 export class DriverHealth {
@@ -44,7 +44,7 @@ export class DriverHealth {
     return this.#drivers.get(driver)?.reports.get(`${pool}/${device}`)?.state ?? { health: 'Unknown' }
   }
 
-  /** `offered`: the services that the driver has registered with. */
+  /** Starts watching a driver's health reports. `offered` lists the services that the driver registered with. */
   follow(driver: string, socket: string, offered: readonly string[]): void {
     const { ctx, gates } = this.#options
     this.forget(driver)

@@ -1,17 +1,17 @@
-// Messages: what a kubelet and its drivers say to each other: how a driver registers (pluginregistration/v1), and how it prepares devices (dra/v1).
+// The messages with which a driver registers with the kubelet (pluginregistration/v1) and prepares devices (dra/v1).
 
 import { Codec } from '../../../../runtime/protobuf/index.js'
 import { type Messages, part, parts, text } from '../wire-fields.js'
 
 export interface PluginInfo {
-  readonly type: string // DRAPlugin, CSIPlugin, DevicePlugin
+  readonly type: string // One of `DRAPlugin`, `CSIPlugin` and `DevicePlugin`.
   readonly name: string
-  readonly endpoint: string // Where it answers; empty: where it registered.
+  readonly endpoint: string // The socket of the plugin's service. If empty, the registration socket is used.
   readonly supportedVersions: readonly string[]
 }
 
 export interface PreparedDevice {
-  readonly requestNames: readonly string[] // Empty: all.
+  readonly requestNames: readonly string[] // If empty, the device applies to all requests.
   readonly poolName: string
   readonly deviceName: string
   readonly cdiDeviceIds: readonly string[]
@@ -23,7 +23,7 @@ export interface ClaimName {
   readonly name: string
 }
 
-/** A map of protobuf is a list of entries; a claim that is not in it was passed over. */
+/** A protobuf map, encoded as a list of entries. If a claim is missing, the driver skipped it. */
 export interface ClaimAnswers {
   readonly claims: readonly {
     readonly key: string
@@ -63,7 +63,7 @@ export const driverCodec = new Codec({ messages }, { isKey: () => false })
 const registration = '/pluginregistration.Registration'
 const packages = '/k8s.io.kubelet.pkg.apis.dra'
 const plugin = `${packages}.v1.DRAPlugin`
-/** By path: what is sent, and what comes back. */
+/** The path, request message and response message of each method. */
 export const driverMethods = {
   info: { path: `${registration}/GetInfo`, request: 'Nothing', answer: 'PluginInfo' },
   notify: { path: `${registration}/NotifyRegistrationStatus`, request: 'RegistrationStatus', answer: 'Nothing' },
@@ -71,10 +71,10 @@ export const driverMethods = {
   unprepare: { path: `${plugin}/NodeUnprepareResources`, request: 'Claims', answer: 'UnpreparedClaims' }
 } as const
 
-/** What a driver must offer one of, as it names its services; the first is preferred. Their messages are the same. */
+/** A driver must offer one of these services, which use the same messages. The first is preferred. */
 export const driverServices: readonly string[] = ['v1.DRAPlugin', 'v1beta1.DRAPlugin']
 
-/** The method as that service has it. */
+/** Returns the method with its path adapted to the given service version. */
 export const methodOf = <M extends { readonly path: string }>(method: M, service: string): M => ({
   ...method,
   path: method.path.replace(plugin, `${packages}.${service}`)

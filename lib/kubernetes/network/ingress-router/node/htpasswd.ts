@@ -1,6 +1,8 @@
-// htpasswd: whether a password fits a hash of that program: apr1, which it writes by default, SHA-1 (`-s`) and plain text (`-p`).
+// Checks a password against an htpasswd hash. The supported formats are apr1 (the default), SHA-1 (`-s`) and plain text
+// (`-p`).
 //
-// Not bcrypt (`-B`) and crypt (`-d`), which Node does not have, and OpenSSL neither: they fit nothing.
+// The bcrypt (`-B`) and crypt (`-d`) formats are not supported, because neither Node nor OpenSSL provides them. The
+// correct password does not match such a hash.
 
 import { createHash, timingSafeEqual } from 'node:crypto'
 
@@ -20,7 +22,7 @@ const md5 = (...parts: readonly (string | Buffer)[]): Buffer => parts.reduce((ha
 const letters = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 const rounds = 1000
 
-/** As apr_md5_encode of the Apache Portable Runtime. */
+/** Implements apr_md5_encode of the Apache Portable Runtime. */
 function apr1(password: string, salt: string): string {
   const word = Buffer.from(password)
   const mixed = md5(word, salt, word)

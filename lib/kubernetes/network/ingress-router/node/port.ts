@@ -1,4 +1,4 @@
-// router: the real one, on node:http and node:https. See lib/kubernetes/network/ingress-router/protocol.ts.
+// The real implementation of the router port, on node:http and node:https. See lib/kubernetes/network/ingress-router/protocol.ts.
 
 import { createHash } from 'node:crypto'
 import * as http from 'node:http'
@@ -51,7 +51,7 @@ interface RouterEvents {
 }
 
 const connectionsMax = 4_096
-const answerMs = 60_000 // As nginx waits for what it passes on (proxy_read_timeout).
+const answerMs = 60_000 // This matches the default proxy_read_timeout of nginx.
 const plainPort = 80
 const securePort = 443
 
@@ -76,7 +76,7 @@ export const router =
     })
   }
 
-/** Where a request goes on to, and what is added to its answer. */
+/** The backend that a request is forwarded to, and the headers to add to its response. */
 interface Onward {
   readonly to: Destination
   readonly path: RoutedPath
@@ -95,7 +95,8 @@ interface Listening {
 class Router {
   readonly #network: Network
   readonly #listening = new Map<number, Listening>()
-  readonly #offering = new Set<Duplex>() // Node's servers forget a connection that offers an upgrade.
+  /** Node's servers stop tracking a connection that requests an upgrade, so the router must close it. */
+  readonly #offering = new Set<Duplex>()
   readonly #turns = new Map<string, number>()
   #table: RouteTable = { address: '', hosts: [], certificates: [] }
   #contexts = new Map<RoutedCertificate, SecureContext>()
@@ -105,7 +106,7 @@ class Router {
     this.#network = new Network(services)
   }
 
-  /** One after the other: each finds the listeners as the last one left them. */
+  /** Table updates are serialized, so that each one sees the listeners that the previous one left. */
   route(table: RouteTable) {
     const next = this.#work.then(() => this.#use(table))
     this.#work = next.catch(() => undefined)
@@ -160,12 +161,12 @@ class Router {
     }
   }
 
-  /** Who is to answer a request, or what is said at once. */
+  /** Selects the backend for a request, or returns a response to send directly. */
   #decide(request: http.IncomingMessage, isSecure: boolean): Decision {
     const { headers, url = '/', method = 'GET' } = request
     const route = routeOf(this.#table.hosts, headers.host ?? '', url)
     if (route === undefined) return { status: 404, text: 'no Ingress has this host and path\n' }
-    // As ingress-nginx does where there is a certificate.
+    // ingress-nginx also redirects to HTTPS if the host has a certificate.
     if (route.isSecure && !isSecure)
       return { status: 308, headers: { location: `https://${(headers.host ?? '').replace(/:\d+$/, '')}${url}` } }
     const { path } = route
@@ -186,7 +187,10 @@ class Router {
     return { to, path, added, asked: askedOf(path, url), headers: onwardHeaders(request, asked, options) }
   }
 
-  /** If the offer is declined, the server gets its connection back, and the next request is judged as any other. */
+  /**
+   * Handles an upgrade request. If the upgrade is declined, the connection returns to the server, and its next request
+   * is checked like any other.
+   */
   #offer(server: http.Server, request: http.IncomingMessage, socket: Duplex, head: Buffer, isSecure: boolean): void {
     if (!this.#offering.has(socket)) {
       this.#offering.add(socket)
@@ -197,7 +201,7 @@ class Router {
     this.#pass(request, responseOn(socket, request, serveNext), isSecure, socket)
   }
 
-  /** `socket`: the request offers an upgrade. Nothing more of its connection is passed on unless the backend has answered 101. */
+  /** `socket` is set for an upgrade request. No further bytes of that connection are forwarded unless the backend responds with 101. */
   #pass(request: http.IncomingMessage, response: http.ServerResponse, isSecure: boolean, socket?: Duplex): void {
     const decision = this.#decide(request, isSecure)
     if (!('to' in decision)) return say(response, decision)
@@ -257,7 +261,7 @@ class Router {
     onward.on('error', ({ message }) => fail(502, `${backend}: ${message}`))
     response.on('close', () => onward.destroy())
     if (socket !== undefined) return onward.end()
-    let bodyBytes = 0 // A body that comes in chunks has announced no length.
+    let bodyBytes = 0 // The bytes must be counted, because a chunked body has no Content-Length.
     request.on('data', ({ length }: Buffer) => {
       const wasWithin = bodyBytes <= bodyBytesMax
       bodyBytes += length
@@ -266,7 +270,7 @@ class Router {
     return request.pipe(onward)
   }
 
-  /** How often that was asked before. */
+  /** Returns the number of earlier calls with this key, for round-robin selection. */
   #turn(key: string): number {
     const turn = this.#turns.get(key) ?? 0
     if (this.#turns.size > connectionsMax) this.#turns.clear()
@@ -290,7 +294,7 @@ function say(response: http.ServerResponse, { status, headers = {}, text = '' }:
   response.end(text)
 }
 
-/** What a cookie says of an endpoint: nobody learns its address. */
+/** The affinity cookie holds a hash, so that it does not reveal the endpoint's address. */
 const keyOf = ({ address, port }: SocketAddress): string => createHash('md5').update(`${address}:${port}`).digest('hex')
 
 function cookieText(
@@ -304,7 +308,7 @@ function cookieText(
   return `${name}=${keyOf(to)}${age}; Path=${at}${isSecure ? '; Secure' : ''}; HttpOnly`
 }
 
-/** Node throws at a path or a field that it cannot send, and annotations may name such. */
+/** Node throws if a path or header is invalid, and annotations can produce such values. */
 function requestOf(isTls: boolean, options: http.RequestOptions): http.ClientRequest | Error {
   try {
     return isTls ? https.request({ ...options, rejectUnauthorized: false }) : http.request(options)
@@ -313,11 +317,14 @@ function requestOf(isTls: boolean, options: http.RequestOptions): http.ClientReq
   }
 }
 
-/** Byte for byte. */
+/** Returns the end-to-end headers of a message with their bytes unchanged. */
 const passedOf = (message: http.IncomingMessage): http.OutgoingHttpHeaders =>
   endToEnd(fieldsOf(message, bytes => bytes)) as http.OutgoingHttpHeaders
 
-/** A body must say where it ends, whatever its method and its client's `Connection`: else the backend takes it for the next request. */
+/**
+ * A forwarded body must always be delimited, whatever the method and the client's `Connection` header. Otherwise the
+ * backend would read it as the next request.
+ */
 function connectionHeaders({ headers }: http.IncomingMessage, isUpgrade: boolean): http.OutgoingHttpHeaders {
   const { upgrade, 'content-length': length, 'transfer-encoding': coding } = headers
   if (isUpgrade) return { connection: 'upgrade', upgrade }

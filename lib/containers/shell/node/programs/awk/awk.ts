@@ -1,4 +1,4 @@
-// Awk: awk(1): runs the rules of a program over the records of its input. `for (key in array)` goes in the order of insertion.
+// Implements awk(1), which applies a program's rules to each input record. `for (key in array)` iterates in insertion order.
 
 import { compareBytes, unescaped } from '../../system/bytes.js'
 import { Failure, trying } from '../../system/failures.js'
@@ -25,7 +25,7 @@ export const awk: Program = async (process, args) => {
   return run.main()
 }
 
-/** Leaves what runs, up to the loop, function or rule that it is meant for. */
+/** Thrown for control flow such as `break`, `next` or `return`, and caught by the enclosing loop, rule or function. */
 class Jump {
   readonly kind: string
   readonly value: Value
@@ -36,7 +36,7 @@ class Jump {
   }
 }
 
-/** The jump that ended the work, if it is of one of these kinds. */
+/** Waits for `work` and returns the jump that ended it, if any. Jumps of other kinds are rethrown. */
 const catching = (work: Promise<unknown>, ...kinds: readonly string[]): Promise<Jump | undefined> =>
   work.then(
     () => undefined,

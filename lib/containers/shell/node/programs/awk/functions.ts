@@ -1,4 +1,4 @@
-// AwkFunctions: the functions that awk has built in.
+// The built-in functions of awk.
 
 import { lowerCase, upperCase } from '../../system/bytes.js'
 import { spawn } from '../../system/executables.js'
@@ -15,9 +15,9 @@ export interface Place {
 interface Evaluator {
   values(args: readonly Expression[]): Promise<Value[]>
   text(expression: Expression): Promise<string>
-  /** The text of a regular expression. */
+  /** Evaluates an expression as the source text of a regular expression. */
   source(expression: Expression): Promise<string>
-  /** Without an expression it is the whole record. */
+  /** Resolves an assignment target. The default is the whole record, `$0`. */
   place(expression: Expression | undefined): Promise<Place>
 }
 
@@ -36,7 +36,10 @@ export class AwkFunctions {
     this.#evaluator = evaluator
   }
 
-  /** The functions that take an expression, an array or a place. */
+  /**
+   * Calls a built-in function. Functions that take a regular expression, an array or an lvalue are handled here,
+   * because they need unevaluated arguments.
+   */
   async call(name: string, args: readonly Expression[]): Promise<Value> {
     const state = this.#state
     const [first, second, third] = args
@@ -96,7 +99,7 @@ export class AwkFunctions {
       toupper: () => upperCase(text),
       system: () => process.wait(spawn(process, ['/bin/sh', '-c', text]).exited),
       close: () => state.close(text),
-      fflush: () => 0, // Nothing is held back.
+      fflush: () => 0, // Output is never buffered.
       systime: () => nowSeconds,
       strftime: () => formatTime(first === undefined ? '%a %b %e %T %Z %Y' : text, (second ?? nowSeconds) * 1000, process.env.get('TZ')),
       rand: () => {

@@ -1,4 +1,4 @@
-// AwkParser: reads a program of awk(1), as POSIX has the language.
+// Parses an awk(1) program according to the POSIX grammar.
 
 import { unescaped } from '../../system/bytes.js'
 import { Failure } from '../../system/failures.js'
@@ -58,7 +58,7 @@ export class AwkParser {
   readonly functions = new Map<string, { readonly parameters: readonly string[]; readonly body: Statement }>()
   readonly #text: string
   #at = 0
-  /** Among the arguments of print, `>` and `|` lead its output. */
+  /** In the arguments of `print`, `>` and `|` are output redirections rather than operators. */
   #isInPrint = false
 
   constructor(text: string) {
@@ -189,7 +189,7 @@ export class AwkParser {
     return { kind, args: args.length === 1 && args[0]?.kind === 'group' ? args[0].args : args, to }
   }
 
-  // Expressions, from the loosest to the tightest ------------------------------------------------------
+  // Expressions, from lowest to highest precedence
 
   #list(end: string): Expression[] {
     const wasInPrint = this.#isInPrint

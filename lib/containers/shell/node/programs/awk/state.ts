@@ -1,4 +1,4 @@
-// AwkState: the values of a program of awk: variables and arrays, the record with its fields, and the files and commands that are open.
+// The state of a running awk program: its variables and arrays, the current record and its fields, and its open files and commands.
 
 import { detached } from '../../system/bytes.js'
 import { spawn } from '../../system/executables.js'
@@ -9,10 +9,10 @@ import { readLine } from '../../system/readers.js'
 import { Regex, withControlEscapes } from '../../system/regex.js'
 import { Pipe, type Stream } from '../../system/streams.js'
 
-/** What came from the input counts as a number if it looks like one. So does a variable that was never set. */
+/** A string from the input is treated as a number if it looks like one. An unset variable is also numeric. */
 export type Value = string | number | { readonly input: string }
 
-/** A variable. It is used either as a value or as an array. */
+/** A variable is used either as a scalar or as an array. */
 export interface Variable {
   value: Value
   readonly elements: Map<string, Variable>
@@ -37,7 +37,7 @@ const bytesOf = (value: Value): number => (typeof value === 'number' ? 0 : typeo
 
 export class AwkState {
   readonly process: Process
-  /** The parameters of the function that runs. */
+  /** The parameters of the current function. */
   locals: ReadonlyMap<string, Variable> = new Map()
   readonly #globals = new Map<string, Variable>()
   readonly #regexes = new Map<string, Regex>()
@@ -81,7 +81,7 @@ export class AwkState {
     return made
   }
 
-  /** Without a key all elements go. */
+  /** Removes one element, or all elements if there is no key. */
   remove({ elements }: Variable, key?: string): void {
     for (const one of key === undefined ? [...elements.keys()] : [key]) {
       const old = elements.get(one)
@@ -186,7 +186,7 @@ export class AwkState {
     return line?.endsWith(end) ? line.slice(0, -1) : line
   }
 
-  /** The file or command of a redirection, which is opened when it is first used. */
+  /** Returns the stream for the file or command of a redirection, and opens it on first use. */
   async stream(name: string, how: 'read' | 'write' | 'append' | 'from' | 'to'): Promise<Stream> {
     const { process } = this
     let open = this.#open.get(name)
@@ -217,7 +217,10 @@ export class AwkState {
   }
 }
 
-/** Takes the backslashes out of a bracket expression; `]` goes to its front and `-` to its end. */
+/**
+ * Removes the backslashes from a bracket expression. To stay literal, an escaped `]` moves to the front and an escaped
+ * `-` to the end.
+ */
 function bracket(source: string): string {
   const head = source.startsWith('[^') ? '[^' : '['
   const inside = source.slice(head.length, -1).replace(/\\(.)/gs, (_, char: string) => (char === ']' || char === '-' ? '' : char))

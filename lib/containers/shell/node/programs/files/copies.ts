@@ -1,4 +1,4 @@
-// Copies: cp, mv, install and dd. They move bytes in pieces, so a file may be as large as its filesystem allows.
+// Implements cp, mv, install and dd. They copy in chunks, so a file can be as large as its filesystem allows.
 
 import type { FileStat } from '../../../../filesystem/index.js'
 import { baseName } from '../../system/bytes.js'
@@ -12,7 +12,7 @@ import { dirName, makeDirectories } from './files.js'
 import { applyMode, idOf } from './modes.js'
 import { below, type Entry, walk } from './walk.js'
 
-/** Does the work for each source with the name that it gets. */
+/** Calls `work` with each source and its destination path. */
 async function eachPair(process: Process, options: Options, work: (from: string, to: string) => Promise<unknown>): Promise<number> {
   const sources = [...options.expect(options.has('t') ? 1 : 2)]
   const target = options.value('t') ?? (sources.pop() as string)
@@ -32,7 +32,7 @@ const copyBytes = (process: Process, from: string, to: string): Promise<void> =>
     await copy(process, source, target).finally(() => target.release())
   })
 
-/** Whether `-n` or `-u` keeps what is there. */
+/** Returns whether `-n` or `-u` prevents overwriting the existing file. */
 const isKept = (options: Options, source: FileStat, old: FileStat | undefined): boolean =>
   old !== undefined && !source.isDirectory && (options.has('n') || (options.has('u') && old.mtime >= source.mtime))
 
@@ -52,7 +52,7 @@ async function copyTree(process: Process, options: Options, from: string, to: st
   const top = await process.stat(from)
   if (top?.isDirectory && !isDeep && chosen !== 'P') return process.complain(`omitting directory '${from}'`).then(() => 1)
   if (top?.isDirectory && (await isWithin(process, to, from))) return process.complain(`can't copy '${from}' into itself`).then(() => 1)
-  const made = new Map<string, boolean>() // Whether it is new, by the path of its source.
+  const made = new Map<string, boolean>() // Maps each source path to whether its target was newly created.
   const targetOf = ({ path, depth }: Entry): string => (depth === 0 ? to : below(to, path.slice(from.length).replace(/^\//, '')))
   let code = 0
   const before = async (entry: Entry): Promise<boolean> => {
@@ -70,7 +70,7 @@ async function copyTree(process: Process, options: Options, from: string, to: st
     const { stat } = entry
     const [isNew, path] = [made.get(entry.path), process.path(targetOf(entry))]
     if (!made.delete(entry.path)) return
-    // Who may not give files away keeps them, without a word.
+    // If the user is not allowed to change the owner, the error is silently ignored.
     if (kept.has('ownership')) await process.fs.chown(path, stat, false).catch(() => undefined)
     if (stat.isSymbolicLink) return
     const isPlain = options.values('no-preserve').some(list => /mode|all/.test(list))
@@ -89,7 +89,7 @@ async function isWithin(process: Process, inner: string, outer: string): Promise
   return below(place, '').startsWith(below(await real(outer), ''))
 }
 
-/** Whether the target is new; undefined: it was left alone. */
+/** Copies one entry. Returns whether the target was newly created, or undefined if it was skipped. */
 async function copyEntry(process: Process, options: Options, { path, stat }: Entry, to: string): Promise<boolean | undefined> {
   const create = <T>(work: Promise<T>): Promise<T> => trying(`can't create '${to}'`, work)
   const [old, own] = [await process.stat(to), await process.stat(to, false)]
@@ -196,7 +196,7 @@ const dd: Program = async (process, args) => {
   return fault === undefined ? 0 : 1
 }
 
-/** Moves at most so many bytes; without a target they are dropped. */
+/** Copies up to `most` bytes. Without a target, the bytes are discarded. */
 async function transfer(
   process: Process,
   source: Stream,

@@ -1,4 +1,4 @@
-// Files: programs that make, name and remove files: mkdir, rm, touch, ln, readlink, realpath, mktemp, truncate, sync and their like.
+// Programs that create, resolve and remove files, such as mkdir, rm, touch, ln, readlink, realpath, mktemp, truncate and sync.
 
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
@@ -15,7 +15,7 @@ const linksMax = 40
 
 export const dirName = (path: string): string => (/^\/+[^/]*\/*$/.test(path) ? '/' : (/^(.*[^/])\/+[^/]+\/*$/s.exec(path)?.[1] ?? '.'))
 
-/** Makes a directory and those above it. Answers those that are new. */
+/** Creates a directory and its missing parents. Returns the directories that were created. */
 export async function makeDirectories(process: Process, path: string): Promise<string[]> {
   const made: string[] = []
   for (const { index, 0: name } of path.matchAll(/[^/]+/g)) {
@@ -99,7 +99,7 @@ const ln: Program = async (process, args) => {
   const nameOf = (source: string): string => (isInto ? below(target, baseName(source)) : target)
   const link = async (source: string): Promise<void> => {
     const name = nameOf(source)
-    process.path(source) // It refuses what no path can be.
+    process.path(source) // This throws if the source is not a valid path.
     const old = await process.stat(name, false)
     if (options.has('f') && old !== undefined && !old.isDirectory) await process.fs.rm(process.path(name))
     const to = options.has('r') ? posix.relative(await resolved(process, dirName(name)), await resolved(process, source)) : source
@@ -111,7 +111,7 @@ const ln: Program = async (process, args) => {
   return eachOperand(process, sources, link, nameOf)
 }
 
-/** The path without links. `missing`: what of it need not be there. */
+/** Resolves all symlinks in a path. `missing` specifies which of its segments need not exist. */
 async function resolved(process: Process, path: string, missing: 'none' | 'last' | 'all' = 'all', links = 0): Promise<string> {
   try {
     return encoded(await process.fs.realpath(process.path(path)))
@@ -175,7 +175,7 @@ const mktemp: Program = async (process, args) => {
   await process.print(`${path}\n`)
 }
 
-/** `truncate -s SIZE` and `fallocate -l SIZE`, which never makes a file shorter. */
+/** Implements `truncate -s SIZE` and `fallocate -l SIZE`. fallocate never shrinks a file. */
 const resize =
   (declared: string, mayShrink: boolean): Program =>
   (process, args) => {
@@ -204,7 +204,7 @@ async function makeNode(process: Process, name: string, letter: keyof typeof nod
   if (mode !== undefined) await process.fs.chmod(process.path(name), applyMode(mode, 0o666, false, process.umask))
 }
 
-/** It makes a device that nothing is behind. */
+/** Creates a device file that is not backed by any device. */
 const mknod: Program = (process, args) => {
   const options = parseOptions(args, 'm|mode=')
   const [name, letter = ''] = options.expect(2, 4)

@@ -1,4 +1,4 @@
-// Find: find(1), with the tests and actions that scripts use. It visits the names of a directory in sorted order.
+// Implements find(1), with the tests and actions that scripts commonly use. Directory entries are visited in sorted order.
 
 import { getOwn } from '../../../../../runtime/std/index.js'
 import { baseName, encoded, unescaped } from '../../system/bytes.js'
@@ -50,7 +50,7 @@ class Search {
   start = ''
   readonly #process: Process
   readonly #words: string[]
-  /** The commands of `-exec ... +`, with the names that they have gathered. */
+  /** The commands of `-exec ... +`, each with the paths collected so far. */
   readonly #batches: { readonly argv: readonly string[]; readonly names: string[] }[] = []
 
   constructor(process: Process, words: string[]) {
@@ -166,7 +166,7 @@ class Search {
     const [, ignoresCase, what] = /^-(i?)(name|path|wholename|regex)$/.exec(name) ?? []
     if (what === undefined) return undefined
     if (what === 'regex') {
-      // GNU's find reads Emacs' expressions, in which `+` and `?` need no backslash.
+      // GNU find uses Emacs regular expressions, in which `+` and `?` need no backslash.
       const source = this.#process.isBusyBox
         ? value()
         : value().replace(/\[[^\]]*\]|\\.|[+?]/g, one => (one.length === 1 ? `\\${one}` : one))
@@ -205,7 +205,7 @@ class Search {
   }
 }
 
-/** `-size`, `-mmin` and `-mtime`: more than, less than, or exactly so many units. */
+/** Builds the test for `-size`, `-mmin` or `-mtime`. `+N` means more than N units, `-N` fewer, and `N` exactly N. */
 function measured(name: string, text: string, nowMs: number): Test {
   const [, sign, digits, unit = ''] =
     (name === '-size' ? /^([-+]?)(\d+)([bckMG]?)$/ : /^([-+]?)(\d+)$/).exec(text) ?? fail(`invalid argument '${text}' to ${name}`)

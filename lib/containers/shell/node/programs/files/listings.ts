@@ -1,4 +1,4 @@
-// Listings: programs that tell of files: ls, stat and du.
+// Programs that print information about files: ls, stat and du.
 
 import type { FileStat } from '../../../../filesystem/index.js'
 import { asLines, encoded, unescaped } from '../../system/bytes.js'
@@ -172,7 +172,7 @@ const stat: Program = async (process, args) => {
   return eachOperand(process, options.expect(1), tell, name => `can't stat '${name}'`)
 }
 
-/** Puts facts in place of the `%x` of stat and `find -printf`. */
+/** Replaces the `%x` directives in a format of stat or `find -printf` with their values. */
 export const filled = (format: string, facts: Readonly<Record<string, string | number>>): string =>
   format.replace(/%([-0]?)(\d{0,3})(T.|.)/gs, (all, flag: string, width: string, letter: string) => {
     const fact = facts[letter] ?? (letter.length > 1 && facts.T !== undefined ? `${facts.T}${letter.charAt(1)}` : undefined)

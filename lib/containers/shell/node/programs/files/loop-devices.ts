@@ -1,4 +1,4 @@
-// LoopDevices: files as block devices (losetup), and the filesystems that mkfs makes of either.
+// Implements losetup, which exposes a file as a block device, and mkfs, which creates a filesystem on a file or a device.
 
 import { type FileNode, type FileTree, type FileView, format, root } from '../../../../filesystem/index.js'
 import type { Options } from '../../system/options.js'
@@ -43,7 +43,7 @@ async function losetup(process: Process, options: Options): Promise<Report> {
     if (missing !== undefined)
       return failed(`losetup: ${missing}: ${options.has('d') ? 'detach failed' : 'set capacity failed'}: No such device or address`)
     if (options.has('d')) for (const device of rest) await files.rm(device)
-    return done() // A device is as large as its file.
+    return done() // `-c` has nothing to do, because a loop device always has the size of its file.
   }
   const [device = free, file] = options.has('f') ? [free, ...rest] : rest
   if (device === undefined) return failed('losetup: cannot find an unused loop device')

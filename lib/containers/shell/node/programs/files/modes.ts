@@ -1,4 +1,4 @@
-// Modes: who owns files and what may be done with them: chmod, chown and chgrp, and the names of users and groups.
+// Implements chmod, chown and chgrp, and looks up user and group names.
 
 import type { FileStat } from '../../../../filesystem/index.js'
 import { Failure } from '../../system/failures.js'
@@ -10,7 +10,7 @@ import { type Entry, walkAll } from './walk.js'
 const classes: Readonly<Record<string, number>> = { u: 0o4700, g: 0o2070, o: 0o1007, a: 0o7777 }
 const permissions: Readonly<Record<string, number>> = { r: 0o444, w: 0o222, x: 0o111, s: 0o6000, t: 0o1000 }
 
-/** The mode that `755` or `u+x,go-w` makes of another. */
+/** Applies a mode such as `755` or `u+x,go-w` to an existing mode, and returns the result. */
 export function applyMode(text: string, before: number, isDirectory: boolean, umask: number): number {
   if (/^0*[0-7]{1,4}$/.test(text)) return Number.parseInt(text, 8) | (isDirectory && text.length < 5 ? before & 0o6000 : 0)
   let mode = before & 0o7777
@@ -33,11 +33,11 @@ export function applyMode(text: string, before: number, isDirectory: boolean, um
 
 const specialLetters = { 'block device': 'b', 'character device': 'c', pipe: 'p', socket: 's' } as const
 
-/** The letter of `find -type`. */
+/** Returns the letter for a file's type, as used by `find -type`. */
 export const typeLetter = ({ special, isDirectory, isSymbolicLink }: FileStat): string =>
   special !== undefined ? specialLetters[special] : isDirectory ? 'd' : isSymbolicLink ? 'l' : 'f'
 
-/** `-rwxr-sr-t`. */
+/** Formats a mode as ls does, such as `-rwxr-sr-t`. */
 export function modeText(stat: FileStat): string {
   const bits = [...'rwxrwxrwx'].map((letter, at) => {
     const isSet = ((stat.mode >> (8 - at)) & 1) !== 0
@@ -47,7 +47,7 @@ export function modeText(stat: FileStat): string {
   return typeLetter(stat).replace('f', '-') + bits.join('')
 }
 
-/** The lines of /etc/passwd or /etc/group, each as its fields. */
+/** Returns the entries of /etc/passwd or /etc/group, split into fields. */
 export async function accountsOf(process: Process, kind: 'user' | 'group'): Promise<readonly (readonly string[])[]> {
   const text = await readFile(process, kind === 'user' ? '/etc/passwd' : '/etc/group').catch(() => '')
   return text.split('\n').flatMap(line => (line === '' ? [] : [line.split(':')]))

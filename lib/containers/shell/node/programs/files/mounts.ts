@@ -1,6 +1,8 @@
-// Mounts: commands of the simulated shell about what is mounted: mount, umount, findmnt, mountpoint, df. Only who has SYS_ADMIN changes it.
+// Implements mount, umount, findmnt, mountpoint and df for the simulated shell. Changing mounts requires the SYS_ADMIN
+// capability.
 //
-// What can be mounted: a tmpfs, a place once more (bind), and what mkfs has made of a device or a file. Any other filesystem is refused.
+// It supports tmpfs, bind mounts, and filesystems that mkfs has created on a device or a file. Any other filesystem is
+// rejected.
 
 import { FileFault, FileTree, formatOf, Mount, type Spot, volumeBytesMax } from '../../../../filesystem/index.js'
 import { unsupported } from '../../system/failures.js'
@@ -17,7 +19,7 @@ export const mountPrograms: Readonly<Record<string, Program>> = {
   df: reporting('h|human-readable k m P|portability', df)
 }
 
-// What is mounted ------------------------------------------------------------------------------------------
+// Listing mounts
 
 interface Row {
   readonly id: string
@@ -30,7 +32,7 @@ interface Row {
 
 const plain = (text: string): string => text.replace(/\\([0-7]{3})/g, (_, digits) => String.fromCharCode(Number.parseInt(digits, 8)))
 
-/** As /proc/self/mountinfo tells. */
+/** Parses /proc/self/mountinfo. */
 async function rows(process: Process): Promise<readonly Row[]> {
   const lines = (await process.fs.readFile('/proc/self/mountinfo').catch(() => '')).split('\n').filter(line => line !== '')
   return lines.map(line => {
@@ -72,7 +74,7 @@ async function findmnt(process: Process, given: Options): Promise<Report> {
   return shown.length === 0 ? { stdout: '', stderr: '', exitCode: 1 } : done(text)
 }
 
-/** What a path is in: of what is mounted over each other the last. */
+/** Returns the mount that contains a path. If several are stacked on one mount point, the last one wins. */
 function homeOf(all: readonly Row[], path: string): Row | undefined {
   const homes = all.filter(({ at }) => at === '/' || `${path}/`.startsWith(`${at}/`))
   return homes.reduce((best: Row | undefined, one) => (best === undefined || one.at.length >= best.at.length ? one : best), undefined)
@@ -91,7 +93,7 @@ function mountpoint(process: Process, given: Options): Report {
 
 const kernel = new Set(['proc', 'cgroup2', 'devtmpfs'])
 
-/** What a filesystem holds is what this shell lets it hold. */
+/** The reported size of a filesystem is the limit that the simulated shell enforces for it. */
 async function df(process: Process, given: Options): Promise<Report> {
   const all = (await rows(process)).filter(({ type }) => !kernel.has(type))
   const rest = given.operands
@@ -111,9 +113,12 @@ async function df(process: Process, given: Options): Promise<Report> {
   return done(`${'Filesystem'.padEnd(20)} ${unit}      Used Available Use% Mounted on\n${lines.join('')}`)
 }
 
-// Changes --------------------------------------------------------------------------------------------------
+// Mounting and unmounting
 
-/** `mount [-t TYPE] [-o OPTIONS] [--bind|--rbind] SOURCE TARGET`, `mount -o remount,ro|rw TARGET`; without a target it lists. */
+/**
+ * Supports `mount [-t TYPE] [-o OPTIONS] [--bind|--rbind] SOURCE TARGET` and `mount -o remount,ro|rw TARGET`. Without
+ * operands, it lists the mounts.
+ */
 async function mount(process: Process, given: Options): Promise<Report> {
   const rest = given.operands
   const types = given.value('t')?.split(',')
@@ -158,7 +163,7 @@ interface Asked {
   readonly isReadOnly: boolean
 }
 
-/** What is to be mounted, or why there is no such thing. */
+/** Returns the mount to attach, or an error message. */
 function mountable({ source, type, options, isReadOnly }: Asked, from: Spot | undefined, at: Spot): Mount | string {
   const isDeep = options.includes('rbind')
   if (isDeep || options.includes('bind'))

@@ -1,4 +1,4 @@
-// Walk: everything below a directory, for the programs that take `-R`.
+// Walks a directory tree, for the programs that operate recursively.
 
 import type { FileStat } from '../../../../filesystem/index.js'
 import { reasonOf } from '../../system/failures.js'
@@ -11,16 +11,16 @@ export interface Entry {
 }
 
 export interface Visitor {
-  /** Which links are followed: all, the one that is named, or none. */
+  /** Which symlinks to follow: all, only the starting path (`named`), or none. */
   readonly follows?: 'all' | 'named' | 'none'
-  /** Called before what is in a directory. False: that is left out. */
+  /** Called before a directory's contents are visited. Returning false skips them. */
   before?(entry: Entry): Promise<boolean | void>
   after?(entry: Entry): Promise<unknown>
 }
 
 export const below = (folder: string, name: string): string => (folder.endsWith('/') ? folder + name : `${folder}/${name}`)
 
-/** Tells of each system call that fails, goes on, and answers 1 then. */
+/** Visits `path` and everything below it. If a system call fails, it prints the error, continues, and finally returns 1. */
 export async function walk(process: Process, path: string, visitor: Visitor, above: readonly unknown[] = []): Promise<number> {
   const { follows = 'none' } = visitor
   let code = 0

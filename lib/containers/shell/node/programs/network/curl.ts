@@ -1,4 +1,4 @@
-// Curl: curl(1) for HTTP/1.1, with its exit codes. It shows no meter of its progress.
+// Implements curl(1) for HTTP/1.1, with curl's exit codes. It has no progress meter.
 
 import { baseName, decoded, fromBuffer, unescaped } from '../../system/bytes.js'
 import { codeOf, Failure, reasonOf, trying, unsupported } from '../../system/failures.js'
@@ -8,7 +8,7 @@ import { readFile } from '../../system/readers.js'
 import { dirName, makeDirectories } from '../files/files.js'
 import { type Answer, basicAuthorization, headerLines, portOf, type Request, request, statusLine, urlOf, withHeaders } from './http.js'
 
-// What the last line allows holds here anyway.
+// The options on the last line are accepted and ignored, because they make no difference here.
 const declared =
   's|silent S|show-error f|fail fail-with-body L|location i|include I|head v|verbose k|insecure G|get O|remote-name create-dirs ' +
   'X|request= H|header= d|data|data-ascii= data-raw= data-binary= data-urlencode= json= T|upload-file= o|output= D|dump-header= ' +
@@ -17,7 +17,10 @@ const declared =
   'q|disable g|globoff N|no-buffer 4|ipv4 compressed http1.1 no-keepalive no-progress-meter tcp-nodelay noproxy= tlsv1.2'
 
 const timeoutDefaultMs = 300_000
-/** Behind a Service it is not known whether a connection or the answer is late, so `--connect-timeout` ends both, but not this early. */
+/**
+ * Behind a Service, a slow connection cannot be distinguished from a slow response. `--connect-timeout` therefore
+ * limits the whole request, but to no less than this.
+ */
 const answerMsLeast = 15_000
 const delayMsMax = 600_000
 const passingStatuses = [408, 429, 500, 502, 503, 504]

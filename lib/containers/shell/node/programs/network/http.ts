@@ -1,4 +1,4 @@
-// Http: the requests of curl and wget, with their redirects. An answer is read whole before any of it is printed.
+// The HTTP client of curl and wget, including redirects. A response is read completely before any of it is printed.
 
 import { STATUS_CODES } from 'node:http'
 import type { FetchResponse, SocketAddress, Trust } from '../../../../../io/sockets/index.js'
@@ -14,13 +14,13 @@ export interface Request {
   readonly method: string
   readonly headers: Readonly<Record<string, string>>
   readonly body: string | undefined
-  /** Undefined: any certificate will do. */
+  /** If this is undefined, any certificate is accepted. */
   readonly trust: Omit<Trust, 'serverName'> | undefined
   readonly timeoutMs: number
-  /** It counts where the packets are dropped. */
+  /** This timeout applies only when packets may be dropped. */
   readonly connectTimeoutMs: number
   readonly redirectsMax: number
-  /** Where to connect in place of the URL's host. */
+  /** Returns a host to connect to instead of the URL's host. */
   hostOf?(host: string, port: number): string | undefined
   connecting?(url: URL, at: SocketAddress): Promise<void>
 }
@@ -40,11 +40,11 @@ export const portOf = (url: URL): number => Number(url.port) || (url.protocol ==
 export const statusLine = ({ status }: FetchResponse): string => `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`.trimEnd()
 export const basicAuthorization = (account: string): string => `Basic ${toBuffer(account).toString('base64')}`
 
-/** The port gives names in lower case; they are shown as servers usually write them. */
+/** Formats the headers. Their names arrive in lower case, and are capitalized as servers usually send them. */
 export const headerLines = ({ headers }: FetchResponse): string[] =>
   Object.entries(headers).map(([name, value]) => `${name.replace(/\b[a-z]/g, letter => letter.toUpperCase())}: ${encoded(value)}`)
 
-/** Lines such as `Accept: text/plain`. One without a value takes the field away. */
+/** Applies header lines such as `Accept: text/plain` to the default headers. A line without a value removes that header. */
 export function withHeaders(usual: Readonly<Record<string, string>>, lines: readonly string[]): Record<string, string> {
   const given = new Map<string, string>()
   for (const line of lines) {
@@ -57,7 +57,7 @@ export function withHeaders(usual: Readonly<Record<string, string>>, lines: read
   return Object.fromEntries([...new Map([...Object.entries(usual), ...given])].filter(([, value]) => value !== ''))
 }
 
-/** The answers, one for each redirect that was followed and the last. */
+/** Sends a request and follows redirects. Returns each redirect response, followed by the final response. */
 export async function request(process: Process, first: URL, asked: Request): Promise<readonly [...Answer[], Answer]> {
   const answers: Answer[] = []
   for (let [url, next] = [first, asked]; ; ) {
@@ -67,7 +67,7 @@ export async function request(process: Process, first: URL, asked: Request): Pro
       return [...answers, answer]
     if (answers.push({ ...answer, body: new Uint8Array(0) }) > asked.redirectsMax) throw systemError('redirects')
     url = new URL(location, url)
-    // Credentials and a given Host are for the first host alone.
+    // Credentials and an explicit Host header are sent only to the original host.
     const { authorization: _, cookie: __, host: ___, ...others } = next.headers
     if (url.host !== first.host) next = { ...next, headers: others }
     if (answer.status < 307 && next.method === 'POST') next = { ...next, method: 'GET', body: undefined }

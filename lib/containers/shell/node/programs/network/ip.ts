@@ -1,6 +1,7 @@
-// Ip: ip(8) and ifconfig(8): the interfaces of a container, its address and its route. Who has NET_ADMIN can add interfaces of the type dummy, which lead nowhere.
+// Implements ip(8) and ifconfig(8), which show a container's interfaces, address and route. With NET_ADMIN, a container
+// can add dummy interfaces, which carry no traffic.
 //
-// What it does not do: the interfaces of one container are not seen by others of its pod, and addresses and routes cannot be changed.
+// Added interfaces are not visible to the pod's other containers, and addresses and routes cannot be changed.
 
 import { nodeAddressOf } from '../../../../../kubernetes/network/index.js'
 import type { Options } from '../../system/options.js'
@@ -10,8 +11,8 @@ import { done, failed as failedWith, type Report, reporting } from '../reports.j
 
 const failed = (message: string, exitCode = 2): Report => failedWith(message, exitCode)
 
-const netAdmin = 12 // CAP_NET_ADMIN.
-const folder = '/sys/class/net' // Where Linux lists them.
+const netAdmin = 12 // The bit number of CAP_NET_ADMIN.
+const folder = '/sys/class/net' // Linux lists the network interfaces here.
 const own: readonly string[] = ['lo', 'eth0']
 
 export const interfacePrograms: Readonly<Record<string, Program>> = {

@@ -1,4 +1,4 @@
-// Lookups: getent, dig, host and nslookup: names as the cluster has them, in the words of those programs.
+// Implements getent, dig, host and nslookup. They query the cluster's DNS and print the results in the format of the real programs.
 
 import { isIP } from 'node:net'
 import { type DnsAnswer, type DnsRecord, dnsPriority, dnsSoaTimes, dnsTtlSeconds, reverseNameOf } from '../../../../../io/dns/index.js'
@@ -11,12 +11,15 @@ import { done, failed, type Report, reporting } from '../reports.js'
 
 type Lookup = (process: Process, options: Options) => Promise<Report>
 
-/** Those after `answer` say how to ask, which changes nothing here. */
+/** The accepted dig flags. The timeout and retry flags have no effect here. */
 const digFlags = /^\+((no)?(search|short|tcp|recurse)|noall|answer|(time|timeout|tries|retry)=\d+)$/
 const types = /^(A|AAAA|ANY|CNAME|MX|NS|PTR|SOA|SRV|TXT)$/i
 const lines = (texts: readonly string[]): string => texts.map(text => `${text}\n`).join('')
 
-/** `getent hosts NAME…`; also passwd and group, which are files. 2: nothing of that name. */
+/**
+ * Implements `getent hosts NAME…`, and the passwd and group databases, which are read from files. Exits with 2 if a
+ * name is not found.
+ */
 const getent: Lookup = async (process, { operands: [database = '', ...keys] }) => {
   if (database === 'passwd' || database === 'group') {
     const all = (await process.fs.readFile(`/etc/${database}`).catch(() => '')).split('\n').filter(line => line !== '')
@@ -37,7 +40,7 @@ const getent: Lookup = async (process, { operands: [database = '', ...keys] }) =
   return done(said, missing ? 2 : 0)
 }
 
-/** Only `+search` looks beyond the name as it is given, as upstream's dig. */
+/** As in the real dig, the search list is only used with `+search`. */
 const dig: Lookup = async (process, options) => {
   const args = options.operands
   const strange = args.find(arg => arg.startsWith('+') && !digFlags.test(arg))
@@ -74,7 +77,7 @@ const host: Lookup = async (process, options) => {
   return done(lines(answer.records.map(record => `${record.name} ${phrases[record.type]} ${textOf(record)}`)))
 }
 
-/** Who names no type is told of the addresses of both families. */
+/** Looks up both A and AAAA records, for queries that specify no type. */
 async function searchBoth(process: Process, asked: string): ReturnType<typeof search> {
   const four = await search(process, { name: asked, type: 'A' })
   const isNone = four.answer.records.length === 0
@@ -99,7 +102,7 @@ async function nameserverOf(process: Process): Promise<string> {
   return /^\s*nameserver\s+(\S+)/m.exec(await process.fs.readFile('/etc/resolv.conf').catch(() => ''))?.[1] ?? '127.0.0.1'
 }
 
-/** Only the cluster's DNS can be asked. */
+/** Throws if another nameserver is requested, because only the cluster's DNS can be queried. */
 async function expectNameserver(process: Process, server: string | undefined): Promise<void> {
   if (server !== undefined && !(await resolve(process, server)).addresses.includes(await nameserverOf(process)))
     throw unsupported(`asking another nameserver (${server})`)
@@ -161,7 +164,7 @@ export const lookupPrograms: Readonly<Record<string, Program>> = {
   getent: reporting('', getent),
   dig: reporting('x= t= 4', dig),
   host: reporting('t= W=', host),
-  // Its long options have one dash.
+  // The long options of nslookup start with a single dash.
   nslookup: (process, args) =>
     reporting('type|query|querytype= timeout= retry=', nslookup)(
       process,

@@ -1,4 +1,4 @@
-// Nc: nc(1): connects or listens, and passes bytes both ways as they come.
+// Implements nc(1), which connects or listens and then streams bytes in both directions.
 
 import { joinHostPort } from '../../../../../runtime/std/index.js'
 import { addressOf, Connection, listen, openConnection } from '../../system/connections.js'
@@ -10,7 +10,7 @@ import { readAll } from '../../system/readers.js'
 import { type Stream, unlessAborted } from '../../system/streams.js'
 
 const datagramTimeoutMs = 10_000
-/** After the other side has ended, input that does not come within this time is not waited for. */
+/** How long to wait for more input after the peer has closed its side of the connection. */
 const lingerMs = 50
 
 export const nc: Program = async (process, args) => {
@@ -80,7 +80,7 @@ function relay(process: Process, options: Options, connection: Connection): Prom
     }
     const sent = pump(process.file(0), send).then(
       () => connection.shutdown(),
-      () => undefined // The other side takes no more.
+      () => undefined // The peer no longer accepts data.
     )
     try {
       await pump(connection, piece => process.print(piece))
@@ -93,7 +93,7 @@ function relay(process: Process, options: Options, connection: Connection): Prom
   })
 }
 
-/** The socket is there for whoever looks for it; nobody can connect to it. */
+/** Only creates the socket file, so that scripts can check that it exists. It does not accept connections. */
 async function listenAtFile(process: Process, options: Options): Promise<void> {
   if (!options.has('l')) throw unsupported('connecting to the socket of a file (-U)')
   await trying('bind', process.fs.mknod(process.path(options.expect(1, 1)[0]), 'socket'))

@@ -1,4 +1,4 @@
-// Socket list: `ss` and `netstat`: the ports that a container's pod serves. Its containers share them; open connections are not known.
+// Implements ss and netstat. They list the ports on which any container of the pod listens. Established connections are not tracked.
 
 import type { Options } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
@@ -16,7 +16,7 @@ interface Served {
   readonly port: number
 }
 
-/** Those of the transports that are asked for: `-t`, `-u`; default: all. */
+/** Returns the listening ports for the transports selected by `-t` and `-u`, or for both by default. */
 function served({ host }: Process, options: Options): readonly Served[] {
   const [network, podIp] = [host.network, host.run.podIp]
   const ports = podIp === undefined ? [] : network.addresses.portsOf(podIp)
@@ -43,7 +43,10 @@ function netstat(ports: readonly Served[]): string {
   return `Active Internet connections (only servers)\n${table([6, 7, 7, 24, 24], [head, ...rows])}`
 }
 
-/** Without `-l` or `-a` it is asked for connections alone. Which transport a row is of stands there if it may be of several. */
+/**
+ * Without `-l` or `-a`, ss lists only established connections, so there are no rows. The Netid column is omitted if
+ * only one transport is selected.
+ */
 function ss(ports: readonly Served[], options: Options): Report {
   const filter = filterOf(options.operands.join(' '))
   if (filter === undefined) return { stdout: '', stderr: 'ss: only ports can be filtered here: sport = :80\n', exitCode: 1 }
@@ -65,7 +68,10 @@ function ss(ports: readonly Served[], options: Options): Report {
   )
 }
 
-/** `sport = :80 or sport = :443`; of a port that is served, the other side (`dport`) is none. Undefined: not understood. */
+/**
+ * Parses a filter such as `sport = :80 or sport = :443`. The `dport` of a listening socket is 0. Returns undefined for
+ * an unsupported filter.
+ */
 function filterOf(text: string): ((port: number) => boolean) | undefined {
   if (text.trim() === '') return () => true
   const choices = text.replace(/[()]/g, ' ').split(/\s(?:or|\|\|?)\s/)

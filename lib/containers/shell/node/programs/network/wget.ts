@@ -1,4 +1,4 @@
-// Wget: wget(1), in BusyBox's words. It checks no certificates, as BusyBox's does not.
+// Implements wget(1) with BusyBox's messages. Like BusyBox's wget, it does not verify certificates.
 
 import { joinHostPort } from '../../../../../runtime/std/index.js'
 import { asLines, fromBuffer } from '../../system/bytes.js'
@@ -39,7 +39,7 @@ export const wget: Program = async (process, args) => {
   }
 }
 
-/** BusyBox's takes `-t` and tries once all the same. */
+/** Makes a single attempt. BusyBox's wget also accepts `-t` but never retries. */
 async function download(process: Process, options: Options, url: URL, tell: (text: string) => Promise<void>): Promise<Answer> {
   const file = options.value('post-file')
   const body = file === undefined ? options.value('post-data') : await readFile(process, file)

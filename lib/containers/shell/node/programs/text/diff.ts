@@ -1,4 +1,5 @@
-// Diff: diff(1) of two files. GNU's prints the normal form unless `-u` is given; BusyBox's always prints the unified one.
+// Implements diff(1) for two files. GNU diff prints the normal format unless `-u` is given. BusyBox diff always prints
+// the unified format.
 
 import { lowerCase } from '../../system/bytes.js'
 import { unsupported } from '../../system/failures.js'
@@ -6,7 +7,7 @@ import { parseOptions } from '../../system/options.js'
 import { type Process, type Program, stringBytes } from '../../system/process.js'
 import { readFile } from '../../system/readers.js'
 
-/** Lines of the old file and those of the new one that take their place, each from its first up to the one behind its last. */
+/** A range of lines in the old file, and the range in the new file that replaces it. Both ranges exclude their end. */
 interface Change {
   readonly old: [number, number]
   readonly new: [number, number]
@@ -35,7 +36,7 @@ export const diff: Program = async (process, args) => {
   return 1
 }
 
-/** By the longest sequence of lines that both have. */
+/** Computes the changes from the longest common subsequence of lines. */
 async function changesOf(process: Process, old: readonly string[], next: readonly string[]): Promise<Change[]> {
   let [start, oldEnd, nextEnd] = [0, old.length, next.length]
   while (start < oldEnd && old[start] === next[start]) start++

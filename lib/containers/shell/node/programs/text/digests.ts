@@ -1,4 +1,4 @@
-// Digests: programs that encode, sum and compare bytes: base64, md5sum, sha256sum and their like, and cmp.
+// Programs that encode, checksum and compare bytes: base64, md5sum, the sha*sum family and cmp.
 
 import { createHash } from 'node:crypto'
 import { fromBuffer, toBuffer } from '../../system/bytes.js'

@@ -1,4 +1,4 @@
-// Dumps: commands of the simulated shell that show bytes: hexdump, od, xxd.
+// Programs that dump bytes in a readable form: hexdump, od and xxd.
 
 import { getOwn } from '../../../../../runtime/std/index.js'
 import { fromBuffer, toBuffer } from '../../system/bytes.js'
@@ -12,7 +12,7 @@ export const dumpPrograms: Readonly<Record<string, Program>> = { hexdump, od, xx
 
 const dumpedBytesMax = 1 << 20
 
-/** The bytes of the file or of standard input, by the options that say how many to skip and to take. */
+/** Reads a file or standard input. `skip` and `take` are the names of the options that give the offset and the length. */
 async function bytesOf(process: Process, options: Options, skip: string, take: string): Promise<{ bytes: Buffer; skipped: number }> {
   const [name = '-'] = options.expect(0, 1) as readonly string[]
   const skipped = parseSize(options.value(skip) ?? '0')
@@ -31,7 +31,7 @@ async function bytesOf(process: Process, options: Options, skip: string, take: s
 
 const textOf = (bytes: Buffer): string => [...bytes].map(byte => (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : '.')).join('')
 
-/** As `hexdump -C`, the form that people read, and in words of two bytes without it. */
+/** Prints the canonical hex and ASCII format with `-C`, and two-byte words otherwise. */
 async function hexdump(process: Process, args: readonly string[]): Promise<void> {
   const options = parseOptions(args, 'C v n= s= e=')
   const { bytes } = await bytesOf(process, options, 's', 'n')
@@ -46,7 +46,7 @@ async function hexdump(process: Process, args: readonly string[]): Promise<void>
 
 const hexdumpBases: Readonly<Record<string, number>> = { x: 16, X: 16, o: 8, u: 10, d: 10, i: 10 }
 
-/** `-e`: units of `COUNT/SIZE "FORMAT"`, again and again as long as there are bytes. */
+/** Applies the format of `-e`. Its `COUNT/SIZE "FORMAT"` units are repeated until the input is exhausted. */
 function formatted(bytes: Buffer, format: string): string {
   const units = [...format.matchAll(/(\d+)?(?:\/(\d+))?\s*"((?:[^"\\]|\\.)*)"/g)]
   let [said, at] = ['', 0]
@@ -117,7 +117,7 @@ function cells(bytes: Buffer, type: string): string {
 const character = (byte: number): string =>
   escapes[byte] ?? (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : byte.toString(8).padStart(3, '0'))
 
-/** `xxd [-p] [-l BYTES] [FILE]`; `-r -p` reads such digits again. */
+/** Implements `xxd [-p] [-l BYTES] [FILE]`. `-r` converts a dump back to bytes. */
 async function xxd(process: Process, args: readonly string[]): Promise<void> {
   const options = parseOptions(
     args.map(arg => (/^-(ps|plain)$/.test(arg) ? '-p' : arg)),

@@ -1,4 +1,4 @@
-// Filters: programs that change text line by line or byte by byte: cut, tr, uniq, rev, tac, paste and envsubst.
+// Programs that transform text line by line or byte by byte: cut, tr, uniq, rev, tac, paste and envsubst.
 
 import { getOwn } from '../../../../../runtime/std/index.js'
 import { asLines, lowerCase, unescaped } from '../../system/bytes.js'
@@ -8,11 +8,11 @@ import { characterClasses } from '../../system/patterns.js'
 import type { Process, Program } from '../../system/process.js'
 import { eachInput, lines, pieces, readLine, readLines } from '../../system/readers.js'
 
-/** Prints what `change` makes of each line; undefined leaves the line out. */
+/** Prints the result of `change` for each line. The line is omitted if the result is undefined. */
 const mapLines = (process: Process, names: readonly string[], change: (line: string) => string | undefined): Promise<number> =>
   eachInput(process, names, async stream => {
     for await (const line of lines(process, stream)) {
-      process.afford(line.length * 16) // It is taken apart into characters or fields.
+      process.afford(line.length * 16) // Splitting the line into characters or fields needs extra memory.
       const changed = change(line)
       if (changed !== undefined) await process.print(`${changed}\n`)
     }

@@ -1,4 +1,4 @@
-// Grep: grep(1). It prints each line as it finds it, so it can follow a `tail -f`.
+// Implements grep(1). Each matching line is printed immediately, so grep works on the output of `tail -f`.
 
 import { baseName } from '../../system/bytes.js'
 import { Failure, reasonOf, unsupported } from '../../system/failures.js'
@@ -79,7 +79,7 @@ function finderOf(source: string, options: Options): Finder {
   return { all, test: options.has('w') ? line => all(line).length > 0 : line => regex.test(line) }
 }
 
-/** Whether a line was selected. */
+/** Searches one input and prints the results. Returns whether any line was selected. */
 async function search(
   process: Process,
   options: Options,

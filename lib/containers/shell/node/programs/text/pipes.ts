@@ -1,4 +1,4 @@
-// Pipes: programs that pass their input on as it comes, or count it: cat, tee, head, tail and wc.
+// Programs that stream or count their input: cat, tee, head, tail and wc.
 
 import { reasonOf } from '../../system/failures.js'
 import { FileStream } from '../../system/open-files.js'
@@ -49,7 +49,7 @@ const tee: Program = async (process, args) => {
   return code
 }
 
-/** `head -5` is `head -n 5`. */
+/** Rewrites the shorthand `-5` as `-n5`. */
 const withCount = (args: readonly string[]): readonly string[] =>
   args.flatMap((arg, at) => {
     const [, count, follows] = (!/^-[ncs]$/.test(args[at - 1] ?? '') && /^-(\d+)(f?)$/.exec(arg)) || []
@@ -62,7 +62,7 @@ function amountOf(options: Options): { readonly sign: string; readonly count: nu
   return { sign, count: parseSize(size), isBytes: unit === 'c' }
 }
 
-/** Prints the name of a file before what comes of it, if there are several. */
+/** Returns a function that prints a `==> name <==` header before a file's output, if there are several files. */
 function headings(process: Process, options: Options): (name: string, isNew?: boolean) => Promise<void> {
   let last: string | undefined
   return async (name, isNew = false) => {
@@ -72,7 +72,7 @@ function headings(process: Process, options: Options): (name: string, isNew?: bo
   }
 }
 
-/** Takes so many lines or bytes from the stream, and no more. */
+/** Consumes the first `count` lines or bytes, and leaves the rest in the stream. */
 async function takeFirst(process: Process, stream: Stream, count: number, isBytes: boolean, to?: Stream): Promise<void> {
   for (let left = count; left > 0; ) {
     const piece = await process.read(stream)
@@ -89,7 +89,7 @@ async function takeFirst(process: Process, stream: Stream, count: number, isByte
   }
 }
 
-/** Where the last lines or bytes of a text begin. */
+/** Returns the offset at which the last `count` lines or bytes start. */
 function startOfLast(text: string, count: number, isBytes: boolean): number {
   if (isBytes || count === 0) return Math.max(0, text.length - count)
   let at = text.length - 1
@@ -144,7 +144,7 @@ const tail: Program = async (process, args) => {
   return code
 }
 
-/** Prints what is new in a file, and answers the stream to go on with. */
+/** Prints a file's new content, and returns the stream to use for the next poll. */
 async function follow(
   process: Process,
   name: string,

@@ -1,4 +1,4 @@
-// Printers: programs that print their arguments: echo, printf, yes and seq.
+// Programs that generate output from their arguments: echo, printf, yes and seq.
 
 import { quotedIfNeeded, unescaped } from '../../system/bytes.js'
 import { Failure, unsupported } from '../../system/failures.js'
@@ -22,7 +22,7 @@ function beforeStop(text: string): string {
   return text
 }
 
-/** What printf prints. Its format is used again until the arguments are used up. */
+/** Returns the output and exit code of printf. The format is reused until all arguments are consumed. */
 export async function formatted(process: Process, [format = '', ...args]: readonly string[]): Promise<{ text: string; code: number }> {
   let [text, code, at] = ['', 0, 0]
   const next = (): string => args[at++] ?? ''
@@ -48,7 +48,7 @@ export async function formatted(process: Process, [format = '', ...args]: readon
   return { text, code }
 }
 
-/** Undefined: the argument is no number. */
+/** Formats one argument. Returns undefined if a numeric conversion gets an invalid number. */
 function convert(process: Process, conversion: Conversion, arg: string): string | undefined {
   const { letter } = conversion
   const number = /^['"]./s.test(arg) ? String(arg.charCodeAt(1)) : arg.trim() || '0'

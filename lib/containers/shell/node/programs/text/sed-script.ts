@@ -1,4 +1,4 @@
-// SedScript: reads the commands of sed(1), as GNU's takes them.
+// Parses a sed(1) script with GNU sed's syntax.
 
 import { unescaped } from '../../system/bytes.js'
 import { Failure, unsupported } from '../../system/failures.js'
@@ -8,7 +8,7 @@ export type Address =
   | { readonly kind: 'line'; readonly line: number; readonly step: number }
   | { readonly kind: 'last' }
   | { readonly kind: 'more'; readonly lines: number }
-  /** Without an expression it is the one that was used last. */
+  /** An undefined `regex` means the most recently used regular expression. */
   | { readonly kind: 'match'; readonly regex: Regex | undefined }
 
 export interface SedCommand {
@@ -16,12 +16,12 @@ export interface SedCommand {
   readonly to: Address | undefined
   readonly isNegated: boolean
   readonly name: string
-  /** The text, label, file or replacement. */
+  /** The command's argument, which is a text, label, file name or replacement. */
   text: string
   regex?: Regex | undefined
-  /** The flags of `s`, or what `y` maps to. */
+  /** The flags of an `s` command, or the target characters of a `y` command. */
   more: string
-  /** Where a branch goes, or where a block ends. */
+  /** The index of the command that a branch jumps to, or that closes a block. */
   target: number
 }
 
@@ -116,7 +116,7 @@ export class SedScript {
     return source === '' ? undefined : new Regex(withControlEscapes(source), this.#syntax, ignoresCase)
   }
 
-  /** The text up to the delimiter. One with a backslash before it stands for itself. */
+  /** Reads up to the next delimiter. A delimiter that is escaped with a backslash is a literal character. */
   #delimited(delimiter: string, isRegex: boolean): string {
     let text = ''
     for (;;) {

@@ -1,4 +1,4 @@
-// Sed: sed(1): runs the commands of a script over each line. With `-i` the file is replaced by a new one, as the real ones do.
+// Implements sed(1), which runs a script's commands on each line. With `-i`, the file is replaced by a new file, as in the real sed.
 
 import { lowerCase, unescaped, upperCase } from '../../system/bytes.js'
 import { Failure, reasonOf, trying } from '../../system/failures.js'
@@ -35,7 +35,7 @@ export const sed: Program = async (process, args) => {
 
 async function inPlace(process: Process, editor: Editor, name: string, suffix: string): Promise<void> {
   const old = await process.stat(name)
-  if (old === undefined) return editor.run(process.file(1)) // It says that the file is missing.
+  if (old === undefined) return editor.run(process.file(1)) // The editor reports that the file is missing.
   if (!old.isFile) throw new Failure(`couldn't edit ${name}: not a regular file`, 4)
   const temporary = below(dirName(name), `sed${process.pid}.tmp`)
   const path = process.path(temporary)
@@ -54,7 +54,7 @@ async function inPlace(process: Process, editor: Editor, name: string, suffix: s
   }
 }
 
-/** What a command has the editor do next. A number is the place of a command. */
+/** The action to take after a command. A number is the index of the command to jump to. */
 type Step = number | 'end' | 'drop' | 'again' | undefined
 
 class Editor {
@@ -65,7 +65,7 @@ class Editor {
   readonly #names: string[]
   readonly #end: string
   readonly #isQuiet: boolean
-  /** The ranges that are open, with the line at which each began. */
+  /** The active address ranges, each with the line at which it started. */
   readonly #ranges = new Map<SedCommand, number>()
   readonly #files = new Map<string, Stream>()
   #input: Stream | undefined
@@ -75,7 +75,7 @@ class Editor {
   #space = ''
   #hold = ''
   #appended = ''
-  #hasEnd = true // The line that was read last had one.
+  #hasEnd = true // Whether the last line that was read had a line terminator.
   #owesEnd = false
   #hasReplaced = false
   #regexLast: Regex | undefined
@@ -131,7 +131,7 @@ class Editor {
     return this.#hasEnd ? line.slice(0, -1) : line
   }
 
-  /** A last line without an end gets one only if more is printed after it. */
+  /** An unterminated last line gets a terminator only if more output follows it. */
   async #print(text: string, owesEnd = false): Promise<void> {
     await this.#process.write(this.#output, (this.#owesEnd ? this.#end : '') + text)
     this.#owesEnd = owesEnd
@@ -190,7 +190,7 @@ class Editor {
     return this.#regexLast
   }
 
-  /** The commands that neither read nor write. */
+  /** Runs the commands that do no I/O. */
   #edit({ name, text, more, target }: SedCommand): Step {
     const [space, hold, hadReplaced] = [this.#space, this.#hold, this.#hasReplaced]
     if ('gx'.includes(name)) this.#space = hold

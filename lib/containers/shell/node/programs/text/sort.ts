@@ -1,4 +1,4 @@
-// Sort: sort(1) in the C locale, with keys.
+// Implements sort(1) for the C locale, including sort keys.
 
 import { compareBytes, upperCase } from '../../system/bytes.js'
 import { Failure, trying, unsupported } from '../../system/failures.js'
@@ -61,7 +61,7 @@ function keyOf(text: string, separator: string | undefined, inherited: string): 
   return { letters: early + late || inherited, of }
 }
 
-/** What is compared in place of the text. */
+/** Returns the value by which a key's text is compared. */
 function weightOf(text: string, letters: string): string | number {
   if (letters.includes('g')) return Number.isNaN(Number.parseFloat(text)) ? Number.NEGATIVE_INFINITY : Number.parseFloat(text)
   if (/[nh]/.test(letters)) {
@@ -69,7 +69,7 @@ function weightOf(text: string, letters: string): string | number {
     return Number(digits) * (letters.includes('h') && unit !== '' ? 1024 ** ' KMGT'.indexOf(unit.toUpperCase()) : 1)
   }
   const plain = letters.includes('b') ? text.trimStart() : text
-  // In a version numbers go by their values, letters come before other characters, and a tilde comes before the end.
+  // In version order, numbers compare by value, letters sort before other characters, and a tilde sorts before the end of the string.
   if (letters.includes('V'))
     return `${plain.replace(/\d+|[^A-Za-z]/g, part => (/\d/.test(part) ? `2${part.padStart(24, '0')}` : part === '~' ? '0' : `~${part}`))}1`
   return letters.includes('f') ? upperCase(plain) : plain
